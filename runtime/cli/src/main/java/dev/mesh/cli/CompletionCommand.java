@@ -9,7 +9,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh completion}: prints a script that completes commands and options in bash and zsh. */
 @Command(
     name = "completion",
-    mixinStandardHelpOptions = true,
     description = "Print a completion script. In bash or zsh, run: source <(mesh completion)")
 final class CompletionCommand implements Runnable {
   @Spec private CommandSpec spec;

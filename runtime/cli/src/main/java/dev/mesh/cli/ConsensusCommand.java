@@ -22,7 +22,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh consensus}: changes the members and the leader of a replication group. */
 @Command(
     name = "consensus",
-    mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "(leaders | transfer | unpin | prefer | add | remove | evidence)",
     description = {
       "Change the members or the leader of a Raft group. 'mesh status' lists the Raft groups.",
@@ -45,7 +44,6 @@ final class ConsensusCommand implements Runnable {
 
   @Command(
       name = "transfer",
-      mixinStandardHelpOptions = true,
       description = "Make a voter the leader of a Raft group, and pin the group to that voter.")
   int transfer(
       @Mixin ClientOptions mesh,
@@ -56,7 +54,6 @@ final class ConsensusCommand implements Runnable {
 
   @Command(
       name = "unpin",
-      mixinStandardHelpOptions = true,
       description = "Undo a transfer: let the mesh choose the leader of a Raft group again.")
   void unpin(
       @Mixin ClientOptions mesh,
@@ -66,7 +63,6 @@ final class ConsensusCommand implements Runnable {
 
   @Command(
       name = "prefer",
-      mixinStandardHelpOptions = true,
       description = "Prefer the peers of a zone as the leaders of all Raft groups.")
   void prefer(
       @Mixin ClientOptions mesh,
@@ -84,7 +80,6 @@ final class ConsensusCommand implements Runnable {
 
   @Command(
       name = "leaders",
-      mixinStandardHelpOptions = true,
       description =
           "Show the preferred zone, the pinned Raft groups, and the peers that leaders avoid.")
   void leaders(@Mixin ClientOptions mesh) {
@@ -102,7 +97,6 @@ final class ConsensusCommand implements Runnable {
 
   @Command(
       name = "add",
-      mixinStandardHelpOptions = true,
       description = "Make a peer a voter of a Raft group, as soon as its log has caught up.")
   int add(
       @Mixin ClientOptions mesh,
@@ -111,10 +105,7 @@ final class ConsensusCommand implements Runnable {
     return report(mesh, mesh.operator().add(group, peer));
   }
 
-  @Command(
-      name = "remove",
-      mixinStandardHelpOptions = true,
-      description = "Remove a peer from a Raft group.")
+  @Command(name = "remove", description = "Remove a peer from a Raft group.")
   int remove(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "GROUP", description = GROUP) String group,
@@ -124,7 +115,6 @@ final class ConsensusCommand implements Runnable {
 
   @Command(
       name = "evidence",
-      mixinStandardHelpOptions = true,
       description = "List the peers that were caught lying in pBFT. --json includes the proofs.")
   void evidence(@Mixin ClientOptions mesh) {
     List<Reply<GroupInfo.Evidence>> all = mesh.operator().evidence();

@@ -9,7 +9,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh drain}: keeps new tasks away from a peer. */
 @Command(
     name = "drain",
-    mixinStandardHelpOptions = true,
     description =
         "Keep new tasks and leaders away from a peer. It still finishes the tasks that it has.")
 final class DrainCommand implements Runnable {

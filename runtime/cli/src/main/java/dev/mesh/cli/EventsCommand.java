@@ -17,7 +17,6 @@ import picocli.CommandLine.Option;
 /** {@code mesh events}: prints the events that a peer has recorded. */
 @Command(
     name = "events",
-    mixinStandardHelpOptions = true,
     description =
         "Print the latest events that the peer has recorded: suspected and failed peers, new"
             + " leaders, and changes in the peer's ability to write.")

@@ -9,7 +9,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh forget}: continues without peers that will never return. */
 @Command(
     name = "forget",
-    mixinStandardHelpOptions = true,
     description = {
       "When a majority of the peers is lost for good, continue without them. Name all lost peers at"
           + " once.",

@@ -30,7 +30,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "kv",
-    mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "(get | put | cas | add | txn | delete | list | watch | usage)",
     subcommands = {KvListCommand.class, KvWatchCommand.class},
     description = {
@@ -53,7 +52,7 @@ final class KvCommand implements Runnable {
         "name an action: get, put, cas, add, txn, delete, list, watch or usage");
   }
 
-  @Command(name = "get", mixinStandardHelpOptions = true, description = "Print a value.")
+  @Command(name = "get", description = "Print a value.")
   void get(
       @Mixin ClientOptions mesh,
       @Mixin KvOptions memory,
@@ -84,7 +83,6 @@ final class KvCommand implements Runnable {
 
   @Command(
       name = "put",
-      mixinStandardHelpOptions = true,
       description = "Write a value, replace any old one, and print the new version.")
   void put(
       @Mixin ClientOptions mesh,
@@ -97,7 +95,6 @@ final class KvCommand implements Runnable {
 
   @Command(
       name = "cas",
-      mixinStandardHelpOptions = true,
       description = "Compare and set: write a value if the key has the expected version.")
   void compareAndSet(
       @Mixin ClientOptions mesh,
@@ -115,7 +112,6 @@ final class KvCommand implements Runnable {
 
   @Command(
       name = "add",
-      mixinStandardHelpOptions = true,
       description = "Add to a counter, and print the sum. A missing key counts as 0.")
   void add(
       @Mixin ClientOptions mesh,
@@ -128,7 +124,6 @@ final class KvCommand implements Runnable {
 
   @Command(
       name = "txn",
-      mixinStandardHelpOptions = true,
       description =
           "Make several writes at once if all comparisons hold, and print the new versions. Without --if, --put and --delete, read the transaction as JSON from standard input.")
   void transact(
@@ -166,7 +161,7 @@ final class KvCommand implements Runnable {
     return option == null ? Set.of() : option.entrySet();
   }
 
-  @Command(name = "delete", mixinStandardHelpOptions = true, description = "Delete a key.")
+  @Command(name = "delete", description = "Delete a key.")
   void delete(
       @Mixin ClientOptions mesh,
       @Mixin KvOptions memory,
@@ -186,7 +181,6 @@ final class KvCommand implements Runnable {
 
   @Command(
       name = "usage",
-      mixinStandardHelpOptions = true,
       description =
           "Print how full the namespace's Raft group is. It may store other" + " namespaces, too.")
   void usage(@Mixin ClientOptions mesh, @Mixin KvOptions memory) {

@@ -12,10 +12,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code mesh kv list}: lists the entries of a namespace. */
-@Command(
-    name = "list",
-    mixinStandardHelpOptions = true,
-    description = "List entries, ordered by key.")
+@Command(name = "list", description = "List entries, ordered by key.")
 final class KvListCommand implements Runnable {
   private static final int SHOWN_CHARS = 60;
 

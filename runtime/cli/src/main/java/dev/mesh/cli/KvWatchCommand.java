@@ -15,7 +15,6 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "watch",
-    mixinStandardHelpOptions = true,
     description =
         "Print the current entries, then their changes, until interrupted. Quick changes of one key are merged.")
 final class KvWatchCommand implements Runnable {

@@ -1,6 +1,5 @@
 package dev.mesh.cli;
 
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.client.RemoteMemory;
 import java.time.Duration;
 import java.util.Optional;
@@ -14,7 +13,6 @@ final class KvWriteOptions extends KvOptions {
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "Delete the entry after this time.")
   private Optional<Duration> ttl = Optional.empty();
 

@@ -2,7 +2,6 @@ package dev.mesh.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.client.ClientException;
@@ -20,7 +19,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh leave}: takes a peer out of the mesh for good. */
 @Command(
     name = "leave",
-    mixinStandardHelpOptions = true,
     description = {
       "Take a peer out of the mesh for good. Its replicas are copied to other peers, then the peer"
           + " stops.",
@@ -41,7 +39,6 @@ final class LeaveCommand implements Callable<Integer> {
       names = "--wait",
       paramLabel = "TIME",
       defaultValue = "10m",
-      converter = DurationConverter.class,
       description =
           "How long to wait until the peer has left (10m). A time-out does not cancel the leave.")
   private Duration wait;
@@ -55,22 +52,11 @@ final class LeaveCommand implements Callable<Integer> {
     if (!mesh.json()) {
       mesh.print(answer);
     }
-    boolean left = awaitLeft(client, id, answering);
+    boolean left = Pause.until(wait, POLL_MILLIS, () -> hasLeft(client, id, answering));
     mesh.print(
         ((ObjectNode) answer.json()).put("state", left ? "left" : "leaving"),
         id + (left ? " has left the mesh" : " has not left the mesh within " + wait));
     return left ? ExitCode.DONE : ExitCode.TIMED_OUT;
-  }
-
-  private boolean awaitLeft(RemoteOperator client, String id, String answering) {
-    long start = System.nanoTime();
-    while (System.nanoTime() - start < wait.toNanos()) {
-      if (hasLeft(client, id, answering)) {
-        return true;
-      }
-      Pause.millis(POLL_MILLIS);
-    }
-    return false;
   }
 
   /**

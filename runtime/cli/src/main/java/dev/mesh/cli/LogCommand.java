@@ -8,7 +8,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh log}: reads the Raft logs that a peer has on disk. */
 @Command(
     name = "log",
-    mixinStandardHelpOptions = true,
     description = "Read the Raft logs that a peer has on disk.",
     synopsisSubcommandLabel = "inspect",
     subcommands = LogInspectCommand.class)

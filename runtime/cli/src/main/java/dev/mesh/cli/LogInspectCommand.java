@@ -25,7 +25,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh log inspect}: prints and checks the Raft logs in a stopped peer's folder. */
 @Command(
     name = "inspect",
-    mixinStandardHelpOptions = true,
     description = {
       "Print and check the Raft logs in the data folder of a stopped peer. Changes nothing in the"
           + " folder.",

@@ -33,7 +33,9 @@ import dev.mesh.cli.task.TasksCommand;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Release;
 import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.DurationText;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -56,7 +58,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "mesh",
-    mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class,
     description = "Run tasks on a mesh of equal peers, without losing any task.",
     synopsisSubcommandLabel = "COMMAND",
@@ -166,10 +167,31 @@ public final class Main implements Runnable {
   static CommandLine commandLine(String... args) {
     CommandLine mesh = new CommandLine(new Main());
     commandsFor(args).forEach(mesh::addSubcommand);
+    addHelpOptions(mesh);
     return mesh.setExpandAtFiles(false)
+        .registerConverter(Duration.class, Main::parseDuration)
         .setColorScheme(CommandLine.Help.defaultColorScheme(Terminal.ansi()))
         .setParameterExceptionHandler(Main::reportWrongUsage)
         .setExecutionExceptionHandler(Main::reportFailure);
+  }
+
+  /** Gives a command, and all commands below it, the options --help and --version. */
+  private static void addHelpOptions(CommandLine command) {
+    if (!command.getCommandSpec().helpCommand()) {
+      // A mixin of its own: picocli takes the standard one for the first arguments of a method.
+      command
+          .getCommandSpec()
+          .addMixin("help", CommandSpec.create().mixinStandardHelpOptions(true));
+    }
+    command.getSubcommands().values().forEach(Main::addHelpOptions);
+  }
+
+  private static Duration parseDuration(String text) {
+    return DurationText.parse(text)
+        .orElseThrow(
+            () ->
+                new CommandLine.TypeConversionException(
+                    "'%s' is not a duration like 30s, 1m30s or PT30S".formatted(text)));
   }
 
   @Override

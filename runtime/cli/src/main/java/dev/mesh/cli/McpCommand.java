@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.InputLine;
 import dev.mesh.client.ClientException;
@@ -30,7 +29,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "mcp",
-    mixinStandardHelpOptions = true,
     description =
         "Serve an AI agent on standard input and output, using the Model Context Protocol.")
 final class McpCommand implements Callable<Integer> {
@@ -69,7 +67,6 @@ final class McpCommand implements Callable<Integer> {
   @Option(
       names = "--lease",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       defaultValue = "10m",
       description =
           "How long the agent keeps its tasks after its last call: 2s to 10m (${DEFAULT-VALUE}).")

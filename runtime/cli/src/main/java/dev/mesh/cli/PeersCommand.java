@@ -12,10 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** {@code mesh peers}: lists the peers. */
-@Command(
-    name = "peers",
-    mixinStandardHelpOptions = true,
-    description = "List the peers, as the answering peer sees them.")
+@Command(name = "peers", description = "List the peers, as the answering peer sees them.")
 final class PeersCommand implements Runnable {
   @Mixin private ClientOptions mesh;
 

@@ -43,7 +43,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "status",
-    mixinStandardHelpOptions = true,
     description = {
       "Report whether the mesh works, what is wrong and how to fix it, and whether one more peer"
           + " can safely be stopped.",

@@ -18,10 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** {@code mesh up}: runs one peer in this process until a signal stops it. */
-@Command(
-    name = "up",
-    mixinStandardHelpOptions = true,
-    description = "Start a peer. It runs until Ctrl-C or a TERM signal.")
+@Command(name = "up", description = "Start a peer. It runs until Ctrl-C or a TERM signal.")
 public class UpCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private PeerOptions peer;

@@ -198,6 +198,15 @@ public final class RemoteMemory {
         MISMATCH, () -> write(key, value, options, Map.of("If-Match", "*")));
   }
 
+  /**
+   * Writes a key that nobody else writes. Unlike other writes, this one is repeated if its answer
+   * is lost.
+   */
+  @API(status = API.Status.INTERNAL)
+  public void putOwn(String key, byte[] value, Duration ttl) {
+    client.put(path(key) + "?ttl=" + ttl, value);
+  }
+
   private long write(String key, byte[] value, Options options, Map<String, String> condition) {
     StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
     options.ttl().ifPresent(it -> query.add("ttl=" + it));

@@ -187,7 +187,7 @@ final class BacklogRun {
         : Stream.of(children).mapToLong(BacklogRun::bytesIn).sum();
   }
 
-  private static double secondsSince(long startNanos) {
+  static double secondsSince(long startNanos) {
     return (System.nanoTime() - startNanos) / 1e9;
   }
 }

@@ -1,9 +1,10 @@
 package dev.mesh.cli.bench;
 
+import static dev.mesh.cli.client.CliException.checkRange;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.Folders;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -18,7 +19,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "backlog",
-    mixinStandardHelpOptions = true,
     description = "Measure three peers with 512 MiB of heap each, while many tasks wait.")
 public final class BenchBacklogCommand implements Callable<Integer> {
   private static final int MAX_TASKS = 1_000_000_000;
@@ -50,12 +50,12 @@ public final class BenchBacklogCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    sizes.forEach(size -> BenchOptions.checkRange(spec, "--tasks", size, 1, MAX_TASKS));
-    BenchOptions.checkRange(spec, "--payload", payload, 1, BenchOptions.MAX_PAYLOAD);
+    sizes.forEach(size -> checkRange(spec, "--tasks", size, 1, MAX_TASKS));
+    checkRange(spec, "--payload", payload, 1, BenchOptions.MAX_PAYLOAD);
     String backlog = sleeping ? "SLEEPING" : "TOMORROW";
     try (BenchMesh mesh =
         new BenchMesh(
-            new BenchMesh.Peers(Folders.createTemporary("bench"), BenchMesh.REPLICAS, "-Xmx512m"),
+            new BenchMesh.Peers(BenchMesh.REPLICAS, "-Xmx512m"),
             false,
             "",
             "--task-steps=0",

@@ -9,7 +9,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh bench}: measures parts of the mesh on this machine, always with new data. */
 @Command(
     name = "bench",
-    mixinStandardHelpOptions = true,
     description = "Measure a part of the mesh on this machine.",
     synopsisSubcommandLabel =
         "(journal | raft | pbft | tasks | backlog | locks | memory | restart | gossip)",

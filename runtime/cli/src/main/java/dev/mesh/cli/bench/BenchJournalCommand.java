@@ -2,7 +2,6 @@ package dev.mesh.cli.bench;
 
 import dev.mesh.cli.bench.load.Counted;
 import dev.mesh.cli.bench.load.JournalBench;
-import dev.mesh.cli.bench.load.Latencies;
 import dev.mesh.cli.bench.load.NoHttpOption;
 import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.Console;
@@ -22,7 +21,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh bench journal}: measures persistent actors on the local journal. */
 @Command(
     name = "journal",
-    mixinStandardHelpOptions = true,
     description = "Measure persistent actors on the local journal, each with one event in flight.")
 public final class BenchJournalCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
@@ -36,7 +34,7 @@ public final class BenchJournalCommand implements Callable<Integer> {
     try {
       BenchReport report =
           new BenchReport(Console.of(spec), "journal", false, options, "fsync on one disk");
-      Counted first = counted(run(folder, SteadyRun.FIRST));
+      Counted first = run(folder, SteadyRun.FIRST).counted();
       report.printFirst(first);
       Duration warmUp = options.warmUp.orElse(SteadyRun.FIRST);
       if (!warmUp.equals(SteadyRun.FIRST)) {
@@ -47,7 +45,7 @@ public final class BenchJournalCommand implements Callable<Integer> {
       long busy = processorNanos() - busyBefore;
       report.print(
           new SteadyRun.Outcome(
-              new SteadyRun.WarmUp(first, warmUp), counted(result), 0, costs(result, busy)));
+              new SteadyRun.WarmUp(first, warmUp), result.counted(), 0, costs(result, busy)));
       return ExitCode.DONE;
     } finally {
       Folders.delete(folder);
@@ -55,19 +53,15 @@ public final class BenchJournalCommand implements Callable<Integer> {
   }
 
   private JournalBench.Result run(Path folder, Duration duration) {
-    return JournalBench.run(folder, options.outstanding, options.payload, duration);
-  }
-
-  private static Counted counted(JournalBench.Result result) {
-    return new Counted(
-        result.operations(), 0, 0, result.seconds(), Latencies.of(result.latencies()));
+    return JournalBench.run(
+        folder, new JournalBench.Load(options.outstanding, options.payload, duration));
   }
 
   private static Map<String, Double> costs(JournalBench.Result result, long busyNanos) {
     Map<String, Double> costs = new LinkedHashMap<>();
-    costs.put("fsyncsPerSecond", result.syncs() / result.seconds());
-    costs.put("eventsPerFsync", (double) result.operations() / result.syncs());
-    costs.put("cpuMicrosPerOp", busyNanos / 1e3 / result.operations());
+    costs.put("fsyncsPerSecond", result.syncs() / result.counted().seconds());
+    costs.put("eventsPerFsync", (double) result.counted().operations() / result.syncs());
+    costs.put("cpuMicrosPerOp", busyNanos / 1e3 / result.counted().operations());
     return costs;
   }
 

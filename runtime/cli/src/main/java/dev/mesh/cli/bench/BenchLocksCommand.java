@@ -16,7 +16,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "locks",
-    mixinStandardHelpOptions = true,
     description =
         "Measure how often sessions can acquire and release a lock, with three peers on this"
             + " machine.")

@@ -1,5 +1,7 @@
 package dev.mesh.cli.bench;
 
+import static dev.mesh.cli.client.CliException.checkRange;
+
 import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.Console;
 import java.util.List;
@@ -13,7 +15,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh bench memory}: measures the writes to the shared memory of three peers. */
 @Command(
     name = "memory",
-    mixinStandardHelpOptions = true,
     description =
         "Measure the writes per second to the shared memory of three peers on this machine.")
 public final class BenchMemoryCommand implements Callable<Integer> {
@@ -42,7 +43,7 @@ public final class BenchMemoryCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     options.check(spec);
-    BenchOptions.checkRange(spec, "--payload", options.payload, 1, BenchOptions.MAX_PAYLOAD);
+    checkRange(spec, "--payload", options.payload, 1, BenchOptions.MAX_PAYLOAD);
     String durability = "value on disk at a majority of " + BenchMesh.REPLICAS;
     BenchReport report = new BenchReport(Console.of(spec), "memory", http, options, durability);
     if (http) {

@@ -28,7 +28,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.stream.IntStream;
 
 /**
@@ -48,14 +47,19 @@ final class BenchMesh implements AutoCloseable {
    * Turns the execution log off, because logging a task's start costs as much as running a small
    * task.
    */
-  static final String NO_EXECUTION_LOG = "mesh.tasks.execution-log = \"\"\n";
+  private static final String NO_EXECUTION_LOG = "mesh.tasks.execution-log = \"\"\n";
 
   /**
    * The processes of a mesh.
    *
    * @param folder the folder for their files, which {@link #close} deletes
    */
-  record Peers(Path folder, int count, String javaOptions) {}
+  record Peers(Path folder, int count, String javaOptions) {
+    /** Describes peers in a new temporary folder. */
+    Peers(int count, String javaOptions) {
+      this(Folders.createTemporary("bench"), count, javaOptions);
+    }
+  }
 
   /** Each peer writes the port of its {@link BenchServer} to a file in this folder. */
   private final Path ports;
@@ -70,31 +74,37 @@ final class BenchMesh implements AutoCloseable {
    * @param options further options of each peer
    */
   BenchMesh(boolean secure, String settings, String... options) {
-    this(new Peers(Folders.createTemporary("bench"), REPLICAS, ""), secure, settings, options);
+    this(new Peers(REPLICAS, ""), secure, settings, options);
   }
 
   /** Prepares any number of peers. */
   BenchMesh(Peers peers, boolean secure, String settings, String... options) {
-    Path folder = peers.folder();
-    ports = folder.resolve("ports");
+    ports = peers.folder().resolve("ports");
     Folders.create(ports);
     List<String> command = new ArrayList<>();
     Collections.addAll(command, LocalMesh.launcher(), "bench", "peer", "--ports", ports.toString());
     Collections.addAll(command, options);
-    Optional<Path> keys = secure ? Optional.of(makeKeys(folder)) : Optional.empty();
-    keys.ifPresent(file -> command.add("--secure=" + file));
-    mesh =
+    mesh = prepare(command, peers, secure, settings);
+  }
+
+  /** Prepares peers that run {@code command} without an execution log. A signal stops them. */
+  static LocalMesh prepare(List<String> command, Peers peers, boolean secure, String settings) {
+    Optional<Path> keys = secure ? Optional.of(makeKeys(peers.folder())) : Optional.empty();
+    List<String> words = new ArrayList<>(command);
+    keys.ifPresent(file -> words.add("--secure=" + file));
+    LocalMesh mesh =
         new LocalMesh(
-            command,
+            words,
             peers.javaOptions(),
-            folder,
+            peers.folder(),
             peers.count(),
             NO_EXECUTION_LOG + settings,
             keys.map(Credentials::of).orElse(Credentials.NONE));
     mesh.onSignal(mesh::stop);
+    return mesh;
   }
 
-  static Path makeKeys(Path folder) {
+  private static Path makeKeys(Path folder) {
     KeyFolder keys = new KeyFolder(folder);
     try {
       keys.init();
@@ -106,8 +116,7 @@ final class BenchMesh implements AutoCloseable {
   }
 
   void start() {
-    mesh.startAll();
-    mesh.awaitReady(READY_TIMEOUT);
+    mesh.startAll(READY_TIMEOUT);
   }
 
   /** Starts a killed peer again, with its old data, and waits until it serves the counter. */
@@ -120,15 +129,10 @@ final class BenchMesh implements AutoCloseable {
 
   /** Waits until the server of a peer runs, and returns its port. */
   int awaitPort(int peer) {
-    long start = System.nanoTime();
-    while (port(peer).isEmpty()) {
-      if (System.nanoTime() - start > READY_TIMEOUT.toNanos()) {
-        throw new CliException(
-            ExitCode.TIMED_OUT, mesh.name(peer) + " did not serve within " + READY_TIMEOUT);
-      }
-      Pause.millis(POLL_MILLIS);
-    }
-    return port(peer).getAsInt();
+    return Pause.untilFound(READY_TIMEOUT, POLL_MILLIS, () -> port(peer))
+        .orElseThrow(
+            () ->
+                CliException.timedOut(mesh.name(peer) + " did not serve within " + READY_TIMEOUT));
   }
 
   /** Returns the ports of all peers, beginning with a peer that carries out requests. */
@@ -184,26 +188,20 @@ final class BenchMesh implements AutoCloseable {
    * leader.
    */
   int awaitServingPeer() {
-    long start = System.nanoTime();
-    while (System.nanoTime() - start < READY_TIMEOUT.toNanos()) {
-      for (int peer = 0; peer < mesh.size(); peer++) {
-        if (canCommit(peer)) {
-          return peer;
-        }
-      }
-      Pause.millis(POLL_MILLIS);
-    }
-    throw new CliException(
-        ExitCode.TIMED_OUT, "the group elected no leader within " + READY_TIMEOUT);
+    return Pause.untilFound(
+            READY_TIMEOUT,
+            POLL_MILLIS,
+            () -> IntStream.range(0, mesh.size()).boxed().filter(this::canCommit).findFirst())
+        .orElseThrow(
+            () -> CliException.timedOut("the group elected no leader within " + READY_TIMEOUT));
   }
 
   private boolean canCommit(int peer) {
-    OptionalInt port = port(peer);
-    return port.isPresent() && send(port.getAsInt(), new byte[1]) > 0;
+    return port(peer).filter(port -> send(port, new byte[1]) > 0).isPresent();
   }
 
   /** Returns the port of a peer's server; empty until the server runs. */
-  OptionalInt port(int peer) {
+  Optional<Integer> port(int peer) {
     return readPort(ports.resolve(mesh.name(peer)));
   }
 
@@ -213,11 +211,11 @@ final class BenchMesh implements AutoCloseable {
     return readPort(ports.resolve(mesh.name(peer) + Backlog.PORT_SUFFIX)).orElseThrow();
   }
 
-  private static OptionalInt readPort(Path file) {
+  private static Optional<Integer> readPort(Path file) {
     try {
       return Files.exists(file)
-          ? OptionalInt.of(Integer.parseInt(Files.readString(file)))
-          : OptionalInt.empty();
+          ? Optional.of(Integer.valueOf(Files.readString(file)))
+          : Optional.empty();
     } catch (IOException e) {
       throw new CliException(
           ExitCode.FAILED, "cannot read %s: %s".formatted(file, Failures.describe(e)));
@@ -257,7 +255,6 @@ final class BenchMesh implements AutoCloseable {
 
   @Override
   public void close() {
-    mesh.killAll();
-    mesh.delete();
+    mesh.close();
   }
 }

@@ -1,7 +1,8 @@
 package dev.mesh.cli.bench;
 
+import static dev.mesh.cli.client.CliException.checkRange;
+
 import dev.mesh.cli.bench.load.SteadyRun;
-import dev.mesh.cli.client.DurationConverter;
 import java.time.Duration;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
@@ -39,7 +40,6 @@ final class BenchOptions {
   @Option(
       names = "--warm-up",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description =
           "How long to warm up, 10s to 10m (until the results stop improving; at most 2m, or 30s"
               + " over HTTP).")
@@ -70,12 +70,5 @@ final class BenchOptions {
 
   Duration duration() {
     return Duration.ofSeconds(seconds);
-  }
-
-  static void checkRange(CommandSpec spec, String option, int value, int min, int max) {
-    if (value < min || value > max) {
-      throw new ParameterException(
-          spec.commandLine(), "%s %d is not in %d to %d".formatted(option, value, min, max));
-    }
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh.cli.bench;
 
+import static dev.mesh.cli.client.CliException.checkRange;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -47,7 +49,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "pbft",
-    mixinStandardHelpOptions = true,
     description =
         "Measure the signed requests per second of a pBFT group with four peers on this machine.")
 public final class BenchPbftCommand implements Callable<Integer> {
@@ -69,7 +70,7 @@ public final class BenchPbftCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     options.check(spec);
-    BenchOptions.checkRange(spec, "--payload", options.payload, 1, Limits.MAX_COMMAND_BYTES);
+    checkRange(spec, "--payload", options.payload, 1, Limits.MAX_COMMAND_BYTES);
     Path folder = Folders.createTemporary("bench");
     Path list = folder.resolve("trust-list");
     Config shared = ConfigFactory.parseMap(Map.of("mesh.pbft.trust-list", list.toString()));

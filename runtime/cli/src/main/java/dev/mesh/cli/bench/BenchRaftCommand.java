@@ -23,7 +23,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "raft",
-    mixinStandardHelpOptions = true,
     description =
         "Measure the commands per second of a Raft group with three peers on this machine.")
 public final class BenchRaftCommand implements Callable<Integer> {

@@ -1,11 +1,14 @@
 package dev.mesh.cli.bench;
 
+import static dev.mesh.cli.bench.BacklogRun.secondsSince;
+import static dev.mesh.cli.bench.BenchMesh.READY_TIMEOUT;
+import static dev.mesh.cli.client.PlainText.format;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.bench.load.NoHttpOption;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
@@ -32,11 +35,9 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "restart",
-    mixinStandardHelpOptions = true,
     description = "Measure the longest delay of a request during a rolling restart.")
 public final class BenchRestartCommand implements Callable<Integer> {
   private static final int PEERS = 3;
-  private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
   private static final long POLL_MILLIS = 200;
   private static final double MILLIS_PER_SECOND = 1e3;
 
@@ -53,7 +54,6 @@ public final class BenchRestartCommand implements Callable<Integer> {
       names = "--warm-up",
       paramLabel = "TIME",
       defaultValue = "10s",
-      converter = DurationConverter.class,
       description = "How long the clients work before the first restart (10s).")
   private Duration warmUp;
 
@@ -69,8 +69,7 @@ public final class BenchRestartCommand implements Callable<Integer> {
         new LocalMesh(LocalMesh.upCommand(), "", Folders.createTemporary("bench"), PEERS, "");
     mesh.onSignal(mesh::killAll);
     try {
-      mesh.startAll();
-      mesh.awaitReady(READY_TIMEOUT);
+      mesh.startAll(READY_TIMEOUT);
       measure(mesh);
     } finally {
       mesh.killAll();
@@ -119,18 +118,11 @@ public final class BenchRestartCommand implements Callable<Integer> {
   private record Restart(String peer, int exitCode, double stopSeconds, double startSeconds) {}
 
   private static void awaitSafe(MeshClient client) {
-    long start = System.nanoTime();
-    while (!new RemoteOperator(client).status().value().findings().safeToStopOne()) {
-      if (System.nanoTime() - start > READY_TIMEOUT.toNanos()) {
-        throw new CliException(
-            ExitCode.TIMED_OUT, "it was not safe to stop a peer within " + READY_TIMEOUT);
-      }
-      Pause.millis(POLL_MILLIS);
+    RemoteOperator operator = new RemoteOperator(client);
+    if (!Pause.until(
+        READY_TIMEOUT, POLL_MILLIS, () -> operator.status().value().findings().safeToStopOne())) {
+      throw CliException.timedOut("it was not safe to stop a peer within " + READY_TIMEOUT);
     }
-  }
-
-  private static double secondsSince(long startNanos) {
-    return (System.nanoTime() - startNanos) / 1e9;
   }
 
   private void print(Restart restart, RestartLoad load) {
@@ -167,9 +159,5 @@ public final class BenchRestartCommand implements Callable<Integer> {
                   restart.startSeconds(),
                   text));
     }
-  }
-
-  private static String format(String format, Object... values) {
-    return String.format(Locale.ROOT, format, values);
   }
 }

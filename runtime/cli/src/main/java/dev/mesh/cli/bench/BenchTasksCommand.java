@@ -1,5 +1,7 @@
 package dev.mesh.cli.bench;
 
+import static dev.mesh.cli.client.CliException.checkRange;
+
 import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
@@ -26,7 +28,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "tasks",
-    mixinStandardHelpOptions = true,
     description = "Measure the tasks per second of three peers on this machine.")
 public final class BenchTasksCommand implements Callable<Integer> {
   private static final int PEERS = 3;
@@ -103,21 +104,16 @@ public final class BenchTasksCommand implements Callable<Integer> {
               .formatted(http ? "--http" : "--warm-up"));
     }
     String fast = LocalMesh.projectFolder().resolve("config/fast.conf").toString();
-    LocalMesh mesh =
+    try (LocalMesh mesh =
         new LocalMesh(
             LocalMesh.upCommand(),
             "",
             Folders.createTemporary("bench"),
             PEERS,
-            SETTINGS.formatted(fast, SLOTS));
-    mesh.onSignal(mesh::stop);
-    try {
-      mesh.startAll();
-      mesh.awaitReady(BenchMesh.READY_TIMEOUT);
+            SETTINGS.formatted(fast, SLOTS))) {
+      mesh.onSignal(mesh::stop);
+      mesh.startAll(BenchMesh.READY_TIMEOUT);
       return measure(mesh);
-    } finally {
-      mesh.killAll();
-      mesh.delete();
     }
   }
 
@@ -128,9 +124,9 @@ public final class BenchTasksCommand implements Callable<Integer> {
   /** Measures the rate of tasks that run at all peers. */
   private int measureRate() {
     options.check(spec);
-    BenchOptions.checkRange(spec, "--steps", steps, 0, Steps.MAX);
-    BenchOptions.checkRange(spec, "--peers", peers.orElse(PEERS), PEERS, MAX_PEERS);
-    BenchOptions.checkRange(spec, "--ledgers", ledgers.orElse(1), 1, LedgerId.MAX_COUNT);
+    checkRange(spec, "--steps", steps, 0, Steps.MAX);
+    checkRange(spec, "--peers", peers.orElse(PEERS), PEERS, MAX_PEERS);
+    checkRange(spec, "--ledgers", ledgers.orElse(1), 1, LedgerId.MAX_COUNT);
     if (http && steps > 0) {
       throw CliException.wrongUsage(
           "--http runs echo tasks, which have no steps; leave out --http or --steps " + steps);
@@ -148,7 +144,7 @@ public final class BenchTasksCommand implements Callable<Integer> {
             .formatted(ledgers.orElse(1), BenchMesh.REPLICAS);
     try (BenchMesh mesh =
         new BenchMesh(
-            new BenchMesh.Peers(Folders.createTemporary("bench"), peers.orElse(PEERS), ""),
+            new BenchMesh.Peers(peers.orElse(PEERS), ""),
             secure,
             settings,
             "--task-steps",

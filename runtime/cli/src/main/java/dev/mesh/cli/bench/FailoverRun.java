@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
@@ -106,14 +107,10 @@ final class FailoverRun {
   private List<String> submit() {
     List<Task> tasks = new ArrayList<>();
     for (int i = 0; i < TASKS; i++) {
-      tasks.add(task("failover-%d-%d".formatted(run, i), "sleep", TASK_TIME));
+      tasks.add(Task.of("sleep").id("failover-%d-%d".formatted(run, i)).payload(TASK_TIME));
     }
     client.submitAll(tasks);
     return tasks.stream().map(Task::id).toList();
-  }
-
-  private static Task task(String id, String kind, String payload) {
-    return Task.of(kind).id(id).payload(payload);
   }
 
   /** Waits until all tasks run, and returns the ids of the tasks on the peer that will fail. */
@@ -154,21 +151,13 @@ final class FailoverRun {
 
   /** Returns each task as it was when it had reached the goal. */
   private List<TaskView> awaitEach(List<String> ids, Predicate<TaskView> goal) {
-    List<TaskView> reached = new ArrayList<>();
-    long start = System.nanoTime();
-    for (String id : ids) {
-      TaskView task = client.task(id);
-      while (!goal.test(task)) {
-        if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-          throw new CliException(
-              ExitCode.TIMED_OUT, "task %s took longer than %s".formatted(id, TIMEOUT));
-        }
-        Pause.millis(POLL_MILLIS);
-        task = client.task(id);
-      }
-      reached.add(task);
-    }
-    return reached;
+    return ids.stream().map(id -> await(id, goal)).toList();
+  }
+
+  private TaskView await(String id, Predicate<TaskView> goal) {
+    return Pause.untilFound(TIMEOUT, POLL_MILLIS, () -> Optional.of(client.task(id)).filter(goal))
+        .orElseThrow(
+            () -> CliException.timedOut("task %s took longer than %s".formatted(id, TIMEOUT)));
   }
 
   /** Submits small tasks while {@code loading} is true. Ignores refusals. */
@@ -176,7 +165,7 @@ final class FailoverRun {
     for (int batch = 0; loading.get(); batch++) {
       List<Task> tasks = new ArrayList<>();
       for (int i = 0; i < LOAD_BATCH; i++) {
-        tasks.add(task("load-%d-%d-%d".formatted(run, batch, i), "echo", "load"));
+        tasks.add(Task.of("echo").id("load-%d-%d-%d".formatted(run, batch, i)).payload("load"));
       }
       try {
         client.submitAll(tasks);

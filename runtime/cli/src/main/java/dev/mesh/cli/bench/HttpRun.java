@@ -5,15 +5,10 @@ import dev.mesh.cli.bench.load.HttpScript;
 import dev.mesh.cli.bench.load.SteadyRun;
 import dev.mesh.cli.bench.load.SteadyRun.Outcome;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
-import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -48,38 +43,22 @@ final class HttpRun {
    * @param print prints the outcome
    */
   int measure(IntFunction<HttpScript> scripts, Consumer<Outcome> print) {
-    Path folder = Folders.createTemporary("bench");
-    List<String> command = new ArrayList<>(LocalMesh.upCommand());
-    Optional<Path> keys = secure ? Optional.of(BenchMesh.makeKeys(folder)) : Optional.empty();
-    keys.ifPresent(file -> command.add("--secure=" + file));
-    Credentials credentials = keys.map(Credentials::of).orElse(Credentials.NONE);
-    LocalMesh mesh =
-        new LocalMesh(
-            command, "", folder, BenchMesh.REPLICAS, BenchMesh.NO_EXECUTION_LOG, credentials);
-    mesh.onSignal(mesh::stop);
-    try {
-      mesh.startAll();
-      mesh.awaitReady(BenchMesh.READY_TIMEOUT);
-      return load(mesh, credentials, scripts, print);
-    } finally {
-      mesh.killAll();
-      mesh.delete();
+    BenchMesh.Peers peers = new BenchMesh.Peers(BenchMesh.REPLICAS, "");
+    try (LocalMesh mesh = BenchMesh.prepare(LocalMesh.upCommand(), peers, secure, "")) {
+      mesh.startAll(BenchMesh.READY_TIMEOUT);
+      return load(mesh, scripts, print);
     }
   }
 
-  private int load(
-      LocalMesh mesh,
-      Credentials credentials,
-      IntFunction<HttpScript> scripts,
-      Consumer<Outcome> print) {
+  private int load(LocalMesh mesh, IntFunction<HttpScript> scripts, Consumer<Outcome> print) {
     BenchOptions options = report.options();
     List<MeshClient> peers =
         mesh.urls().stream()
-            .map(url -> new MeshClient(List.of(url), credentials, Duration.ZERO))
+            .map(url -> new MeshClient(List.of(url), mesh.credentials(), Duration.ZERO))
             .toList();
     SteadyRun.Usage usage = new SteadyRun.Usage(mesh::processorTimes, () -> syncs(peers));
     List<HttpScript> clients = IntStream.range(0, options.outstanding).mapToObj(scripts).toList();
-    HttpLoad load = new HttpLoad(mesh.urls(), credentials.tls(), clients, DEADLINE);
+    HttpLoad load = new HttpLoad(mesh.urls(), mesh.credentials().tls(), clients, DEADLINE);
     try {
       Outcome outcome =
           new SteadyRun(load, usage)

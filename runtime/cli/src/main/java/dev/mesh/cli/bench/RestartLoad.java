@@ -1,12 +1,12 @@
 package dev.mesh.cli.bench;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
-import dev.mesh.client.TaskCalls;
+import dev.mesh.client.RemoteMemory;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.task.Task;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -53,7 +53,7 @@ final class RestartLoad implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private final AtomicBoolean ended = new AtomicBoolean();
   private final AtomicLong numbers = new AtomicLong();
-  private volatile MeshClient client;
+  private volatile RemoteMesh mesh;
 
   RestartLoad(List<URI> peers) {
     useOnly(peers);
@@ -61,7 +61,7 @@ final class RestartLoad implements AutoCloseable {
 
   /** Sends all following operations to these peers only. */
   void useOnly(List<URI> peers) {
-    client = new MeshClient(peers, Credentials.NONE, RETRY_TIMEOUT);
+    mesh = new RemoteMesh(new MeshClient(peers, Credentials.NONE, RETRY_TIMEOUT));
   }
 
   void start() {
@@ -90,16 +90,14 @@ final class RestartLoad implements AutoCloseable {
   }
 
   private void operate(Kind kind, long number) {
-    MeshClient current = client;
-    String path = "/v1/memory/bench-" + number % NAMESPACES + "/key";
+    RemoteMesh current = mesh;
+    RemoteMemory memory = current.memory("bench-" + number % NAMESPACES);
     switch (kind) {
-      case WRITE -> current.write("PUT", path, Map.of(), "value".getBytes(StandardCharsets.UTF_8));
-      case READ -> current.get("/v1/memory/bench-" + number % NAMESPACES + "?limit=1");
+      case WRITE -> memory.put("key", "value".getBytes(StandardCharsets.UTF_8));
+      case READ -> memory.list("", "", 1);
       case TASK -> {
-        String id = "restart-" + number;
-        ObjectNode task = Console.MAPPER.createObjectNode().put("id", id).put("kind", "echo");
-        current.post("/v1/tasks", task.put("payload", "hello"));
-        while (!new TaskCalls(current).await(id, RETRY_TIMEOUT).value().status().terminal()) {
+        String id = current.submit(Task.of("echo").id("restart-" + number).payload("hello"));
+        while (!current.await(id, RETRY_TIMEOUT).status().terminal()) {
           Pause.millis(PAUSE_MILLIS);
         }
       }

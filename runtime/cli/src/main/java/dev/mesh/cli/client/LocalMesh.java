@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * own, and one folder holds all their files. Not thread-safe, but any thread may call {@link #stop}
  * at any time.
  */
-public final class LocalMesh {
+public final class LocalMesh implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
   private static final long POLL_MILLIS = 100;
   private static final int TAIL_LINES = 15;
@@ -34,6 +34,7 @@ public final class LocalMesh {
   private final String javaOptions;
   private final Path folder;
   private final String settings;
+  private final Credentials credentials;
   private final List<Member> members;
   private final List<Process> started = new ArrayList<>();
   private boolean stopped;
@@ -67,6 +68,7 @@ public final class LocalMesh {
     this.javaOptions = javaOptions;
     this.folder = folder;
     this.settings = settings;
+    this.credentials = credentials;
     List<Integer> ports = Stream.generate(Ports::free).limit(2L * count).toList();
     this.members =
         IntStream.range(0, count)
@@ -100,6 +102,10 @@ public final class LocalMesh {
     return value;
   }
 
+  public Credentials credentials() {
+    return credentials;
+  }
+
   public int size() {
     return members.size();
   }
@@ -121,10 +127,12 @@ public final class LocalMesh {
     onSignal = Optional.of(new OnSignal(action));
   }
 
-  public void startAll() {
+  /** Starts all peers, and waits until they are ready. */
+  public void startAll(Duration limit) {
     for (int i = 0; i < members.size(); i++) {
       start(i);
     }
+    awaitReady(limit);
   }
 
   /** Starts or restarts a peer. Each peer always uses the same folder and ports. */
@@ -287,6 +295,13 @@ public final class LocalMesh {
   /** Deletes the folder with all the peers' files. */
   public void delete() {
     Folders.delete(folder);
+  }
+
+  /** Kills the peers and deletes their files. */
+  @Override
+  public void close() {
+    killAll();
+    delete();
   }
 
   private List<String> seeds() {

@@ -1,5 +1,10 @@
 package dev.mesh.cli.client;
 
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
 /** Lets a command wait. */
 public final class Pause {
   private Pause() {}
@@ -11,6 +16,26 @@ public final class Pause {
     } catch (InterruptedException e) {
       throw interrupted();
     }
+  }
+
+  /**
+   * Looks again and again, with pauses, until a look finds something or {@code limit} has passed.
+   */
+  public static <T> Optional<T> untilFound(
+      Duration limit, long pauseMillis, Supplier<Optional<T>> look) {
+    for (long start = System.nanoTime(); ; millis(pauseMillis)) {
+      Optional<T> found = look.get();
+      if (found.isPresent() || System.nanoTime() - start >= limit.toNanos()) {
+        return found;
+      }
+    }
+  }
+
+  /** Waits for a condition, and returns whether it holds. */
+  public static boolean until(Duration limit, long pauseMillis, BooleanSupplier condition) {
+    return untilFound(
+            limit, pauseMillis, () -> Optional.of(condition.getAsBoolean()).filter(holds -> holds))
+        .isPresent();
   }
 
   /** Restores the thread's interrupt flag, and returns the exception that ends the command. */

@@ -1,6 +1,7 @@
 package dev.mesh.cli.client;
 
 import java.util.HexFormat;
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
@@ -32,5 +33,10 @@ public final class PlainText {
     return unsafe
         .matcher(text)
         .replaceAll(it -> "\\\\u" + HexFormat.of().toHexDigits(it.group().charAt(0)));
+  }
+
+  /** Formats numbers in the same way in every locale. */
+  public static String format(String format, Object... values) {
+    return String.format(Locale.ROOT, format, values);
   }
 }

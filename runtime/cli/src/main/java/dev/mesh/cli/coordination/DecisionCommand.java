@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Table;
 import dev.mesh.client.RemoteDecisions;
@@ -27,7 +26,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh decision}: shows one decision, or lists all. */
 @Command(
     name = "decision",
-    mixinStandardHelpOptions = true,
     description = "Show a decision with its votes. Without an id, list the decisions.")
 public final class DecisionCommand implements Callable<Integer> {
   private static final Duration LONGEST_REQUEST = Duration.ofSeconds(30);
@@ -40,7 +38,6 @@ public final class DecisionCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description =
           "Wait for the outcome. Exit codes: 0 approved, 1 rejected or expired, 4 still open.")
   private Duration wait;

@@ -2,7 +2,6 @@ package dev.mesh.cli.coordination;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.OnSignal;
 import dev.mesh.cli.client.Pause;
@@ -31,7 +30,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh lock}: runs a command while holding a lock. */
 @Command(
     name = "lock",
-    mixinStandardHelpOptions = true,
     customSynopsis = "mesh lock [--shared | --permits=N] [--wait=DURATION] NAME -- CMD ARG...",
     description =
         "Run a command while holding a lock, and return its exit code. The command gets the fencing"
@@ -77,7 +75,6 @@ public final class LockCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description =
           "Fail if the lock is not acquired within this time. Default: wait until the lock is"
               + " free.")
@@ -86,7 +83,6 @@ public final class LockCommand implements Callable<Integer> {
   @Option(
       names = "--timeout",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description =
           "How long the lock stays held after this process is killed or disconnected: 2s to 10m."
               + " Default: the peer's mesh.locks.session-timeout (6s).")

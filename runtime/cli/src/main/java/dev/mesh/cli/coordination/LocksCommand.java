@@ -15,7 +15,6 @@ import picocli.CommandLine.Mixin;
 /** {@code mesh locks}: lists the locks in use. */
 @Command(
     name = "locks",
-    mixinStandardHelpOptions = true,
     description = "List the locks in use: who holds or waits for them, and since when.")
 public final class LocksCommand implements Runnable {
   @Mixin private ClientOptions mesh;

@@ -16,7 +16,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh propose}: puts a question to the vote. */
 @Command(
     name = "propose",
-    mixinStandardHelpOptions = true,
     description =
         "Put a question to the vote of peers or agents, and print the id of the decision.")
 public final class ProposeCommand implements Runnable {

@@ -13,10 +13,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code mesh vote}: casts one vote. */
-@Command(
-    name = "vote",
-    mixinStandardHelpOptions = true,
-    description = "Vote on a decision. A vote cannot be changed.")
+@Command(name = "vote", description = "Vote on a decision. A vote cannot be changed.")
 public final class VoteCommand implements Runnable {
   @Mixin private ClientOptions mesh;
 

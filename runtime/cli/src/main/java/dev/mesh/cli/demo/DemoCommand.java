@@ -1,5 +1,7 @@
 package dev.mesh.cli.demo;
 
+import static dev.mesh.cli.client.CliException.checkRange;
+
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
@@ -24,7 +26,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh demo}: runs a real job on a mesh on this machine, and checks the results. */
 @Command(
     name = "demo",
-    mixinStandardHelpOptions = true,
     description =
         "Start several peers on this machine, let them hash every file below a folder and count its"
             + " words, check the results against a local computation, and stop the peers.")
@@ -70,9 +71,7 @@ public final class DemoCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    if (peers < 1 || peers > MAX_PEERS) {
-      throw wrongUsage("--peers %d is not in 1 to %d".formatted(peers, MAX_PEERS));
-    }
+    checkRange(spec, "--peers", peers, 1, MAX_PEERS);
     if (kill && peers < 3) {
       throw wrongUsage(
           "--kill needs 3 peers or more: with %d, no majority would remain".formatted(peers));
@@ -136,8 +135,7 @@ public final class DemoCommand implements Callable<Integer> {
                 Plural.of(peers, "peer"),
                 Plural.of(job.size(), "task"),
                 Plural.of(job.files(), "file")));
-    mesh.startAll();
-    mesh.awaitReady(READY_TIMEOUT);
+    mesh.startAll(READY_TIMEOUT);
     console.report(
         "The live page is at %s/%s"
             .formatted(mesh.urls().get(0), stay ? "" : "; --stay keeps it open after the job"));

@@ -21,7 +21,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh migrate}: turns the data folders of format 2 into a backup. */
 @Command(
     name = "migrate",
-    mixinStandardHelpOptions = true,
     description =
         "Turn the data folders of a stopped mesh of format 2 into a backup for 'mesh restore'. The folders are not changed.")
 public final class MigrateCommand implements Callable<Integer> {

@@ -24,7 +24,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh backup}: copies a running mesh into a folder on this machine. */
 @Command(
     name = "backup",
-    mixinStandardHelpOptions = true,
     description =
         "Copy the data of the running mesh. Files already in the previous backup are not copied again.")
 public final class BackupCommand implements Callable<Integer> {

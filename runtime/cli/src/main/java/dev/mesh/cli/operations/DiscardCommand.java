@@ -8,7 +8,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh discard ID}: takes out a task that has stopped its ledger. */
 @Command(
     name = "discard",
-    mixinStandardHelpOptions = true,
     description = {
       "Take out a task on which a rule of the program has failed, so that all other tasks go on.",
       "The task fails, and loses its payload and its steps. 'mesh status' names such a task."

@@ -23,7 +23,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "doctor",
-    mixinStandardHelpOptions = true,
     description =
         "Check ports, host name, clocks, open files, disk and seeds. Takes the same options as 'mesh up'. Exit code 1: something is wrong.")
 public final class DoctorCommand implements Callable<Integer> {

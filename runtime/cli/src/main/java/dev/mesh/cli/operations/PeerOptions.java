@@ -1,5 +1,7 @@
 package dev.mesh.cli.operations;
 
+import static dev.mesh.cli.client.CliException.checkRange;
+
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
@@ -174,8 +176,8 @@ public final class PeerOptions {
   }
 
   private Integer checkPort(String option, Integer value) {
-    if (value != null && (value < 0 || value > 65_535)) {
-      throw wrongUsage("%s %d is not in 0 to 65535".formatted(option, value));
+    if (value != null) {
+      checkRange(spec, option, value, 0, 65_535);
     }
     return value;
   }

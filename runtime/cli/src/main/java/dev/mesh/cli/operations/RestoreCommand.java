@@ -24,7 +24,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh restore}: writes the data folder of a new mesh's first peer. */
 @Command(
     name = "restore",
-    mixinStandardHelpOptions = true,
     description =
         "Create a new mesh from a backup. Run this command on one machine; the other peers then join with empty folders.")
 public final class RestoreCommand implements Callable<Integer> {

@@ -12,7 +12,6 @@ import picocli.CommandLine.Option;
 /** {@code mesh upgrade}: shows the feature level and the peers' builds, and holds the level. */
 @Command(
     name = "upgrade",
-    mixinStandardHelpOptions = true,
     description = {
       "Show the feature level of the mesh and the build of each peer.",
       "The level rises by itself, and for good, once all peers run a build with a higher level."

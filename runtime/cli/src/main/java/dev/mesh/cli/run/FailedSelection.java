@@ -49,14 +49,7 @@ final class FailedSelection {
   }
 
   private int count(String group) {
-    try {
-      return mesh.group(group).failed();
-    } catch (ClientException e) {
-      if (e.reason() != ClientException.Reason.NOT_FOUND) {
-        throw e;
-      }
-      return 0;
-    }
+    return ClientException.unless("not-found", () -> mesh.group(group).failed()).orElse(0);
   }
 
   /** Lists the ids while they are consumed, predecessors first. */

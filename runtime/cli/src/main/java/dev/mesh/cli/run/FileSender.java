@@ -7,13 +7,15 @@ import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.client.RawText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
-import dev.mesh.client.Urls;
+import dev.mesh.client.RemoteMemory;
+import dev.mesh.client.RemoteMesh;
 import dev.mesh.persistence.Failures;
 import dev.mesh.task.json.NewTask;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -39,7 +41,7 @@ final class FileSender {
   private static final int MAX_CHUNKS = MAX_FILE_BYTES / CHUNK_BYTES + 1;
 
   /** The lifetime of each chunk, in case this process ends before it can delete the chunk. */
-  private static final String CHUNK_TTL = "PT24H";
+  private static final Duration CHUNK_TTL = Duration.ofDays(1);
 
   private final MeshClient client;
   private final Semaphore room = new Semaphore(MAX_CHUNKS);
@@ -77,7 +79,7 @@ final class FileSender {
     }
     try (InputStream in = Files.newInputStream(file)) {
       for (int i = 0; i < chunks; i++) {
-        client.put(path(id, i) + "?ttl=" + CHUNK_TTL, in.readNBytes(CHUNK_BYTES));
+        memory(id).putOwn(Integer.toString(i), in.readNBytes(CHUNK_BYTES), CHUNK_TTL);
       }
     } catch (IOException e) {
       throw cannotRead(file, e);
@@ -139,9 +141,9 @@ final class FileSender {
   private void delete(String id, int chunks) {
     for (int i = 0; i < chunks; i++) {
       try {
-        client.delete(path(id, i));
+        memory(id).delete(Integer.toString(i));
       } catch (ClientException e) {
-        return; // the chunks will expire, or an earlier attempt has already deleted them
+        return; // the chunks will expire
       }
     }
   }
@@ -150,7 +152,7 @@ final class FileSender {
     return "file-" + id;
   }
 
-  private static String path(String id, int chunk) {
-    return "/v1/memory/" + Urls.encode(namespace(id)) + "/" + chunk;
+  private RemoteMemory memory(String id) {
+    return new RemoteMesh(client).memory(namespace(id));
   }
 }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.AnyValue;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.OnSignal;
 import dev.mesh.cli.job.Job;
@@ -36,7 +35,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "run",
-    mixinStandardHelpOptions = true,
     customSynopsis = {
       "mesh run [OPTIONS] [--each GLOB [--send] | -a FILE] -- CMD [ARG|{}]...",
       "mesh run [OPTIONS] FILE.jsonl",
@@ -94,7 +92,6 @@ public final class RunCommand implements Callable<Integer> {
   @Option(
       names = "--patience",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       defaultValue = "60s",
       description = "How long to retry while no peer or no quorum answers (60s).")
   private Duration patience;

@@ -29,7 +29,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh keys}: makes the certificates with which peers prove who they are. */
 @Command(
     name = "keys",
-    mixinStandardHelpOptions = true,
     description = "Make the certificates for 'mesh up --secure', and the keys for pBFT.")
 public final class KeysCommand {
   @Spec private CommandSpec spec;
@@ -39,7 +38,6 @@ public final class KeysCommand {
 
   @Command(
       name = "init",
-      mixinStandardHelpOptions = true,
       description = "Make a certificate authority (CA), and the key file of the first peer.")
   void init(@Mixin CertificateOptions options) throws GeneralSecurityException, IOException {
     List<String> hosts = options.hosts();
@@ -63,10 +61,7 @@ public final class KeysCommand {
                 ShellWords.path(first.toString())));
   }
 
-  @Command(
-      name = "issue",
-      mixinStandardHelpOptions = true,
-      description = "Make the key file of another peer.")
+  @Command(name = "issue", description = "Make the key file of another peer.")
   void issue(
       @Parameters(paramLabel = "NAME", description = "Name of the peer's machine.") String name,
       @Mixin CertificateOptions options)
@@ -81,7 +76,6 @@ public final class KeysCommand {
 
   @Command(
       name = "renew",
-      mixinStandardHelpOptions = true,
       description = "Replace the key file of a peer before its certificate expires.")
   void renew(
       @Parameters(paramLabel = "NAME", description = "Name of the key file, without .pem.")
@@ -98,7 +92,6 @@ public final class KeysCommand {
 
   @Command(
       name = "revoke",
-      mixinStandardHelpOptions = true,
       description = "Shut out a stolen key file and all its renewals at all peers, for good.")
   void revoke(
       @Parameters(
@@ -119,7 +112,6 @@ public final class KeysCommand {
 
   @Command(
       name = "trust",
-      mixinStandardHelpOptions = true,
       description =
           "Print a peer's line for the trust list of pBFT. Makes the peer's key if it has none.")
   void trust(

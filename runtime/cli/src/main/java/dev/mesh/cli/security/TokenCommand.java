@@ -11,15 +11,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code mesh token}: makes, lists and revokes the bearer tokens of clients. */
-@Command(
-    name = "token",
-    mixinStandardHelpOptions = true,
-    description = "Let programs use a secure mesh, each under its own name.")
+@Command(name = "token", description = "Let programs use a secure mesh, each under its own name.")
 public final class TokenCommand {
-  @Command(
-      name = "add",
-      mixinStandardHelpOptions = true,
-      description = "Make a token and print it. The mesh cannot show it again.")
+  @Command(name = "add", description = "Make a token and print it. The mesh cannot show it again.")
   void add(
       @Parameters(paramLabel = "NAME", description = "Name of the program, agent or person.")
           String name,
@@ -35,10 +29,7 @@ public final class TokenCommand {
     mesh.print(answer.json(), answer.value().token().orElse(""));
   }
 
-  @Command(
-      name = "list",
-      mixinStandardHelpOptions = true,
-      description = "List the names and roles of all tokens.")
+  @Command(name = "list", description = "List the names and roles of all tokens.")
   void list(@Mixin ClientOptions mesh) {
     mesh.print(
         mesh.operator().tokens(),
@@ -46,7 +37,7 @@ public final class TokenCommand {
         it -> List.of(it.name(), it.role(), it.created().orElse("")));
   }
 
-  @Command(name = "revoke", mixinStandardHelpOptions = true, description = "Make a token invalid.")
+  @Command(name = "revoke", description = "Make a token invalid.")
   void revoke(
       @Parameters(paramLabel = "NAME", description = "Name of the token.") String name,
       @Mixin ClientOptions mesh) {

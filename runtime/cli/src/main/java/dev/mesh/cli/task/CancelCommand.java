@@ -11,10 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code mesh cancel ID}: cancels a task. */
-@Command(
-    name = "cancel",
-    mixinStandardHelpOptions = true,
-    description = "Cancel a task that has not ended.")
+@Command(name = "cancel", description = "Cancel a task that has not ended.")
 public final class CancelCommand implements Callable<Integer> {
   @Mixin private ClientOptions mesh;
 

@@ -11,7 +11,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh pause} and {@code mesh resume}: hold back the tasks of a kind, and release them. */
 @Command(
     name = "pause",
-    mixinStandardHelpOptions = true,
     description =
         "Keep the tasks of a kind waiting until mesh resume. Running tasks go on. Without KIND:"
             + " list the paused kinds.")
@@ -34,10 +33,7 @@ public final class PauseCommand implements Runnable {
   }
 
   /** {@code mesh resume}. */
-  @Command(
-      name = "resume",
-      mixinStandardHelpOptions = true,
-      description = "Let the tasks of a paused kind run again.")
+  @Command(name = "resume", description = "Let the tasks of a paused kind run again.")
   public static final class Resume implements Runnable {
     @Mixin private ClientOptions mesh;
 

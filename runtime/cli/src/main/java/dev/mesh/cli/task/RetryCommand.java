@@ -21,7 +21,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh retry}: runs failed tasks again. */
 @Command(
     name = "retry",
-    mixinStandardHelpOptions = true,
     description =
         "Run failed tasks again, predecessors first. Each task gets its full number of retries again.")
 public final class RetryCommand implements Callable<Integer> {

@@ -27,7 +27,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh schedule}: runs commands and other tasks at set times. */
 @Command(
     name = "schedule",
-    mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "(add | list | show | pause | resume | run | remove)",
     description =
         "Run a command or another task at set times. Each run happens once in the mesh, not once per peer.")
@@ -47,7 +46,6 @@ public final class ScheduleCommand implements Runnable {
 
   @Command(
       name = "add",
-      mixinStandardHelpOptions = true,
       description = {
         "Add a schedule, or replace the schedule with the same name. Prints the name and the time of the first run.",
         "Example: mesh schedule add \"0 3 * * *\" --zone Europe/Berlin -- ./backup.sh"
@@ -135,7 +133,7 @@ public final class ScheduleCommand implements Runnable {
     return new CliException(ExitCode.FAILED, "there is no schedule '%s'".formatted(name));
   }
 
-  @Command(name = "list", mixinStandardHelpOptions = true, description = "List the schedules.")
+  @Command(name = "list", description = "List the schedules.")
   void list(@Mixin ClientOptions mesh) {
     ArrayNode json = Console.MAPPER.createArrayNode();
     mesh.print(json, tableOf(new RemoteSchedules(mesh.client(), json::add).list()));
@@ -158,10 +156,7 @@ public final class ScheduleCommand implements Runnable {
     return schedule.next().map(Instant::toString).orElse("");
   }
 
-  @Command(
-      name = "show",
-      mixinStandardHelpOptions = true,
-      description = "Show a schedule and its last runs.")
+  @Command(name = "show", description = "Show a schedule and its last runs.")
   void show(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {
@@ -179,7 +174,6 @@ public final class ScheduleCommand implements Runnable {
 
   @Command(
       name = "pause",
-      mixinStandardHelpOptions = true,
       description = "Pause a schedule. Its times are left out until you resume it.")
   void pause(
       @Mixin ClientOptions mesh,
@@ -189,7 +183,6 @@ public final class ScheduleCommand implements Runnable {
 
   @Command(
       name = "resume",
-      mixinStandardHelpOptions = true,
       description = "End the pause of a schedule. Prints the time of the next run.")
   void resume(
       @Mixin ClientOptions mesh,
@@ -199,7 +192,6 @@ public final class ScheduleCommand implements Runnable {
 
   @Command(
       name = "run",
-      mixinStandardHelpOptions = true,
       description = "Run a schedule once now, even if it is paused. Prints the id of the task.")
   void runNow(
       @Mixin ClientOptions mesh,
@@ -207,10 +199,7 @@ public final class ScheduleCommand implements Runnable {
     mesh.printUnlessJson(schedules(mesh).runNow(name));
   }
 
-  @Command(
-      name = "remove",
-      mixinStandardHelpOptions = true,
-      description = "Remove a schedule. Tasks from earlier runs continue.")
+  @Command(name = "remove", description = "Remove a schedule. Tasks from earlier runs continue.")
   void remove(
       @Mixin ClientOptions mesh,
       @Parameters(paramLabel = "NAME", description = "The name of the schedule.") String name) {

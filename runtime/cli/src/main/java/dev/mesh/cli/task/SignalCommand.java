@@ -18,7 +18,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh signal}: sends a signal to a task whose handler waits for it. */
 @Command(
     name = "signal",
-    mixinStandardHelpOptions = true,
     description =
         "Send a signal to a task. The signal is kept until the task's handler asks for it. Only"
             + " the first value sent under each name counts, unless --id queues it.")

@@ -3,7 +3,6 @@ package dev.mesh.cli.task;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.job.UnhandledKinds;
 import dev.mesh.client.ClientException;
@@ -39,7 +38,6 @@ import picocli.CommandLine.Option;
 /** {@code mesh submit}: submits one task. */
 @Command(
     name = "submit",
-    mixinStandardHelpOptions = true,
     description = "Submit one task. Prints the task's id when a majority has stored it.")
 public final class SubmitCommand implements Callable<Integer> {
   private static final Pattern LIMIT = Pattern.compile("([^=]+)=([0-9]{1,9})(?:/(.+))?");
@@ -92,7 +90,6 @@ public final class SubmitCommand implements Callable<Integer> {
   @Option(
       names = "--timeout",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "Fail an attempt that takes longer than this, like 30s.")
   private Duration timeout;
 
@@ -106,14 +103,12 @@ public final class SubmitCommand implements Callable<Integer> {
   @Option(
       names = "--not-before",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "Time until the task may start, like 30s.")
   private Duration notBefore;
 
   @Option(
       names = "--deadline",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "Time until the task expires, like 30s.")
   private Duration deadline;
 
@@ -159,7 +154,6 @@ public final class SubmitCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "Wait this long for the task to end, and print it.")
   private Duration wait;
 

@@ -3,7 +3,6 @@ package dev.mesh.cli.task;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
@@ -21,7 +20,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh task ID}: shows one task. */
 @Command(
     name = "task",
-    mixinStandardHelpOptions = true,
     description =
         "Show a task with its payload, times, history and result. For a running task, show the output so far.")
 public final class TaskCommand implements Callable<Integer> {
@@ -33,7 +31,6 @@ public final class TaskCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description =
           "Wait this long for the task to end. Exit code 0: completed, 1: failed, cancelled or"
               + " expired, 4: not ended yet.")

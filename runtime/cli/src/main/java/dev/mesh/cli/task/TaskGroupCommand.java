@@ -1,7 +1,6 @@
 package dev.mesh.cli.task;
 
 import dev.mesh.cli.client.ClientOptions;
-import dev.mesh.cli.client.DurationConverter;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.Reply;
 import dev.mesh.client.TaskCalls;
@@ -18,7 +17,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mesh group NAME}: counts, awaits or cancels the tasks of a group. */
 @Command(
     name = "group",
-    mixinStandardHelpOptions = true,
     description = {
       "Print how many tasks of a group are open, and how the others have ended.",
       "Exit code 4: tasks were still open after --wait; 5: some have failed, expired or were cancelled."
@@ -35,7 +33,6 @@ public final class TaskGroupCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "Wait up to this long until all tasks of the group have ended.")
   private Duration wait;
 

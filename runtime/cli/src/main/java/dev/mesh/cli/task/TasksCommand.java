@@ -28,7 +28,6 @@ import picocli.CommandLine.Spec;
 /** {@code mesh tasks}: lists tasks. */
 @Command(
     name = "tasks",
-    mixinStandardHelpOptions = true,
     description =
         "List tasks, ordered by id. With --kind, --since, --until or --newest-first, they are ordered by the time of submission.")
 public final class TasksCommand implements Callable<Integer> {

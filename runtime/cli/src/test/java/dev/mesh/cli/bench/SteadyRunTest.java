@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
+import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -45,8 +46,7 @@ class SteadyRunTest {
             while (taken < second) {
               operations += rate.applyAsLong(taken++);
             }
-            return new Counted(
-                operations, 0, 0, (double) (second - began), Latencies.of(new long[] {1000}));
+            return new Counted(operations, 0, 0, (double) (second - began), oneLatency());
           }
 
           @Override
@@ -126,5 +126,11 @@ class SteadyRunTest {
     assertEquals(25, json.path("warmUpSeconds").asDouble());
     assertEquals(7, json.path("fsyncsPerSecond").asDouble());
     assertEquals("on disk", json.path("durability").asText());
+  }
+
+  private static Latencies oneLatency() {
+    Histogram nanos = new Histogram(3);
+    nanos.recordValue(1000);
+    return Latencies.of(nanos);
   }
 }

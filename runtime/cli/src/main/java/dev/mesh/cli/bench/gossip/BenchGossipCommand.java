@@ -1,5 +1,7 @@
 package dev.mesh.cli.bench.gossip;
 
+import static dev.mesh.cli.client.CliException.checkRange;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -22,7 +24,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
@@ -31,7 +32,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "gossip",
-    mixinStandardHelpOptions = true,
     description =
         "Simulate a whole mesh, and measure how fast updates spread, how exact aggregates are, how"
             + " fast failures are detected, how often false alarms occur, and how well the overlay stays"
@@ -77,9 +77,9 @@ public final class BenchGossipCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    check("--peers", peers, 2, MAX_PEERS);
-    check("--loss", loss, 0, MAX_LOSS);
-    check("--slow", slow, 0, 100);
+    checkRange(spec, "--peers", peers, 2, MAX_PEERS);
+    checkRange(spec, "--loss", loss, 0, MAX_LOSS);
+    checkRange(spec, "--slow", slow, 0, 100);
     Config config =
         ConfigFactory.parseString(
                 "pekko { loglevel = OFF, loggers = [], use-slf4j = off, actor.provider = local }")
@@ -143,13 +143,6 @@ public final class BenchGossipCommand implements Callable<Integer> {
       detection.lines().forEach(console::print);
       console.print("");
       overlay.lines().forEach(console::print);
-    }
-  }
-
-  private void check(String option, int value, int min, int max) {
-    if (value < min || value > max) {
-      throw new ParameterException(
-          spec.commandLine(), "%s %d is not in %d to %d".formatted(option, value, min, max));
     }
   }
 }

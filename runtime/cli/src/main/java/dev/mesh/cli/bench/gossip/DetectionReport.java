@@ -1,5 +1,7 @@
 package dev.mesh.cli.bench.gossip;
 
+import static dev.mesh.cli.client.PlainText.format;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.Table;
 import dev.mesh.protocols.RandomSource;
@@ -10,7 +12,6 @@ import dev.mesh.protocols.simulation.DetectionSimulation.Setup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.ToIntFunction;
 
@@ -109,9 +110,5 @@ record DetectionReport(DetectionFigures figures) {
 
   private static String seconds(Duration time) {
     return format("%.1f", time.toMillis() / 1e3);
-  }
-
-  private static String format(String format, Object... values) {
-    return String.format(Locale.ROOT, format, values);
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh.cli.bench.gossip;
 
+import static dev.mesh.cli.client.PlainText.format;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.Table;
@@ -9,7 +11,6 @@ import dev.mesh.protocols.simulation.GossipSimulation.Spread;
 import dev.mesh.protocols.simulation.GossipSimulation.Traffic;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.OptionalInt;
 
 /**
@@ -107,10 +108,6 @@ record GossipReport(int peers, Traffic quiet, List<Spread> spreads, Aggregated a
 
   private static String percent(double error) {
     return Double.isInfinite(error) ? "unknown" : format("%.4f%%", 100 * error);
-  }
-
-  private static String format(String format, Object... values) {
-    return String.format(Locale.ROOT, format, values);
   }
 
   void addTo(ObjectNode json) {

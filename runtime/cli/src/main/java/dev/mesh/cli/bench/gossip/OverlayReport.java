@@ -1,9 +1,10 @@
 package dev.mesh.cli.bench.gossip;
 
+import static dev.mesh.cli.client.PlainText.format;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.simulation.OverlayFigures;
 import java.util.List;
-import java.util.Locale;
 import java.util.OptionalInt;
 
 /** Reports how well a simulated overlay stayed connected. */
@@ -53,9 +54,5 @@ record OverlayReport(OverlayFigures figures) {
 
   private static String rounds(OptionalInt rounds) {
     return rounds.isPresent() ? Integer.toString(rounds.getAsInt()) : "(not in time)";
-  }
-
-  private static String format(String format, Object... values) {
-    return String.format(Locale.ROOT, format, values);
   }
 }

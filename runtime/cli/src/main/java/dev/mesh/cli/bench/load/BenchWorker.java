@@ -1,10 +1,8 @@
 package dev.mesh.cli.bench.load;
 
 import dev.mesh.persistence.store.StoreException;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.HdrHistogram.Histogram;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -20,39 +18,22 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 
 /** A persistent actor that always has one write under way, until its deadline. */
 final class BenchWorker extends EventSourcedBehavior<BenchWorker.Command, byte[], Long> {
-  /** The maximum number of latencies that are kept; later writes are only counted. */
-  private static final int MAX_LATENCIES = 1 << 20;
 
   sealed interface Command {}
 
   /**
-   * Starts the writing. {@code outcome} completes at the deadline, which is a value of {@link
-   * System#nanoTime}.
+   * Starts the writing. The actor records the latency of each write in {@code nanos}. {@code ended}
+   * completes at the deadline, which is a value of {@link System#nanoTime}.
    */
-  record Start(long deadlineNanos, CompletableFuture<Outcome> outcome) implements Command {}
+  record Start(long deadlineNanos, Histogram nanos, CompletableFuture<Void> ended)
+      implements Command {}
 
   private record Acknowledged(long sinceNanos) implements Command {}
 
-  /**
-   * The number of acknowledged writes, and their latencies in nanoseconds. Only the first {@code
-   * MAX_LATENCIES} latencies are kept.
-   */
-  static final class Outcome {
-    final long writes;
-    final long[] latencies;
-
-    Outcome(long writes, long[] latencies) {
-      this.writes = writes;
-      this.latencies = latencies;
-    }
-  }
-
   private final ActorRef<Command> self;
-  private final List<byte[]> events;
+  private final byte[] event;
   private final CompletableFuture<ActorRef<Command>> recovered;
   private Start start; // null until the Start command arrives
-  private long writes;
-  private long[] latencies = new long[1024];
 
   private BenchWorker(
       ActorContext<Command> context,
@@ -61,7 +42,7 @@ final class BenchWorker extends EventSourcedBehavior<BenchWorker.Command, byte[]
       CompletableFuture<ActorRef<Command>> recovered) {
     super(PersistenceId.ofUniqueId(id));
     this.self = context.getSelf();
-    this.events = Collections.nCopies(load.eventsPerWrite(), new byte[load.payloadBytes()]);
+    this.event = new byte[load.payloadBytes()];
     this.recovered = recovered;
   }
 
@@ -113,28 +94,17 @@ final class BenchWorker extends EventSourcedBehavior<BenchWorker.Command, byte[]
 
   private Effect<byte[], Long> onAcknowledged(Acknowledged command) {
     long now = System.nanoTime();
-    addLatency(now - command.sinceNanos);
+    start.nanos.recordValue(now - command.sinceNanos);
     if (now < start.deadlineNanos) {
       return write();
     }
-    start.outcome.complete(
-        new Outcome(writes, Arrays.copyOf(latencies, (int) Math.min(writes, MAX_LATENCIES))));
+    start.ended.complete(null);
     return Effect().none();
   }
 
   private Effect<byte[], Long> write() {
     long now = System.nanoTime();
-    return Effect().persist(events).thenRun(count -> self.tell(new Acknowledged(now)));
-  }
-
-  private void addLatency(long nanos) {
-    if (writes < MAX_LATENCIES) {
-      if (writes == latencies.length) {
-        latencies = Arrays.copyOf(latencies, 2 * latencies.length);
-      }
-      latencies[(int) writes] = nanos;
-    }
-    writes++;
+    return Effect().persist(event).thenRun(count -> self.tell(new Acknowledged(now)));
   }
 
   private void onStopped() {
@@ -142,7 +112,7 @@ final class BenchWorker extends EventSourcedBehavior<BenchWorker.Command, byte[]
         new StoreException("a persistent actor of the benchmark has stopped; the log says why");
     recovered.completeExceptionally(failure);
     if (start != null) {
-      start.outcome.completeExceptionally(failure);
+      start.ended.completeExceptionally(failure);
     }
   }
 }

@@ -9,9 +9,10 @@ import dev.mesh.persistence.store.StoreSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.HdrHistogram.ConcurrentHistogram;
+import org.HdrHistogram.Histogram;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
@@ -29,68 +30,12 @@ public final class JournalBench {
    * The load to generate.
    *
    * @param actors the number of persistent actors, each with one write under way
-   * @param eventsPerWrite the number of events in each atomic write
    * @param payloadBytes size of an event
    */
-  public record Load(int actors, int eventsPerWrite, int payloadBytes, Duration duration) {
-    public Load {
-      if (actors < 1 || eventsPerWrite < 1 || payloadBytes < 0) {
-        throw new IllegalArgumentException(
-            "a load of %d actors, %d events in a write and %d bytes is impossible; give at least 1, 1 and 0"
-                .formatted(actors, eventsPerWrite, payloadBytes));
-      }
-    }
-  }
+  public record Load(int actors, int payloadBytes, Duration duration) {}
 
-  /** The result of a measurement. */
-  public static final class Result {
-    private final long operations;
-    private final double seconds;
-    private final long[] latencies;
-    private final long syncs;
-    private final long bytes;
-
-    private Result(long operations, double seconds, long[] latencies, Store.Stats stats) {
-      this.operations = operations;
-      this.seconds = seconds;
-      this.latencies = latencies;
-      this.syncs = stats.syncs();
-      this.bytes = stats.bytes();
-    }
-
-    /** Returns the number of acknowledged events. */
-    public long operations() {
-      return operations;
-    }
-
-    public double seconds() {
-      return seconds;
-    }
-
-    /**
-     * Returns the time from command to acknowledgement of each write, in nanoseconds, ascending.
-     */
-    public long[] latencies() {
-      return latencies.clone();
-    }
-
-    /** Returns the number of fdatasync calls. */
-    public long syncs() {
-      return syncs;
-    }
-
-    /** Returns the bytes written to the log. */
-    public long bytes() {
-      return bytes;
-    }
-  }
-
-  /**
-   * Runs the benchmark with {@code outstanding} actors, each of which writes one event at a time.
-   */
-  public static Result run(Path dir, int outstanding, int payloadBytes, Duration duration) {
-    return run(dir, new Load(outstanding, 1, payloadBytes, duration));
-  }
+  /** The acknowledged events of a measurement, and its number of fdatasync calls. */
+  public record Result(Counted counted, long syncs) {}
 
   /**
    * Runs the benchmark on a store in {@code dir}, which must not be in use, and leaves the events
@@ -116,20 +61,18 @@ public final class JournalBench {
   private static Result measure(ActorSystem<Void> system, Store store, Load load) {
     List<ActorRef<BenchWorker.Command>> workers = recovered(system, load);
     Store.Stats before = store.stats();
+    Histogram nanos = new ConcurrentHistogram(Latencies.SIGNIFICANT_DIGITS);
     long begin = System.nanoTime();
-    List<CompletableFuture<BenchWorker.Outcome>> running = new ArrayList<>();
+    List<CompletableFuture<Void>> running = new ArrayList<>();
     for (ActorRef<BenchWorker.Command> worker : workers) {
-      CompletableFuture<BenchWorker.Outcome> outcome = new CompletableFuture<>();
-      worker.tell(new BenchWorker.Start(begin + load.duration().toNanos(), outcome));
-      running.add(outcome);
+      CompletableFuture<Void> ended = new CompletableFuture<>();
+      worker.tell(new BenchWorker.Start(begin + load.duration().toNanos(), nanos, ended));
+      running.add(ended);
     }
-    List<BenchWorker.Outcome> outcomes = running.stream().map(CompletableFuture::join).toList();
+    running.forEach(CompletableFuture::join);
     double seconds = (System.nanoTime() - begin) / 1e9;
-    long writes = outcomes.stream().mapToLong(outcome -> outcome.writes).sum();
-    long[] latencies =
-        outcomes.stream().flatMapToLong(it -> Arrays.stream(it.latencies)).sorted().toArray();
-    Store.Stats stats = store.stats().since(before);
-    return new Result(writes * load.eventsPerWrite(), seconds, latencies, stats);
+    Counted counted = new Counted(nanos.getTotalCount(), 0, 0, seconds, Latencies.of(nanos));
+    return new Result(counted, store.stats().since(before).syncs());
   }
 
   private static List<ActorRef<BenchWorker.Command>> recovered(

@@ -1,11 +1,10 @@
 package dev.mesh.cli.bench.load;
 
-import java.util.Arrays;
 import org.HdrHistogram.Histogram;
 
 /** The distribution of the latencies of operations. Immutable. */
 public final class Latencies {
-  private static final int SIGNIFICANT_DIGITS = 3;
+  static final int SIGNIFICANT_DIGITS = 3;
   private static final double NANOS_PER_MILLI = 1e6;
   private static final double PERCENT = 100;
 
@@ -13,12 +12,6 @@ public final class Latencies {
 
   private Latencies(Histogram nanos) {
     this.nanos = nanos;
-  }
-
-  public static Latencies of(long[] nanos) {
-    Histogram histogram = new Histogram(SIGNIFICANT_DIGITS);
-    Arrays.stream(nanos).forEach(histogram::recordValue);
-    return new Latencies(histogram);
   }
 
   /** Copies the current content of {@code nanos}. */

@@ -4,9 +4,8 @@ import org.HdrHistogram.Histogram;
 
 /** The running counts of a {@link BenchLoad}. Not thread-safe. */
 final class Tally {
-  private static final int SIGNIFICANT_DIGITS = 3;
 
-  private final Histogram nanos = new Histogram(SIGNIFICANT_DIGITS);
+  private final Histogram nanos = new Histogram(Latencies.SIGNIFICANT_DIGITS);
   private long errors;
   private long takenAtNanos = System.nanoTime();
 

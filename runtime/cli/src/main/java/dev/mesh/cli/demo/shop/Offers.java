@@ -3,14 +3,14 @@ package dev.mesh.cli.demo.shop;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.RemoteDecisions;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.json.MeshJson;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
+import dev.mesh.wire.DecisionJson;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -73,11 +73,16 @@ record Offers(RemoteMesh mesh, ShopData data) {
   }
 
   private void propose(String id, Offer offer) {
-    ObjectNode proposal = JsonNodeFactory.instance.objectNode();
-    proposal.put("id", id).put("type", "price").put("deadline", "3m");
-    proposal.put("body", new String(MeshJson.write(offer), UTF_8));
-    proposal.putArray("voters").add(MARGIN_CHECK).add(ScriptedAgent.NAME).add("you");
-    mesh.client().post("/v1/decisions", proposal);
+    new RemoteDecisions(mesh.client())
+        .propose(
+            new DecisionJson.Proposal(
+                Optional.of(id),
+                Optional.of("price"),
+                Bytes.wrap(MeshJson.write(offer)),
+                List.of(MARGIN_CHECK, ScriptedAgent.NAME, "you"),
+                Optional.empty(),
+                Optional.of("3m"),
+                Optional.empty()));
   }
 
   private void vote(String id, boolean approves) {

@@ -7,7 +7,6 @@ import dev.mesh.client.worker.RemoteWorker;
 import dev.mesh.client.worker.WorkerOptions;
 import dev.mesh.task.Task;
 import java.time.Duration;
-import java.util.Optional;
 
 /**
  * A small shop that keeps a mesh busy, so that each view of the live page has something to show.
@@ -64,13 +63,8 @@ public final class Shop implements AutoCloseable {
   private void schedule(String name, String when, String kind) {
     Task task = Task.of(kind).retries(3);
     mesh.schedules().put(RemoteSchedule.of(name, when, task).overlap(RemoteSchedule.Overlap.SKIP));
-    try {
-      mesh.schedules().runNow(name);
-    } catch (ClientException e) {
-      if (!e.code().equals(Optional.of("conflict"))) { // the first scheduled time may be now
-        throw e;
-      }
-    }
+    // The first scheduled time may be now.
+    ClientException.unless("conflict", () -> mesh.schedules().runNow(name));
   }
 
   /** Stops the worker and the agent. The schedules stay in the mesh. */
