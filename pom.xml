@@ -218,7 +218,6 @@
             </sourceFileIncludes>
             <sourceFileExcludes>
               <sourceFileExclude>dev/mesh/client/EventStream.java</sourceFileExclude>
-              <sourceFileExclude>dev/mesh/client/ExactJson.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Release.java</sourceFileExclude>

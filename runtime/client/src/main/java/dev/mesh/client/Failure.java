@@ -9,6 +9,7 @@ import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
@@ -45,8 +46,7 @@ record Failure(
     int status = response.statusCode();
     String code = problem.error();
     String message = problem.message();
-    String subject =
-        problem.subject().or(() -> OldSentences.subjectOf(problem.message())).orElse("");
+    String subject = problem.subject().or(() -> subjectIn(problem.message())).orElse("");
     // Only a 404 in the form of the mesh, from a route that exists, says that a thing is missing.
     boolean isMissing = !code.isEmpty() && !message.isEmpty() && !subject.equals(Refusal.ROUTE);
     if (message.isEmpty()) {
@@ -141,5 +141,13 @@ record Failure(
         failures.stream().anyMatch(Failure::isTemporary),
         main.code(),
         main.subject());
+  }
+
+  /** Finds the {@link Refusal#subject}, which peers of 0.2 and 0.3 do not send, in their words. */
+  private static Optional<String> subjectIn(String message) {
+    if (message.startsWith("there is no route ")) {
+      return Optional.of(Refusal.ROUTE);
+    }
+    return Optional.of(Refusal.NAME).filter(any -> message.startsWith("your token has the name "));
   }
 }

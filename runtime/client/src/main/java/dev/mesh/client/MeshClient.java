@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.client.ClientException.Reason;
+import dev.mesh.wire.ExactJson;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.client.ExactJson;
 import dev.mesh.protocols.Bytes;
 import java.io.IOException;
 import java.time.Duration;

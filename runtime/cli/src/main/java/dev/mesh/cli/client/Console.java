@@ -3,7 +3,7 @@ package dev.mesh.cli.client;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mesh.client.ExactJson;
+import dev.mesh.wire.ExactJson;
 import java.io.PrintWriter;
 import java.util.Iterator;
 import picocli.CommandLine;

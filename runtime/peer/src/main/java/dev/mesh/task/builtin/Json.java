@@ -3,7 +3,7 @@ package dev.mesh.task.builtin;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mesh.client.ExactJson;
+import dev.mesh.wire.ExactJson;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package dev.mesh.client;
+package dev.mesh.wire;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -16,13 +16,11 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
-import org.apiguardian.api.API;
 
 /**
  * JSON that passes through unchanged. Jackson's own trees round every fraction to a {@code double},
  * and its {@code BigDecimal} option still rewrites {@code -0.0} and {@code 1e2}.
  */
-@API(status = API.Status.INTERNAL)
 public final class ExactJson {
   private static final Pattern LONE_SURROGATE = Pattern.compile("\\p{Cs}");
 
@@ -46,7 +44,7 @@ public final class ExactJson {
   }
 
   /** Writes a tree as text that UTF-8 can hold: only lone surrogates become escapes. */
-  static String text(JsonNode tree) {
+  public static String text(JsonNode tree) {
     return LONE_SURROGATE
         .matcher(tree.toString())
         .replaceAll(it -> "\\\\u" + HexFormat.of().toHexDigits(it.group().charAt(0)));

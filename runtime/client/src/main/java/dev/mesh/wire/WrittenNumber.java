@@ -1,4 +1,4 @@
-package dev.mesh.client;
+package dev.mesh.wire;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;

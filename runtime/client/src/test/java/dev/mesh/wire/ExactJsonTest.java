@@ -1,4 +1,4 @@
-package dev.mesh.client;
+package dev.mesh.wire;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
