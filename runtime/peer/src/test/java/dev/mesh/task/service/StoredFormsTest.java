@@ -3,6 +3,7 @@ package dev.mesh.task.service;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -139,6 +140,28 @@ class StoredFormsTest {
       actual.append(name).append(' ').append(form(Class.forName("dev.mesh." + name))).append('\n');
     }
     assertEquals(forms, actual.toString());
+  }
+
+  /** Finds what the components do not show: a new getter, an annotation, or another mapper. */
+  @Test
+  void theOtherRecordsAreWrittenAsTheyAreRead() throws ClassNotFoundException {
+    String samples =
+        """
+        backup.Manifest {'id':'b','slicedGroups':2,'level':2,'groups':[{'number':1,'name':'n','index':3,'peer':'p'}],'pbftGroups':{'g':4},'files':[{'peer':'p','name':'f','bytes':5,'crc32c':6}]}
+        protocols.decision.Motion {'id':'d','type':'t','body':'b','voters':['v'],'threshold':0.5,'proposedAtMillis':1,'deadlineMillis':2}
+        protocols.swarm.AssignedTasks {'ids':['t']}
+        protocols.swarm.Mailbox {'messages':[{'id':'m','from':'a','sentAtMillis':1,'text':'hi'}]}
+        protocols.swarm.OutcomeCounts {'counts':{'ok':1},'latestMetadata':'m'}
+        protocols.swarm.Reservations {'all':[{'agent':'a','path':'p','exclusive':true,'untilMillis':3,'sinceMillis':1,'doubtedMillis':2}]}
+        protocols.swarm.Roster {'maxAgents':2,'sessions':{'a':'s'}}
+        task.builtin.Verification$Look {'stage':'AGREED','changed':[{'number':1,'status':'RUNNING','peer':'p','digest':null,'head':'h'}],'result':'r'}
+        """;
+    for (String line : samples.lines().toList()) {
+      String[] sample = line.split(" ", 2);
+      Bytes stored = json(sample[1]);
+      Object value = JsonValues.read(stored, Class.forName("dev.mesh." + sample[0]));
+      assertEquals(stored.asUtf8(), JsonValues.write(value).asUtf8());
+    }
   }
 
   private static String form(Type type) {
