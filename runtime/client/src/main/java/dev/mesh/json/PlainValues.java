@@ -1,5 +1,7 @@
 package dev.mesh.json;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.JavaType;
@@ -18,12 +20,14 @@ import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.ArrayType;
 import com.fasterxml.jackson.databind.type.ReferenceType;
+import dev.mesh.protocols.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * The Jackson module of the default mapper. It adds {@link ExactReader} for numbers and {@link
- * SealedReader} for sealed types, and lets an {@code Object} hold Java's own maps and lists.
+ * SealedReader} for sealed types, lets an {@code Object} hold Java's own maps and lists, and gives
+ * {@link Bytes} the form of a {@code byte[]}.
  */
 final class PlainValues extends SimpleModule {
   private static final long serialVersionUID = 1L;
@@ -31,12 +35,24 @@ final class PlainValues extends SimpleModule {
   PlainValues() {
     super(PlainValues.class.getName());
     setDeserializerModifier(new Wrappers());
+    setMixInAnnotation(Bytes.class, AsArray.class);
   }
 
   @Override
   public void setupModule(SetupContext context) {
     super.setupModule(context);
     context.addDeserializers(new Untyped());
+  }
+
+  /** The annotations for {@link Bytes}, whose own module does not know Jackson. */
+  abstract static class AsArray {
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    static Bytes wrap(byte[] array) {
+      return Bytes.wrap(array);
+    }
+
+    @JsonValue
+    abstract byte[] toArray();
   }
 
   private static final class Untyped extends Deserializers.Base {

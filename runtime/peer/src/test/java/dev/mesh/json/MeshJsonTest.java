@@ -15,6 +15,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.mesh.protocols.Bytes;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
@@ -296,5 +297,19 @@ class MeshJsonTest {
     Aliased next = new Aliased("a", 9);
     byte[] written = UnknownFields.writeOver(json("{'id':'a','cents':1}"), Aliased.class, next);
     assertEquals(next, MeshJson.read(written, Aliased.class));
+  }
+
+  record Attachment(Bytes content, List<Bytes> parts) {}
+
+  @Test
+  void keepsBytesInTheFormOfAnArray() {
+    Attachment sent =
+        new Attachment(
+            Bytes.utf8("-hi-").slice(1, 2), List.of(Bytes.EMPTY, Bytes.wrap(new byte[] {-1, 0})));
+    byte[] json = MeshJson.write(sent);
+
+    assertEquals("{\"content\":\"aGk=\",\"parts\":[\"\",\"/wA=\"]}", Bytes.wrap(json).asUtf8());
+    assertEquals(sent, MeshJson.read(json, Attachment.class));
+    assertEquals(sent.content(), MeshJson.read(MeshJson.write(new byte[] {'h', 'i'}), Bytes.class));
   }
 }
