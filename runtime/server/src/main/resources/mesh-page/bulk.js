@@ -1,12 +1,13 @@
 // Cancels many tasks, or runs them again: the selected rows of a list, or all tasks of its filter.
 
 import { form, number } from './dom.js';
-import { OPEN, cancel, cursorOf, isOrderedById, list, parentOf, retry } from './taskapi.js';
+import { OPEN, cancel, cursorOf, describe, isOrderedById, list, parentOf, retry } from './taskapi.js';
 
 const ACTIONS = [
   { words: what => `Cancel ${what}`, states: OPEN, change: cancel },
-  { words: what => `Run ${what} again`, states: ['failed'], change: retry },
+  { words: what => `Run ${what} again`, states: ['failed'], change: retryUnlessHandled },
 ];
+const HANDLED = Symbol('a parent has gone on from the failure');
 const MAX_TASKS = 10_000;
 const PAGE = 500;
 const AT_ONCE = 50;
@@ -61,17 +62,29 @@ async function find(filter, states, max) {
   return [...found.values()];
 }
 
+/** Leaves out a child whose parent has gone on from its failure, and the descendants of such a child. */
+async function retryUnlessHandled(id) {
+  for (let next = id; parentOf(next); next = parentOf(next)) {
+    const task = await describe(next).catch(failure => OUTDATED.includes(failure.status) ? {} : Promise.reject(failure));
+    if (task.status === 'failed' && task.steps?.some(it => it.name === 'handled:')) return HANDLED;
+  }
+  return retry(id);
+}
+
 async function changeAll(tasks, { change }, report) {
   let changed = 0;
+  let handled = 0;
   const progress = () => `${number(changed)} of ${number(tasks.length)}`;
   for (const ids of batches(needsOf(tasks))) {
     const outcomes = await Promise.allSettled(ids.map(change));
-    changed += outcomes.filter(it => it.value).length;
+    changed += outcomes.filter(it => it.value === true).length;
+    handled += outcomes.filter(it => it.value === HANDLED).length;
     const refusal = outcomes.find(it => it.reason && !OUTDATED.includes(it.reason.status));
     if (refusal) throw new Error(`Stopped after ${progress()}: ${refusal.reason.message}`);
     report(`${progress()}…`);
   }
-  return `Done: ${progress()}.${changed < tasks.length ? ' The others had changed in the meantime.' : ''}`;
+  const leftOut = handled > 0 ? ` Left out: ${number(handled)} whose failure a parent has handled.` : '';
+  return `Done: ${progress()}.${leftOut}${changed + handled < tasks.length ? ' The others had changed in the meantime.' : ''}`;
 }
 
 /** Maps the id of each task to the tasks that it needs, if it has failed: its predecessors and its children. */

@@ -80,7 +80,7 @@ function permanence({ count, permanent }) {
 /** Reports the outcome above the groups, because the group's own card goes away. */
 async function runAgain(group, report) {
   const outcome = document.querySelector('.failures > div > output');
-  const total = { retried: 0, refused: 0 };
+  const total = { retried: 0, refused: 0, handled: 0 };
   let next, problem;
   try {
     do {
@@ -88,6 +88,7 @@ async function runAgain(group, report) {
       const answer = await call('POST', `/v1/failures/${group.id}/retry${after}`, {});
       total.retried += answer.retried;
       total.refused += answer.refused;
+      total.handled += answer.handled ?? 0;
       total.refusal ??= answer.refusal;
       next = answer.next;
       report(`${number(total.retried)} so far`);
@@ -98,5 +99,6 @@ async function runAgain(group, report) {
   fill(outcome,
     (total.retried > 0 || !problem) && el('p', badge(`Started again: ${counted(total.retried, 'task')}`, 'good')),
     total.refused > 0 && el('p', badge(`Refused: ${counted(total.refused, 'task')}; ${total.refusal}`, 'bad')),
+    total.handled > 0 && el('p', badge(`Left out: ${counted(total.handled, 'task')} whose failure a parent has handled`, 'warn')),
     problem && el('p', problem));
 }

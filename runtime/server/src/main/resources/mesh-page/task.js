@@ -62,11 +62,16 @@ function summary(it) {
 
 function actions(it) {
   const send = async ({ name, value }) => await signal(it.id, name, value) && `The signal ${name} was sent.`;
+  const undo = async () => {
+    if (!confirm(`Cancel ${it.id}? It cannot run again afterwards.`)) return '';
+    return await cancel(it.id) ? '' : 'The task has nothing to clean up.';
+  };
   return el('div.row.spread',
     isOpen(it) && form('Cancel', async () => confirm(`Cancel ${it.id}?`) && await cancel(it.id) && ''),
     isOpen(it) && form('Send signal', send,
       field('Signal', { name: 'name', value: it.awaitedSignals?.[0], required: true }),
       field('Value', { name: 'value', placeholder: 'text or JSON' })),
+    it.status === 'failed' && it.steps?.length > 0 && form('Cancel and clean up', undo),
     it.status === 'failed' && form('Run again', async () => await retry(it.id) && ''));
 }
 

@@ -86,6 +86,10 @@ function ofStep({ name, peer, preview = '' }, childOf) {
       return { title: [badge('cleans up after', 'warn'), ' ', taskLink(preview)] };
     case 'cancelled':
       return { title: badge('the handler saw the cancel', 'warn') };
+    case 'untaken':
+      return { title: badge(`${rest ? `signal ${rest}` : 'other signals'}: ${preview} not taken`, 'warn') };
+    case 'handled':
+      return { title: [badge('failure handled by', 'warn'), ' ', taskLink(preview)] };
     case 'omitted':
       return { title: badge(`${preview} earlier steps are not listed`) };
     case 'state':

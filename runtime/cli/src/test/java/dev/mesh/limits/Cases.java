@@ -109,6 +109,18 @@ final class Cases {
           heavy(
               "the payload of `continueAsNew`, with one entry for each name of a signal that was taken",
               HistoryTrials::continuation),
+          new HeldBy(
+              "the wait of a clean-up: for a stopped run; in all",
+              "CleanupsTest#waitsNoLongerThanItsBounds",
+              SLOW),
+          new HeldBy(
+              "names of untaken signals that an ended task shows",
+              "MarksTest#anEndedTaskCountsTheSignalsThatItHasNotTaken",
+              "the bound is a constant of the ledger"),
+          new HeldBy(
+              "attempts after which a worker that gives a task back counts as lost",
+              "CleanupsTest#aTaskThatStopsEveryWorkerStillEnds",
+              "the bound is a constant of the ledger"),
           cheap("its published state", HandlerTrials::state),
           cheap("steps that a task shows", HistoryTrials::shownSteps),
           cheap("steps of one run that work at the same time", HandlerTrials::parallelSteps),

@@ -70,7 +70,7 @@ public interface Tasks extends HandlerRegistry {
   }
 
   /**
-   * Cancels a task unless it has ended, and returns its new state. A running handler is
+   * Cancels an open task or a failed workflow, and returns its new state. A running handler is
    * interrupted, and its result is refused. The children of the task are cancelled, too. If its
    * handler has begun with steps, the task {@code ID:cleanup} lets it clean up, see {@link
    * dev.mesh.task.steps.Cancelled}.

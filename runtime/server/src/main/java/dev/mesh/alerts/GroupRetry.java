@@ -2,10 +2,12 @@ package dev.mesh.alerts;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
+import dev.mesh.protocols.tasks.HandledFailures;
 import dev.mesh.protocols.tasks.RetryOrder;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import java.time.Instant;
@@ -32,10 +34,11 @@ public final class GroupRetry {
    *
    * @param refused the number of tasks that the mesh would not run again
    * @param refusal the reason for the first of them
+   * @param handled the number of tasks that were left out, see {@link HandledFailures}
    * @param next the cursor for another call; present if not all failed tasks were examined
    */
   public record Outcome(
-      int retried, int refused, Optional<String> refusal, Optional<String> next) {}
+      int retried, int refused, Optional<String> refusal, int handled, Optional<String> next) {}
 
   private final Tasks tasks;
   private final String group;
@@ -43,6 +46,7 @@ public final class GroupRetry {
   private int pages;
   private int retried;
   private int refused;
+  private int handled;
   private Optional<String> refusal = Optional.empty();
 
   private GroupRetry(Tasks tasks, String group) {
@@ -96,7 +100,32 @@ public final class GroupRetry {
   }
 
   private CompletionStage<Boolean> retry(String id) {
-    return tasks.retry(id).handle((task, failure) -> count(failure));
+    return Stages.each(HandledFailures.witnessesOf(id), this::isMarked)
+        .thenCompose(
+            marks ->
+                marks.contains(true)
+                    ? CompletableFuture.completedStage(leaveOut())
+                    : tasks.retry(id).handle((task, failure) -> count(failure)));
+  }
+
+  private CompletionStage<Boolean> isMarked(String id) {
+    return tasks
+        .get(id)
+        .handle(
+            (task, failure) -> {
+              if (failure != null) {
+                refusalIn(failure); // an ancestor may be gone
+                return false;
+              }
+              return task.status() == TaskStatus.FAILED
+                  && HandledFailures.isMarked(
+                      task.output().steps().stream().map(TaskView.Step::name).toList());
+            });
+  }
+
+  private synchronized boolean leaveOut() {
+    handled++;
+    return false;
   }
 
   /** Counts an answer, and returns whether its task runs again. */
@@ -105,13 +134,19 @@ public final class GroupRetry {
       retried++;
       return true;
     }
-    Throwable cause = Failures.unwrap(failure);
-    if (!(cause instanceof TasksException it) || isOutage(it)) {
-      throw new CompletionException(cause);
-    }
+    TasksException cause = refusalIn(failure);
     refused++;
     refusal = refusal.or(() -> Optional.of(cause.getMessage()));
     return false;
+  }
+
+  /** Returns the mesh's refusal of a call. Throws any other failure. */
+  private static TasksException refusalIn(Throwable failure) {
+    Throwable cause = Failures.unwrap(failure);
+    if (cause instanceof TasksException it && !isOutage(it)) {
+      return it;
+    }
+    throw new CompletionException(cause);
   }
 
   private static boolean isOutage(TasksException failure) {
@@ -120,6 +155,6 @@ public final class GroupRetry {
   }
 
   private synchronized Outcome outcome(Optional<String> next) {
-    return new Outcome(retried, refused, refusal, next);
+    return new Outcome(retried, refused, refusal, handled, next);
   }
 }

@@ -76,7 +76,7 @@ class GroupRetryTest {
     GroupRetry.Outcome first = retry(flood, Optional.empty());
     assertEquals(GroupRetry.MAX_EXAMINED, first.retried());
     assertEquals(
-        new GroupRetry.Outcome(1, 0, Optional.empty(), Optional.empty()),
+        new GroupRetry.Outcome(1, 0, Optional.empty(), 0, Optional.empty()),
         retry(flood, first.next()));
   }
 }

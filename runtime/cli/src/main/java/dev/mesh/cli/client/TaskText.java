@@ -4,11 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.Reply;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -88,10 +90,7 @@ public final class TaskText {
     if (fields.has("state")) {
       console.printData("state     " + fields.get("state"));
     }
-    if (!task.output().steps().isEmpty()) {
-      List<String> steps = task.output().steps().stream().map(TaskView.Step::name).toList();
-      console.print("steps     " + String.join(", ", steps));
-    }
+    printSteps(console, task.output().steps());
     printHistory(console, task.history());
     String output = fields.path("output").asText();
     if (task.status() == TaskStatus.COMPLETED || !output.isEmpty()) {
@@ -134,6 +133,26 @@ public final class TaskText {
       }
       console.print("");
       table.lines().forEach(console::print);
+    }
+  }
+
+  private static void printSteps(Console console, List<TaskView.Step> entries) {
+    List<String> steps = new ArrayList<>();
+    List<String> untaken = new ArrayList<>();
+    for (TaskView.Step it : entries) {
+      if (it.name().startsWith(StepNames.UNTAKEN)) {
+        String name = it.name().substring(StepNames.UNTAKEN.length());
+        untaken.add(
+            "%s (%s)".formatted(name.isEmpty() ? "other signals" : name, it.preview().asUtf8()));
+      } else {
+        steps.add(it.name());
+      }
+    }
+    if (!steps.isEmpty()) {
+      console.print("steps     " + String.join(", ", steps));
+    }
+    if (!untaken.isEmpty()) {
+      console.print("untaken   " + String.join(", ", untaken));
     }
   }
 }

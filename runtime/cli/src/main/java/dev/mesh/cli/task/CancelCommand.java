@@ -11,7 +11,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code mesh cancel ID}: cancels a task. */
-@Command(name = "cancel", description = "Cancel a task that has not ended.")
+@Command(
+    name = "cancel",
+    description = "Cancel a task that has not ended, or a failed workflow, which then cleans up.")
 public final class CancelCommand implements Callable<Integer> {
   @Mixin private ClientOptions mesh;
 

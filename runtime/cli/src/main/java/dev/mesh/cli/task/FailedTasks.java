@@ -3,15 +3,20 @@ package dev.mesh.cli.task;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.protocols.tasks.HandledFailures;
 import dev.mesh.protocols.tasks.RetryOrder;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Finds the failed tasks that the mesh still keeps. */
@@ -50,6 +55,29 @@ public final class FailedTasks {
               }
             });
     return Stream.concat(first, Stream.of(later).flatMap(all -> RetryOrder.of(all).stream()));
+  }
+
+  /** Returns the ids without the {@link HandledFailures}. */
+  static List<String> unhandled(RemoteMesh mesh, List<String> ids) {
+    Map<String, Boolean> marks = new HashMap<>();
+    Predicate<String> isMarked = id -> marks.computeIfAbsent(id, any -> isMarked(mesh, id));
+    return ids.stream()
+        .filter(id -> HandledFailures.witnessesOf(id).stream().noneMatch(isMarked))
+        .toList();
+  }
+
+  private static boolean isMarked(RemoteMesh mesh, String id) {
+    try {
+      TaskView task = mesh.describe(id).view();
+      return task.status() == TaskStatus.FAILED
+          && HandledFailures.isMarked(
+              task.output().steps().stream().map(TaskView.Step::name).toList());
+    } catch (ClientException e) {
+      if (e.reason() != ClientException.Reason.NOT_FOUND && !e.code().equals(Optional.of("gone"))) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /** Returns the given ids in the {@link RetryOrder}. */

@@ -30,7 +30,10 @@ public final class RetryCommand implements Callable<Integer> {
   @Parameters(arity = "0..*", paramLabel = "ID", description = "The ids of the tasks.")
   private List<String> ids = new ArrayList<>();
 
-  @Option(names = "--all", description = "Retry all failed tasks that the mesh still keeps.")
+  @Option(
+      names = "--all",
+      description =
+          "Retry all failed tasks that the mesh still keeps, except children whose parents have gone on from the failure.")
   private boolean all;
 
   @Option(names = "--kind", description = "With --all: only tasks of this kind.")
@@ -56,7 +59,14 @@ public final class RetryCommand implements Callable<Integer> {
     if (failed.isEmpty()) {
       mesh.console().report("mesh: no such task has failed");
     }
-    for (String id : failed) {
+    List<String> wanted = all ? FailedTasks.unhandled(client, failed) : failed;
+    if (wanted.size() < failed.size()) {
+      mesh.console()
+          .report(
+              "mesh: left out %d of %d tasks, because their parents have gone on from the failure; retry such a task by its id"
+                  .formatted(failed.size() - wanted.size(), failed.size()));
+    }
+    for (String id : wanted) {
       complete &= retry(new TaskCalls(client.client()), id);
     }
     return complete ? ExitCode.DONE : ExitCode.FAILED;

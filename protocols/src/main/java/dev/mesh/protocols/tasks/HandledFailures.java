@@ -1,0 +1,30 @@
+package dev.mesh.protocols.tasks;
+
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Finds the failed tasks that a retry of many must leave out: a child whose parent has gone on from
+ * its failure, and the descendants of such a child. Their work may have been done in another way.
+ */
+public final class HandledFailures {
+  private HandledFailures() {}
+
+  /**
+   * Returns the tasks to look at for a failed task: the task and its ancestors, as far as each can
+   * be a child. The failure is handled if any of them {@link #isMarked}.
+   */
+  public static List<String> witnessesOf(String id) {
+    List<String> ids = new ArrayList<>();
+    for (String next = id; next.indexOf(':') > 0; next = next.substring(0, next.lastIndexOf(':'))) {
+      ids.add(next);
+    }
+    return ids;
+  }
+
+  /** Returns whether the shown steps of a failed task say that its parent has gone on. */
+  public static boolean isMarked(List<String> stepNames) {
+    return stepNames.contains(StepNames.HANDLED);
+  }
+}

@@ -1,0 +1,67 @@
+package dev.mesh.task.replay;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.task.InvalidTaskException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ReportChecksTest {
+  private static RunOutput withLargestResult(String name, int bytes) {
+    StepCommand note = new StepCommand.Store(name, Bytes.wrap(new byte[bytes]));
+    Bytes result = Bytes.wrap(new byte[Steps.MAX_VALUE_BYTES]);
+    return new RunOutput(Outcome.SUCCESS, result, List.of(new StepRequest.Plain(note)));
+  }
+
+  private static RunOutput continued(String... taken) {
+    Bytes next = new Continuation(Bytes.EMPTY, List.of(taken)).toBytes();
+    return new RunOutput(Outcome.CONTINUED, next, List.of());
+  }
+
+  private static void assertRefused(RunOutput report, boolean takesNotes) {
+    assertThrows(InvalidTaskException.class, () -> ReportChecks.check(report, takesNotes));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"note:,40960", "note:types,2048", "note:working,270", "note:undo,270"})
+  void takesNotesUpToTheirSizesAtLevel2(String name, int bytes) {
+    RunOutput report = withLargestResult(name, bytes);
+    assertEquals(report, ReportChecks.check(report, true));
+    assertRefused(report, false);
+    assertRefused(withLargestResult(name, bytes + 1), true);
+  }
+
+  @Test
+  void refusesOtherNotes() {
+    assertRefused(withLargestResult("note:other", 0), true);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"signal:", "signal:add:0", "signal:add:02", "signal:add:x", "signal:add:2:3"})
+  void refusesSignalsThatCannotExist(String entry) {
+    assertRefused(continued(entry), true);
+    assertRefused(waitingFor(entry), true);
+  }
+
+  private static RunOutput waitingFor(String entry) {
+    return new RunOutput(Outcome.SUSPENDED, Steps.Wait.forAny(List.of(entry)).toBytes(), List.of());
+  }
+
+  @Test
+  void understandsTheNumber1OnlyAmongTheTakenSignals() {
+    assertEquals(
+        continued("signal:add", "signal:1", "signal:b:11"),
+        ReportChecks.check(continued("signal:add:1", "signal:1", "signal:b:11"), false));
+    assertRefused(waitingFor("signal:add:1"), true);
+  }
+}
