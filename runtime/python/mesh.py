@@ -14,30 +14,48 @@ Whatever a handler has seen and acted on is stored with its task, and every late
 
 Begin with Client, Worker and Task. _Flow has the rules of a replay, _Steps runs and retries steps,
 and _History talks to the ledger. They write the same entries as the Java package
-dev.mesh.task.replay, so a change of the rules belongs in both.
+dev.mesh.task.replay, so a change of the rules belongs in both. _Freezer and _Thawer copy failures,
+and _LeaseKeeper starts this file as a process that renews leases.
 """
 
 from __future__ import annotations
 
+import array
 import ast
 import base64
+import builtins
+import collections
 import contextlib
+import dataclasses
+import datetime
+import decimal
+import enum
+import fractions
 import http.client
+import importlib
+import inspect
+import ipaddress
 import itertools
 import json
 import logging
+import math
 import os
+import pathlib
 import queue
 import re
 import signal
 import socket
 import ssl
+import subprocess
 import sys
 import threading
 import time
 import traceback
+import types
 import urllib.parse
 import uuid
+import weakref
+import zoneinfo
 from collections import Counter
 from datetime import timedelta
 from typing import Any, Callable, Generic, Iterable, Iterator, NamedTuple, NoReturn, TypeVar, Union
@@ -53,6 +71,7 @@ Handler = Callable[["Task"], Any]
 _log = logging.getLogger("mesh")
 _this_thread = threading.local()
 
+_FILE = os.path.abspath(globals().get("__file__", ""))
 _MAX_VALUE_BYTES = 256 * 1024
 _MAX_STATE_BYTES = 32 * 1024
 _MAX_TEXT = 2_000
@@ -151,32 +170,436 @@ def _describe(error: BaseException) -> str:
     return f"{type(error).__name__}: {_text_of(error)}"
 
 
-def _literal(value: Any) -> str:
-    """Writes a value as a Python literal; any other object becomes its text."""
-    with contextlib.suppress(Exception):
-        source = repr(value)
-        if len(source) <= _MAX_TEXT and ast.literal_eval(source) == value:
-            return source
-    return repr(_text_of(value))
+# A stored failure is JSON: "message", "type", and "objects", a table that begins with the failure.
+# A value in it is a JSON scalar, or a list of a tag and the value's parts; ["object", N] refers to
+# the table. If the form of release 0.3 says the same, the entry has that too, as "python". Without
+# it, a worker of 0.3 stops with a wrong version.
+
+_GROUP: Any = getattr(builtins, "BaseExceptionGroup", ())  # from Python 3.11 on
+_UNSET = object()
+
+# The types that are made from their text.
+_TEXTUAL: dict[str, Any] = {it.__name__: it for it in (
+    float, complex, decimal.Decimal, fractions.Fraction, uuid.UUID, pathlib.PurePosixPath,
+    pathlib.PureWindowsPath, pathlib.PosixPath, pathlib.WindowsPath, ipaddress.IPv4Address,
+    ipaddress.IPv6Address, ipaddress.IPv4Network, ipaddress.IPv6Network)}
+
+# The types that are made from other values: how to take them apart, and how to put them together.
+_COMPOSED: dict[Any, tuple[Callable[[Any], Iterable[Any]], Callable[..., Any]]] = {
+    bytes: (lambda it: [base64.b64encode(it).decode()], base64.b64decode),
+    int: (lambda it: [hex(it)], lambda it: int(it, 16)),
+    range: (lambda it: [it.start, it.stop, it.step], range),
+    timedelta: (lambda it: [it.days, it.seconds, it.microseconds], timedelta),
+    datetime.date: (lambda it: [it.isoformat()], datetime.date.fromisoformat),
+    datetime.time: (lambda it: [it.replace(tzinfo=None).isoformat(), it.tzinfo, it.fold],
+                    lambda at, zone, fold: datetime.time.fromisoformat(at).replace(tzinfo=zone, fold=fold)),
+    datetime.datetime: (lambda it: [it.date(), it.timetz()], datetime.datetime.combine),
+    datetime.timezone: (lambda it: it.__getinitargs__(), datetime.timezone),
+    zoneinfo.ZoneInfo: (lambda it: [it.key], zoneinfo.ZoneInfo),
+    array.array: (lambda it: [it.typecode, tuple(it)], array.array),
+    types.MappingProxyType: (lambda it: [dict(it)], types.MappingProxyType),
+    tuple: (lambda it: it, lambda *items: items),
+    frozenset: (lambda it: it, lambda *items: frozenset(items)),
+}
+_COMPOSERS = {kind.__name__: make for kind, (_, make) in _COMPOSED.items()}
+
+# The types whose subclasses are copied, too.
+_IMMUTABLE: tuple[Any, ...] = (tuple, frozenset, str, bytes, int, float)
+_MUTABLE: tuple[Any, ...] = (list, set, bytearray, collections.deque, dict, collections.OrderedDict,
+                             collections.defaultdict)
+_RECORDS = (types.SimpleNamespace, collections.ChainMap, collections.UserDict, collections.UserList,
+            collections.UserString)
+
+# The only modules that an entry may have imported: a step often loads them without naming them.
+_IMPORTABLE = {"asyncio.exceptions", "concurrent.futures._base", "concurrent.futures.process",
+               "concurrent.futures.thread", "multiprocessing.context", "multiprocessing.pool",
+               "sqlite3", "urllib.error"}
+
+_warned_of: set[str] = set()
+
+
+class _Limits(NamedTuple):
+    text: int
+    items: int
+    depth: int
+
+
+# A failure is written within the first of these limits that makes it fit into an entry.
+_CUTS = [_Limits(*it) for it in (
+    (_MAX_VALUE_BYTES, _MAX_VALUE_BYTES, 60), (100_000, 10_000, 60), (20_000, 1_000, 60),
+    (_MAX_TEXT, 100, 20), (_MAX_TEXT, 10, 4), (200, 10, 0))]
+
+
+def _class_name(kind: type) -> str:
+    return f"{kind.__module__}:{kind.__qualname__}"
+
+
+def _find_class(name: str) -> Any:
+    module, _, path = name.partition(":")
+    found: Any = importlib.import_module(module) if module in _IMPORTABLE else sys.modules.get(module)
+    for part in path.split("."):
+        found = inspect.getattr_static(found, part, None)
+    if not issubclass(type(found), type):
+        raise LookupError(f"there is no class {name}")
+    return found
+
+
+def _is_findable(kind: type) -> bool:
+    with contextlib.suppress(LookupError):
+        return _find_class(_class_name(kind)) is kind
+    return False
+
+
+def _base_of(kind: Any) -> Any:
+    """Returns the class that allocates the instances of a class; None if they cannot be copied."""
+    base = kind
+    if issubclass(kind, BaseException):
+        while not isinstance(vars(base).get("__new__"), types.BuiltinFunctionType):
+            base = base.__base__
+        return base
+    known = (*_IMMUTABLE, *_MUTABLE, types.SimpleNamespace, object)
+    # Passes the classes that are written in Python: mutable heap types without a __new__ in C.
+    while (base not in known and base.__flags__ & 0x300 == 0x200
+           and not isinstance(vars(base).get("__new__"), types.BuiltinFunctionType)):
+        base = base.__base__
+    is_data = base is not object or dataclasses.is_dataclass(kind) or issubclass(kind, _RECORDS)
+    is_inert = not issubclass(kind, enum.Enum) and not any("__del__" in vars(it) for it in kind.__mro__)
+    return base if base in known and is_data and is_inert else None
+
+
+def _allocate(kind: Any, arguments: Callable[[], Iterable[Any]]) -> Any:
+    """Creates an instance without the __new__ and __init__ that its class has in Python."""
+    base = _base_of(kind)
+    if base is None:
+        raise TypeError(f"{_class_name(kind)} is no longer a class of data")
+    if base not in _IMMUTABLE:
+        with contextlib.suppress(TypeError):  # groups need arguments, like some exceptions in C
+            return base.__new__(kind)
+    return base.__new__(kind, *arguments())
+
+
+def _slots_of(kind: type) -> dict[str, Any]:
+    """Returns the descriptors of slots and of fields in C, such as args, __cause__ and errno."""
+    slots: dict[str, Any] = {}
+    for base in kind.__mro__:
+        if base not in (object, _GROUP, *_IMMUTABLE, collections.deque):
+            for name, it in vars(base).items():
+                if type(it) in (types.MemberDescriptorType, types.GetSetDescriptorType) and name not in (
+                        "__dict__", "__weakref__", "__traceback__"):
+                    slots[f"{base.__name__}.{name}" if name in slots else name] = it
+    if "__suppress_context__" in slots:  # last, because setting __cause__ changes it
+        slots["__suppress_context__"] = slots.pop("__suppress_context__")
+    return slots
+
+
+def _read_slot(slot: Any, owner: Any) -> Any:
+    try:
+        return slot.__get__(owner)
+    except AttributeError:
+        return _UNSET
+
+
+def _attributes_of(owner: Any) -> Json:
+    try:
+        attributes: Json = object.__getattribute__(owner, "__dict__")
+        return attributes
+    except AttributeError:
+        return {}
+
+
+def _declared_fields(kind: Any) -> list[str]:
+    """Returns the fields of a dataclass or a named tuple, which a later run must have, too."""
+    if dataclasses.is_dataclass(kind):
+        return sorted(it.name for it in dataclasses.fields(kind))
+    return list(getattr(kind, "_fields", ())) if issubclass(kind, tuple) else []
+
+
+def _is_plain_factory(factory: Any) -> bool:
+    return factory is None or factory in (*_IMMUTABLE, *_MUTABLE, bool, Counter, decimal.Decimal)
+
+
+class _Freezer:
+    """Writes a failure as a table of objects, and notes what the table lacks."""
+
+    def __init__(self, error: BaseException, limits: _Limits) -> None:
+        self.objects: list[Json] = []
+        self.losses: dict[str, None] = {}
+        self.has_shared_objects = False
+        self._limits = limits
+        self._seen: dict[int, tuple[int, Any]] = {}  # holds each object, so that its id stays its own
+        self._room = _MAX_VALUE_BYTES
+        self._object(error, 0)
+
+    def _lose(self, what: str) -> None:
+        self.losses[what] = None
+
+    def _cut(self, whole: Any, limit: int) -> Any:
+        if len(whole) > limit:
+            self._lose(f"the end of long texts and collections, to fit into {_MAX_VALUE_BYTES} bytes")
+        return whole[:limit]
+
+    def _items(self, items: Iterable[Any]) -> Any:
+        return self._cut(list(itertools.islice(items, self._limits.items + 1)), self._limits.items)
+
+    def _value(self, value: Any, depth: int) -> Any:
+        kind = type(value)
+        if kind in (str, bytes):
+            value = self._cut(value, self._limits.text)
+        self._room -= 1 + (len(value) if kind is str else 0)
+        if self._room < 0:
+            raise OverflowError("the failure is too large")
+        if (value is None or kind in (bool, str) or (kind is int and abs(value) < 2 ** 63)
+                or (kind is float and math.isfinite(value))):
+            return value
+        if _TEXTUAL.get(kind.__name__) is kind:
+            return [kind.__name__, self._value(str(value), depth)]
+        if id(value) in self._seen:
+            return self._object(value, depth)
+        if depth > self._limits.depth + (4 if kind in _COMPOSED else 0):
+            self._lose(f"what is nested more than {self._limits.depth} deep")
+            return None
+        if kind in _COMPOSED and (kind is not zoneinfo.ZoneInfo or value.key):
+            parts = _COMPOSED[kind][0](self._with_known_zone(value))
+            parts = self._items(parts) if kind in _IMMUTABLE else parts
+            return [kind.__name__, *[self._value(it, depth + 1) for it in parts]]
+        if issubclass(kind, type) and _is_findable(value):
+            return ["class", _class_name(value)]
+        if issubclass(kind, enum.Enum) and _is_findable(kind):
+            if vars(kind)["_member_map_"].get(value._name_) is value:
+                return ["enum", _class_name(kind), value._name_]
+            if issubclass(kind, enum.Flag):
+                return ["flags", _class_name(kind), value._name_, self._value(value._value_, 0)]
+        if issubclass(kind, BaseException) or (_base_of(kind) and _is_findable(kind)):
+            return self._object(value, depth)
+        return self._value(self._substitute(value), depth)
+
+    def _with_known_zone(self, value: Any) -> Any:
+        zone = value.tzinfo if type(value) in (datetime.datetime, datetime.time) else None
+        if zone is None or type(zone) is datetime.timezone or (type(zone) is zoneinfo.ZoneInfo and zone.key):
+            return value
+        self._lose(f"a {type(zone).__name__}, which becomes its offset")
+        offset = value.utcoffset()
+        return value.replace(tzinfo=None if offset is None else datetime.timezone(offset))
+
+    def _substitute(self, value: Any) -> Any:
+        base: Any = next((it for it in type(value).__mro__ if it in (*_IMMUTABLE, *_MUTABLE)), None)
+        self._lose(f"a {type(value).__name__}, which becomes a {base.__name__ if base else 'text'}")
+        if base is None:
+            return _text_of(value)
+        return str.__str__(value) if base is str else dict(value) if issubclass(base, dict) else base(value)
+
+    def _object(self, value: Any, depth: int) -> Any:
+        if id(value) in self._seen:
+            self.has_shared_objects = True
+            return ["object", self._seen[id(value)][0]]
+        number, node = len(self.objects), dict[str, Any]()
+        self._seen[id(value)] = number, value
+        self.objects.append(node)
+        self._room -= 20
+        blank = self._blank(value)
+        kind, base = type(blank), _base_of(type(blank))
+        node["class"] = _class_name(kind)
+        if fields := _declared_fields(kind):
+            node["fields"] = fields
+        if base is _GROUP:
+            members = self._items(_GROUP.exceptions.__get__(value))
+            node["new"] = [self._value(_GROUP.message.__get__(value), 0),
+                           ["tuple", *[self._object(it, depth + 1) for it in members]]]
+        elif base in _IMMUTABLE:
+            node["new"] = [self._value(self._arguments(value)[0], depth)]
+        elif base in _MUTABLE:
+            self._write_items(node, value, base, depth + 1)
+        self._write_state(node, value, blank, depth + 1)
+        return ["object", number]
+
+    @staticmethod
+    def _arguments(value: Any) -> Any:
+        if isinstance(value, _GROUP):
+            return _GROUP.message.__get__(value), _GROUP.exceptions.__get__(value)
+        if isinstance(value, BaseException):
+            return value.args
+        base = _base_of(type(value))
+        return [frozenset(value)] if base is frozenset else base.__getnewargs__(value)
+
+    def _blank(self, value: Any) -> Any:
+        """Allocates the value's class, or the nearest base class that a later run can create."""
+        for kind in type(value).__mro__:
+            if _is_findable(kind) and isinstance(value, BaseException) == issubclass(kind, BaseException):
+                with contextlib.suppress(TypeError):
+                    blank = _allocate(kind, lambda: self._arguments(value))
+                    if type(blank) is not type(value):
+                        self._lose(f"the class {type(value).__name__}, which becomes {kind.__name__}")
+                    return blank
+        raise TypeError(f"a {type(value).__name__} cannot be created")
+
+    def _write_items(self, node: Json, value: Any, base: Any, depth: int) -> None:
+        if base is bytearray:
+            node["items"] = [self._value(bytes(value), 0)]
+        elif issubclass(base, dict):
+            pairs = self._items(base.items(value))
+            node["items"] = [self._value(it, depth) for pair in pairs for it in pair]
+        else:
+            node["items"] = [self._value(it, depth) for it in self._items(base.__iter__(value))]
+        if base is collections.deque:
+            node["maxlen"] = value.maxlen
+
+    def _write_state(self, node: Json, value: Any, blank: Any, depth: int) -> None:
+        attributes, kept = dict(_attributes_of(value)), _slots_of(type(blank))
+        for name, slot in _slots_of(type(value)).items():
+            content = _read_slot(slot, value)
+            if content is _UNSET or (name in kept and content is _read_slot(kept[name], blank)):
+                continue
+            if name not in kept:
+                attributes[name] = content
+            elif isinstance(value, collections.defaultdict) and name == "default_factory" and (
+                    not _is_plain_factory(content)):
+                self._lose("the factory of a defaultdict")
+            else:
+                try:
+                    kept[name].__set__(blank, content)
+                except (AttributeError, TypeError):
+                    self._lose(f"the read-only field '{name}'")
+                else:
+                    node.setdefault("slots", {})[name] = self._value(content, depth)
+        if attributes:
+            node["attributes"] = {name: self._value(it, depth) for name, it in attributes.items()}
+
+
+class _Thawer:
+    """Builds the objects of a table again, in full, or raises.
+
+    Calls no constructor, setter or __setstate__ that a class has in Python. The only such code that
+    runs is __hash__ and __eq__, for the members of sets and the keys of dicts.
+    """
+
+    def __init__(self, objects: list[Json]) -> None:
+        self._nodes = objects
+        self._made: dict[int, Any] = {}
+        self._filled: set[int] = set()
+
+    def value(self, stored: Any) -> Any:
+        if not isinstance(stored, list):
+            return stored
+        tag, *parts = stored
+        if tag == "object":
+            return self._fill(parts[0])
+        if tag == "class":
+            return _find_class(parts[0])
+        if tag in ("enum", "flags"):
+            return self._member(_find_class(parts[0]), *[self.value(it) for it in parts[1:]])
+        return (_TEXTUAL.get(tag) or _COMPOSERS[tag])(*[self.value(it) for it in parts])
+
+    @staticmethod
+    def _member(kind: Any, name: str, bits: int | None = None) -> Any:
+        member = vars(kind)["_member_map_"].get(name)
+        if bits is not None and issubclass(kind, enum.Flag):
+            member = vars(enum.Flag)["_missing_"].__func__(kind, bits)
+        if member is None or (bits is not None and member._name_ != name):
+            raise LookupError(f"{_class_name(kind)} has no member {name}")
+        return member
+
+    def _make(self, number: int) -> Any:
+        if number not in self._made:
+            node = self._nodes[number]
+            kind = _find_class(node["class"])
+            if _declared_fields(kind) != node.get("fields", []):
+                raise TypeError(f"{node['class']} had the fields {node.get('fields', [])}")
+            made = _allocate(kind, lambda: self._arguments(kind, node))
+            self._made.setdefault(number, made)  # a cycle through the arguments may have made it
+        return self._made[number]
+
+    def _arguments(self, kind: Any, node: Json) -> Any:
+        if issubclass(kind, _GROUP):  # its members are filled later, because they may refer to it
+            message, (_, *members) = node["new"]
+            return self.value(message), [self._make(number) for _, number in members]
+        return [self.value(it) for it in node["new"]] if "new" in node else self.value(node["slots"]["args"])
+
+    def _fill(self, number: int) -> Any:
+        made, node = self._make(number), self._nodes[number]
+        if number in self._filled:
+            return made
+        self._filled.add(number)
+        base, slots = _base_of(type(made)), _slots_of(type(made))
+        if ("items" in node) != (base in _MUTABLE) or ("new" in node) != (base in (*_IMMUTABLE, _GROUP)):
+            raise TypeError(f"{node['class']} had another base class")
+        if base is _GROUP:
+            self.value(node["new"][1])
+        elif base in _MUTABLE:
+            self._add_items(made, base, [self.value(it) for it in node["items"]], node.get("maxlen"))
+        for name, stored in node.get("slots", {}).items():
+            if name not in slots:
+                raise LookupError(f"{node['class']} has no slot '{name}'")
+            slots[name].__set__(made, self.value(stored))
+        for name, stored in node.get("attributes", {}).items():
+            if name in slots and name not in node.get("slots", {}):
+                raise TypeError(f"'{name}' of {node['class']} was no slot")
+            object.__getattribute__(made, "__dict__")[name] = self.value(stored)
+        if base is collections.defaultdict and not _is_plain_factory(slots["default_factory"].__get__(made)):
+            raise TypeError("a defaultdict has a factory that is no plain type")
+        return made
+
+    @staticmethod
+    def _add_items(made: Any, base: Any, items: list[Any], maxlen: int | None) -> None:
+        if issubclass(base, dict):
+            for at in range(0, len(items), 2):
+                base.__setitem__(made, items[at], items[at + 1])
+        elif base is collections.deque:
+            base.__init__(made, items, maxlen)
+        else:
+            base.__init__(made, items[0] if base is bytearray else items)
 
 
 def _freeze(error: Exception) -> bytes:
-    """Writes a failure under its class, or the nearest base class that a later run can find."""
-    args = OSError.__reduce__(error)[1] if isinstance(error, OSError) else error.args
-    parts = {"args": [_literal(it) for it in args],
-             "fields": {name: _literal(it) for name, it in vars(error).items()}}
-    for kind in type(error).__mro__:
-        entry = json.dumps({"type": f"{kind.__module__}:{kind.__qualname__}",
-                            "message": _text_of(error), "python": parts}).encode()
+    """Writes a failure that _thaw() can read. Warns once for its class if the copy lacks something."""
+    for limits in _CUTS:
         with contextlib.suppress(Exception):
-            if len(entry) <= _MAX_VALUE_BYTES and type(_thaw(entry)) is kind:
-                return entry
+            frozen = _Freezer(error, limits)
+            stored = {"message": _text_of(error), "type": frozen.objects[0]["class"], "objects": frozen.objects}
+            if len(entry := _dump_failure(stored)) > _MAX_VALUE_BYTES:
+                continue
+            copy = _thaw(entry)
+            if frozen.losses or _text_of(copy) != stored["message"]:
+                _warn_of_loss(error, "; ".join(list(frozen.losses)[:5]) or "a part of its message")
+            return entry if frozen.has_shared_objects else _with_literals(stored, copy) or entry
+    _warn_of_loss(error, "everything but its message")
     return _freeze(Exception(_describe(error)))
 
 
+def _dump_failure(stored: Json) -> bytes:
+    return json.dumps(stored, ensure_ascii=False, separators=(",", ":")).encode(errors="backslashreplace")
+
+
+def _warn_of_loss(error: Exception, loss: str) -> None:
+    if (name := _class_name(type(error))) not in _warned_of:
+        _warned_of.add(name)
+        _log.warning("in every run, handlers get a copy of %s that lacks %s. Keep what they decide by in"
+                     " plain attributes, and define its classes at the top of a module", name, loss)
+
+
 def _thaw(entry: bytes) -> Exception:
-    """Creates a stored failure again. Imports nothing, and calls only a built-in __init__."""
+    """Creates a stored failure again. Raises if this code cannot do that in full."""
     stored = json.loads(entry)
+    error = _Thawer(stored["objects"]).value(["object", 0]) if "objects" in stored else _thaw_literals(stored)
+    if not isinstance(error, Exception):
+        raise TypeError(f"{stored['type']} is no exception")
+    return error
+
+
+def _with_literals(stored: Json, copy: Exception) -> bytes | None:
+    """Returns the entry with the form of release 0.3 added; None if that form would lack something."""
+    with contextlib.suppress(Exception):
+        args = OSError.__reduce__(copy)[1] if isinstance(copy, OSError) else copy.args
+        both = {**stored, "python": {"args": [repr(it) for it in args],
+                                     "fields": {name: repr(it) for name, it in vars(copy).items()}}}
+        if len(entry := _dump_failure(both)) <= _MAX_VALUE_BYTES:
+            old = _Freezer(_thaw_literals(both), _CUTS[0])
+            if json.dumps(old.objects) == json.dumps(stored["objects"]):
+                return entry
+    return None
+
+
+def _thaw_literals(stored: Json) -> Exception:
+    """Reads the form of release 0.3, in which arguments and attributes are Python literals."""
     module, _, name = stored["type"].partition(":")
     kind: Any = sys.modules[module]
     for part in name.split("."):
@@ -197,11 +620,49 @@ def _with_causes(error: BaseException | None) -> Iterator[BaseException]:
             error = error.__cause__
 
 
+# ---- forks
+
+_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+_workers: weakref.WeakSet[Worker] = weakref.WeakSet()
+
+
+def _after_fork() -> None:
+    """Leaves connections and running workers to the parent. Takes no lock, and sends nothing."""
+    for sock in list(_sockets):
+        with contextlib.suppress(OSError):
+            os.close(sock.detach())  # close() would wait for the reader of a thread that is gone
+    for worker in list(_workers):
+        worker._keeper.leave_to_parent()
+        worker._reset()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)
+
+
 # ---- the client
 
 
+def _is_quiet(sock: socket.socket) -> bool:
+    """Returns whether an idle connection is open, and has no bytes that would pass for an answer."""
+    try:
+        sock.setblocking(False)
+        sock.recv(1)
+    except OSError as error:
+        return isinstance(error, (BlockingIOError, ssl.SSLWantReadError))
+    return False
+
+
+def _asked_id(method: str, path: str, body: Json | bytes | None) -> str | None:
+    """Returns the id of the task that the answer to a request must show, if there is one."""
+    if method == "POST" and path == "/v1/tasks" and isinstance(body, dict) and body.get("id"):
+        return str(body["id"])
+    match = re.fullmatch(r"/v1/tasks/([^/?]+)(\?.*)?", path) if method == "GET" else None
+    return urllib.parse.unquote(match[1]) if match else None
+
+
 class Client:
-    """Submits and follows tasks. Thread-safe. A request moves on to the next peer if one fails.
+    """Submits and follows tasks. Thread-safe and fork-safe. A failed request moves on to the next peer.
 
     urls: the peers, as a list or separated by commas; MESH_URL by default
     token, ca: for a secure mesh, a token and the file ca.pem; MESH_HTTP_TOKEN and MESH_KEYS by default
@@ -219,13 +680,15 @@ class Client:
                 raise ValueError(f"'{peer.geturl()}' is no address like http://127.0.0.1:7070")
         is_secure = any(it.scheme == "https" for it in self._peers)
         self._tls = ssl.create_default_context(cafile=ca) if is_secure else None
+        self._ca = ca and os.path.abspath(ca)
         self._headers = {"Content-Type": "application/json"}
         if token := token or os.environ.get("MESH_HTTP_TOKEN"):
             self._headers["Authorization"] = "Bearer " + token.strip()
         self._has_named_token = is_secure and bool(token)
         self._patience = _seconds(patience)
         self._current = 0
-        self._idle: list[list[http.client.HTTPConnection]] = [[] for _ in self._peers]
+        # Each with the id of its process, because a fork in C may skip _after_fork().
+        self._idle: list[list[tuple[int, http.client.HTTPConnection]]] = [[] for _ in self._peers]
 
     def submit(self, kind: str, payload: Any = None, **fields: Any) -> str:
         """Returns the id of a new task once it is stored. The fields are those of POST /v1/tasks."""
@@ -300,8 +763,8 @@ class Client:
         peer = self._peers[index]
         data = json.dumps(body).encode() if isinstance(body, dict) else body
         try:
-            status, text = self._exchange(index, method, peer.path + path, data, timeout, waiting)
-            answer = _decode(text)
+            status, answer = self._exchange(index, method, peer.path + path, data, timeout, waiting,
+                                            _asked_id(method, path, body))
             if status < 300:
                 return answer
             message = answer.get("message") if isinstance(answer, dict) else None
@@ -317,7 +780,8 @@ class Client:
         raise error
 
     def _exchange(self, index: int, method: str, target: str, data: bytes | None, timeout: float,
-                  waiting: set[socket.socket]) -> tuple[int, bytes]:
+                  waiting: set[socket.socket], task_id: str | None) -> tuple[int, Any]:
+        """Keeps the connection only after it has brought the whole answer to this request."""
         connection = self._connect(index)
         sock = connection.sock
         try:
@@ -325,29 +789,38 @@ class Client:
             connection.request(method, target, data, self._headers)
             waiting.add(sock)
             response = connection.getresponse()
-            text = response.read()
+            answer = _decode(response.read())
+            if response.status < 200:
+                raise http.client.HTTPException(f"got the interim answer {response.status}")
+            if task_id and response.status < 300 and not (isinstance(answer, dict) and answer.get("id") == task_id):
+                raise http.client.HTTPException(f"asked for task '{task_id}', and got another answer")
         except BaseException:
             connection.close()
             raise
         finally:
             waiting.discard(sock)
         if connection.sock is not None:
-            self._idle[index].append(connection)
-        return response.status, text
+            self._idle[index].append((os.getpid(), connection))
+        return response.status, answer
 
     def _connect(self, index: int) -> http.client.HTTPConnection:
         with contextlib.suppress(IndexError):
-            return self._idle[index].pop()
+            while True:
+                owner, idle = self._idle[index].pop()
+                if owner == os.getpid() and _is_quiet(idle.sock):
+                    return idle
+                idle.close()
         peer = self._peers[index]
         connection = (http.client.HTTPSConnection(peer.netloc, timeout=3, context=self._tls)
                       if peer.scheme == "https" else http.client.HTTPConnection(peer.netloc, timeout=3))
         connection.connect()
+        _sockets.add(connection.sock)
         return connection
 
     def _close_idle(self, index: int) -> None:
         with contextlib.suppress(IndexError):
             while True:
-                self._idle[index].pop().close()
+                self._idle[index].pop()[1].close()
 
     def close(self) -> None:
         """Closes the connections that are kept for later requests."""
@@ -364,22 +837,28 @@ class Worker:
     name: shown with its tasks; by default that of the token, or else the host and the process id
     lease: 1 second to 1 hour; so long after the worker has died, others get its tasks
     grace: how long stop() waits for running handlers
+    lease_process: whether a child process renews the leases while a call holds the interpreter's lock
     """
 
     def __init__(self, client: Client | None = None, *, name: str | None = None,
                  concurrency: int = 8, capabilities: Iterable[str] = (), lease: Seconds = 15,
-                 grace: Seconds = 30) -> None:
+                 grace: Seconds = 30, lease_process: bool = True) -> None:
         if concurrency < 1:
             raise ValueError(f"the concurrency is {concurrency}; choose 1 or more")
         self.client = client or Client()
-        if name is None and not self.client._has_named_token:
-            name = re.sub(r"[^A-Za-z0-9._-]", "-", f"{socket.gethostname()[:80]}-{os.getpid()}")
-        self._claim = {"worker": name, "capabilities": list(capabilities),
-                       "lease": f"{_millis(lease)}ms"}
+        self._name = name
+        self._claim: Json = {"capabilities": list(capabilities), "lease": f"{_millis(lease)}ms"}
+        self._wants_lease_process = lease_process
         self._concurrency = concurrency
         self._lease = _seconds(lease)
         self._grace = _seconds(grace)
         self._handlers: dict[str, Handler] = {}
+        self._reset()
+        _workers.add(self)
+
+    def _reset(self) -> None:
+        """Makes this a worker that has not started, which it also is in a forked process."""
+        self._keeper = _LeaseKeeper(self.client, self._lease, self._wants_lease_process)
         self._slots: set[threading.Thread] = set()
         self._runs: dict[threading.Thread, _Run] = {}
         self._polls: set[socket.socket] = set()
@@ -407,6 +886,11 @@ class Worker:
         """Works in the background until stop(), like `with worker:`."""
         if not self._handlers or self._slots or self._stopping.is_set():
             raise ValueError("start a worker once, after handle() has given it a handler")
+        name = self._name
+        if name is None and not self.client._has_named_token:
+            name = re.sub(r"[^A-Za-z0-9._-]", "-", f"{socket.gethostname()[:80]}-{os.getpid()}")
+        self._claim["worker"] = name
+        self._keeper.start()
         for _ in range(self._concurrency):
             self._add_slot()
         threading.Thread(target=self._keep_leases, name="mesh-leases", daemon=True).start()
@@ -424,6 +908,7 @@ class Worker:
                         socket.socket.shutdown(sock, socket.SHUT_WR)
                 thread.join(0.05)
         self._stopped.set()
+        self._keeper.stop("the worker has stopped")
         for thread, run in list(self._runs.items()):
             if thread is not threading.current_thread() and not run.is_lost:
                 _log.warning("task '%s' still runs; others get it when its lease ends", run.id)
@@ -450,16 +935,20 @@ class Worker:
 
     def _serve(self) -> None:
         _this_thread.kinds = self._handlers
-        claimed: list[Json] = []
+        claimed: list[_Run] = []
         while claimed or self._may_claim():
             claimed = self._work_on(claimed[0]) if claimed else self._poll()
 
-    def _poll(self) -> list[Json]:
+    def _runs_of(self, claim: Callable[..., Any], *args: Any, **options: Any) -> list[_Run]:
+        asked_at = time.monotonic()
+        return [_Run(self.client, it, self._keeper, asked_at) for it in claim("POST", "/v1/work", *args, **options)]
+
+    def _poll(self) -> list[_Run]:
         pause = 0.05
         while self._may_claim():
             try:
                 claim = self._next_claim("20s")
-                return list(self.client._send("POST", "/v1/work", claim, 25, self._polls))
+                return self._runs_of(self.client._send, claim, 25, self._polls)
             except MeshError as error:
                 if error.status in (400, 401, 403):
                     self._refusal = error
@@ -470,26 +959,33 @@ class Worker:
             pause = min(2 * pause, 1)
         return []
 
-    def _work_on(self, claimed: Json) -> list[Json]:
+    def _work_on(self, run: _Run) -> list[_Run]:
         """Runs a task and reports its end. Returns the task that the same request has claimed."""
-        run = self._runs[threading.current_thread()] = _Run(self.client, claimed)
+        runs, keeper, process = self._runs, self._keeper, os.getpid()
+        runs[threading.current_thread()] = run
         try:
-            end = _Flow(run).execute(self._handlers[claimed["kind"]])
+            keeper.hold(run)
+            if time.monotonic() - run.renewed_at > self._lease / 2:
+                run.renew()  # the answer may have lain unread for longer than its lease
+            end = None if run.is_lost else _Flow(run).execute(self._handlers[run.claimed["kind"]])
             run.has_returned = True
-            return self._report(run, end) if end else []
+            return self._report(run, end) if end and os.getpid() == process else []
         except MeshError as error:
             level = logging.INFO if error.status == 409 else logging.WARNING
             _log.log(level, "the run of task '%s' is dropped: %s", run.id, error)
+            if error.status == 409:
+                keeper.explain_loss(run)
             return []
         finally:
-            del self._runs[threading.current_thread()]
+            keeper.release(run)
+            del runs[threading.current_thread()]
 
-    def _report(self, run: _Run, end: Json) -> list[Json]:
+    def _report(self, run: _Run, end: Json) -> list[_Run]:
         result = {"token": run.token, **end}
         try:
             if self._may_claim():
                 claim = self._next_claim("1s", {"id": run.id, **result})
-                return list(self.client.request("POST", "/v1/work", claim, waiting=self._polls))
+                return self._runs_of(self.client.request, claim, waiting=self._polls)
             self.client.request("POST", _path(run.id, "result"), result)
             return []
         except MeshError as error:
@@ -502,6 +998,7 @@ class Worker:
     def _keep_leases(self) -> None:
         known: dict[threading.Thread, _Run] = {}
         while not self._stopped.wait(self._lease / 4):
+            self._keeper.restart_if_ended()
             for thread, run in known.items():
                 if self._runs.get(thread) is not run:
                     continue
@@ -519,6 +1016,188 @@ class Worker:
                          "".join(traceback.format_stack(frame, 3)))
             self._slots.discard(thread)
             self._add_slot()
+
+
+class _LeaseKeeper:
+    """A child process that renews a worker's leases while the worker's own thread cannot.
+
+    That happens while a call holds the interpreter's lock. The worker writes lines of JSON to the
+    child's standard input: first the settings, then [id, token, time] for each lease that it has got or
+    renewed at that time, and [id, token, null] for each that it has given up. Thread-safe.
+    """
+
+    MAX_RESTARTS = 5
+
+    def __init__(self, client: Client, lease: float, is_wanted: bool) -> None:
+        self._client = client
+        self._lease = lease
+        self._lock = threading.RLock()
+        self._process: subprocess.Popen[bytes] | None = None
+        self._pipe: tuple[int, ...] = ()  # with its reading end, so that a write never raises SIGPIPE
+        self._held: set[_Run] = set()
+        self._restarts = 0
+        self._why_none = "" if is_wanted else "lease_process is False"
+
+    def start(self) -> None:
+        self._why_none = self._why_none or self._obstacle()
+        if self._why_none:
+            return
+        client = self._client
+        with self._lock:
+            try:
+                self._pipe = os.pipe()
+                os.set_blocking(self._pipe[1], False)
+                # A session of its own keeps Ctrl-C from the child, which must outlast the grace.
+                self._process = subprocess.Popen(
+                    [sys.executable, "-I", "-S", _FILE, "keep-leases"], stdin=self._pipe[0],
+                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
+            except (OSError, RuntimeError) as error:
+                self.stop(f"it has not started: {_describe(error)}")
+            self._tell({"parent": os.getpid(), "lease": self._lease, "ca": client._ca,
+                        "urls": [it.geturl() for it in client._peers], "headers": client._headers})
+            for run in list(self._held):
+                self.hold(run)
+
+    @staticmethod
+    def _obstacle() -> str:
+        program = os.path.basename(sys.executable or "").lower()
+        if os.name != "posix":
+            return "this system is not POSIX"
+        if getattr(sys, "frozen", False) or not program.startswith(("python", "pypy")):
+            return f"sys.executable is no Python interpreter, but {sys.executable!r}"
+        return "" if os.path.isfile(_FILE) else f"there is no file {_FILE!r}"
+
+    def restart_if_ended(self) -> None:
+        with self._lock:
+            if self._process and (status := self._process.poll()) is not None:
+                self._restarts += 1
+                self.stop(f"it keeps ending, with status {status}" if self._restarts > self.MAX_RESTARTS else "")
+                _log.warning("the lease process has ended with status %s, and %s", status,
+                             "is given up" if self._why_none else "starts again")
+                self.start()
+
+    def stop(self, why: str) -> None:
+        with self._lock:
+            if self._process:
+                self._process.kill()
+                self._process.wait()
+            self._detach(why)
+
+    def leave_to_parent(self) -> None:
+        """Lets go of the child and its pipe in a forked process."""
+        self._lock = threading.RLock()
+        if self._process:
+            self._process.returncode = 0  # it is not this process's to wait for
+        self._detach("this process was forked from the worker")
+
+    def _detach(self, why: str) -> None:
+        pipe, self._pipe, self._process, self._why_none = self._pipe, (), None, why
+        for end in pipe:
+            os.close(end)
+
+    def hold(self, run: _Run) -> None:
+        with self._lock:
+            self._held.add(run)
+            self.note_renewal(run)
+
+    def note_renewal(self, run: _Run) -> None:
+        with self._lock:
+            if run in self._held:
+                self._tell([run.id, run.token, time.time() - (time.monotonic() - run.renewed_at)])
+
+    def release(self, run: _Run) -> None:
+        with self._lock:
+            if run in self._held:
+                self._held.remove(run)
+                self._tell([run.id, run.token, None])
+
+    def _tell(self, message: Any) -> None:
+        line, end = _dump(message) + b"\n", time.monotonic() + 2
+        while line and self._process and self._process.returncode is None:
+            try:
+                line = line[os.write(self._pipe[1], line):]
+            except BlockingIOError:
+                if time.monotonic() > end:  # it does not read; restart_if_ended() replaces it
+                    self._process.kill()
+                    self._process.wait()
+                time.sleep(0.005)
+
+    def explain_loss(self, run: _Run) -> None:
+        """Logs why a run is lost, if the worker has not renewed its lease in time."""
+        silence = time.monotonic() - run.renewed_at
+        if silence < self._lease:
+            return
+        if run.renewal_error:
+            why = f"{run.renewal_error}. Check the network and the peers"
+        elif self._why_none:
+            why = ("the worker was suspended, or a call has held the interpreter's lock, and there is no"
+                   f" lease process ({self._why_none}). Make such a call in another process")
+        else:
+            why = ("the worker was suspended or had no processor time, or the task was claimed or has"
+                   " ended while a call held the interpreter's lock. Make such a call in another process")
+        _log.warning("task '%s' is lost after %.1f s without a renewal of its lease of %g s: %s, or"
+                     " choose a longer lease", run.id, silence, self._lease, why)
+
+
+class _LeaseProcess:
+    """The child of a _LeaseKeeper. Renews each lease that its running parent has left for half its time."""
+
+    def __init__(self) -> None:
+        self._due: dict[tuple[str, int], float] = {}
+        self._lock = threading.Lock()
+
+    def run(self) -> None:
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)  # a service manager sends it to all processes
+        lines = iter(sys.stdin.buffer)
+        settings = json.loads(next(lines))
+        self._parent, self._lease = settings["parent"], settings["lease"]
+        self._client = Client(settings["urls"], ca=settings["ca"])
+        self._client._headers = settings["headers"]
+        threading.Thread(target=self._watch_parent, daemon=True).start()
+        threading.Thread(target=self._renew_due, daemon=True).start()
+        for line in lines:
+            task_id, token, renewed_at = json.loads(line)
+            with self._lock:
+                if renewed_at is None:
+                    self._due.pop((task_id, token), None)
+                else:
+                    age = max(0, time.time() - renewed_at)
+                    self._due[task_id, token] = time.monotonic() - age + self._lease / 2
+
+    def _watch_parent(self) -> None:
+        """Ends with the parent, even if a process that the parent has forked holds the pipe open."""
+        while os.getppid() == self._parent:
+            time.sleep(0.2)
+        os._exit(0)
+
+    def _is_parent_running(self) -> bool:
+        try:
+            state = pathlib.Path(f"/proc/{self._parent}/stat").read_bytes().rpartition(b")")[2]
+        except OSError:
+            state = subprocess.run(["ps", "-o", "stat=", "-p", str(self._parent)], timeout=5,
+                                   stdin=subprocess.DEVNULL, capture_output=True).stdout
+        return os.getppid() == self._parent and state.strip()[:1] not in (b"", b"T", b"t", b"Z", b"X")
+
+    def _renew_due(self) -> None:
+        try:
+            while True:
+                time.sleep(self._lease / 16)
+                for held, due in self._due.copy().items():
+                    if due <= time.monotonic() and held in self._due and self._is_parent_running():
+                        self._renew(held)
+        finally:
+            os._exit(1)  # the parent logs that, and starts another
+
+    def _renew(self, held: tuple[str, int]) -> None:
+        due = time.monotonic() + self._lease / 4
+        try:
+            self._client.request("POST", _path(held[0], "progress"), {"token": held[1]},
+                                 timeout=min(5, self._lease / 4), patience=0)
+        except MeshError as error:
+            due = math.inf if error.status in (404, 409, 410) else 0
+        with self._lock:
+            if held in self._due:
+                self._due[held] = due
 
 
 def _before_children(requests: list[Json]) -> list[Json]:
@@ -718,16 +1397,32 @@ class Task:
 class _Run:
     """A claimed task, and the end that one of its handler's calls has decided. Thread-safe."""
 
-    def __init__(self, client: Client, claimed: Json) -> None:
+    def __init__(self, client: Client, claimed: Json, keeper: _LeaseKeeper, asked_at: float) -> None:
         self.client = client
         self.claimed = claimed
         self.id: str = claimed["id"]
         self.token: int = claimed["token"]
         self.end: Json | None = None
-        self.is_lost = False
         self.has_returned = False
+        self.renewed_at = asked_at  # the lease has begun no earlier
+        self.renewal_error: MeshError | None = None
+        self._keeper = keeper
+        self._is_lost = False
+
+    @property
+    def is_lost(self) -> bool:
+        return self._is_lost
+
+    @is_lost.setter
+    def is_lost(self, is_lost: bool) -> None:
+        was_lost, self._is_lost = self._is_lost, is_lost
+        if is_lost and not was_lost:
+            self._keeper.release(self)
+            if not self.has_returned:  # or else its own report may have ended the run
+                self._keeper.explain_loss(self)
 
     def renew(self, note: str | None = None) -> None:
+        asked_at = time.monotonic()
         try:
             self.client.request("POST", _path(self.id, "progress"),
                                 {"token": self.token, "progress": note}, timeout=5, patience=0)
@@ -735,7 +1430,11 @@ class _Run:
             if error.status in (404, 409, 410):
                 self.is_lost = True
             else:
+                self.renewal_error = error
                 _log.warning("cannot renew the lease of task '%s': %s", self.id, error)
+        else:
+            self.renewed_at, self.renewal_error = asked_at, None
+            self._keeper.note_renewal(self)
 
     def check_goes_on(self) -> None:
         if self.is_lost or self.end:
@@ -920,11 +1619,11 @@ class _Steps:
     def thaw(self, name: str, frozen: bytes) -> Exception:
         try:
             return _thaw(frozen)
-        except Exception:
+        except Exception as error:
             raise self.run.wrong_version(
                 f"an earlier run has got a {json.loads(frozen).get('type')} from '{name}', which this"
-                " code cannot create again; keep that class, import its module at the start, and"
-                " retry this task") from None
+                f" code cannot create again ({_describe(error):.300}); keep that class, import its module"
+                " at the start, and retry this task") from None
 
     def is_settled(self, step: _Step) -> bool:
         return step.name in self.history or "failed:" + step.name in self.history
@@ -1029,9 +1728,6 @@ class _Steps:
         # The first run gets a copy, too, so that it cannot act on more than later runs see.
         frozen = _freeze(error)
         copy = _thaw(frozen).with_traceback(error.__traceback__)
-        if type(copy) is not type(error):
-            _log.warning("the handler gets the %s of step '%s' as %s; define that class at the top of"
-                         " a module", type(error).__name__, step.name, type(copy).__name__)
         step.failure = _Failure(next(self.history.positions), copy, frozen)
         if is_parallel:  # the handler may first wait for others, and must not repeat the step
             step.unseen += 1
@@ -1358,3 +2054,8 @@ class _Flow:
             if isinstance(step, _Step):
                 (self.steps.want if step is winner else self.steps.give_up)(step)
         return winner
+
+
+if __name__ == "__main__" and sys.argv[1:] == ["keep-leases"]:
+    _LeaseProcess().run()
+    os._exit(0)

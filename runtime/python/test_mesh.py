@@ -127,7 +127,21 @@ class Steps(Case):
             task.sleep(0.01)
 
         self.outcome(handler)
-        self.assertEqual({"charge": 1, ("declined with 51", 51, "1.50"): 2, (2, "/no/such/file"): 2}, self.calls)
+        self.assertEqual({"charge": 1, ("declined with 51", 51, Decimal("1.50")): 2, (2, "/no/such/file"): 2},
+                         self.calls)
+
+    def test_a_failure_of_nearly_256_kib_is_stored(self):
+        text = 'ü"' * 62_000
+
+        def handler(task):
+            try:
+                task.step("charge", lambda: fail(self.count("charge", Declined(51, amount=text))))
+            except Declined as error:
+                self.count(error.amount == text)
+            task.sleep(0.01)
+
+        self.outcome(handler)
+        self.assertEqual({"charge": 1, True: 2}, self.calls)
 
     def test_a_compensation_is_retried_and_then_the_caught_failure_ends_the_task(self):
         def handler(task):
