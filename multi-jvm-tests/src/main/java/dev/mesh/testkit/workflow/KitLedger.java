@@ -64,6 +64,11 @@ class KitLedger {
     return new Moment(nowMillis, nowMillis);
   }
 
+  /** Returns the feature level of the mesh. Tests of the kit also choose that of release 0.3. */
+  int level() {
+    return LedgerBounds.LOTS_LEVEL;
+  }
+
   final long nowMillis() {
     return nowMillis;
   }
@@ -93,7 +98,7 @@ class KitLedger {
 
   final void commit() {
     for (Optional<Bytes> entry = desk.takeEntry(); entry.isPresent(); entry = desk.takeEntry()) {
-      desk.committed(state.apply(entry.get(), LedgerBounds.LOTS_LEVEL, List.of()));
+      desk.committed(state.apply(entry.get(), level(), List.of()));
     }
   }
 

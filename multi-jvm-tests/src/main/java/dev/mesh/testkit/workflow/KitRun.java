@@ -18,18 +18,26 @@ import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.service.StepCommands;
 import dev.mesh.task.service.TaskContents;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Hosts one run of a handler. Parallel steps run one after the other, on the handler's thread. */
 final class KitRun implements RunHost {
+  private static final Logger LOG = LoggerFactory.getLogger(WorkflowKit.class);
+
   private final AwardedTask task;
   private final KitLedger ledger;
   private final StepCommands commands;
   private final ReplayCheck check;
   private final HandlerRun run;
+
+  private final Deque<Runnable> lingering = new ArrayDeque<>();
 
   private Optional<Throwable> failure = Optional.empty();
   private boolean isCutShort;
@@ -84,6 +92,12 @@ final class KitRun implements RunHost {
     return failure;
   }
 
+  void sendLingering() {
+    while (!lingering.isEmpty()) {
+      lingering.remove().run();
+    }
+  }
+
   void stopIfRevoked() {
     if (held().isEmpty()) {
       run.stop();
@@ -115,6 +129,21 @@ final class KitRun implements RunHost {
   @Override
   public void execute(Runnable work) {
     work.run();
+  }
+
+  @Override
+  public void later(long millis, Runnable action) {
+    lingering.add(action);
+  }
+
+  @Override
+  public boolean takesNotes() {
+    return commands.takesNotes().getAsBoolean();
+  }
+
+  @Override
+  public void warn(String message) {
+    LOG.warn("Task '{}': {}", task.id(), message);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.mesh.testkit.workflow;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.Task;
@@ -32,7 +33,7 @@ final class KitWorker {
   private final boolean replaysEveryStep;
   private final Map<String, TaskHandler> handlers = new HashMap<>();
   private final Set<String> capabilities = new HashSet<>();
-  private final StepCommands commands = new StepCommands(this::admit);
+  private final StepCommands commands;
 
   /** The last exception of each task, for its stack trace. */
   private final Map<String, Throwable> failures = new HashMap<>();
@@ -44,6 +45,7 @@ final class KitWorker {
 
   KitWorker(KitLedger ledger, boolean replaysEveryStep) {
     this.ledger = ledger;
+    this.commands = new StepCommands(this::admit, () -> ledger.level() >= LedgerBounds.LOTS_LEVEL);
     this.replaysEveryStep = replaysEveryStep;
   }
 
@@ -109,6 +111,11 @@ final class KitWorker {
       }
       run.failure().ifPresent(it -> failures.put(task.id(), it));
     }
+  }
+
+  /** Lets the requests leave that the calling handler has lingering, because time passes. */
+  void sendLingering() {
+    Optional.ofNullable(runs.peek()).ifPresent(KitRun::sendLingering);
   }
 
   /** Stops the handler that has called the kit, if the ledger no longer wants its result. */

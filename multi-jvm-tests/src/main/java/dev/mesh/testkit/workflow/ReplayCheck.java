@@ -61,7 +61,7 @@ final class ReplayCheck {
   }
 
   private static boolean isEvent(String entry) {
-    return StepNames.authorOf(entry) != StepNames.Author.HANDLER;
+    return StepNames.authorOf(entry) != StepNames.Author.HANDLER && !StepNames.isReplacing(entry);
   }
 
   void stores(List<StepRequest> requests) {
@@ -70,7 +70,7 @@ final class ReplayCheck {
           request instanceof StepRequest.Child child
               ? child.name()
               : ((StepRequest.Plain) request).command().name();
-      if (!entry.equals(StepNames.STATE)) {
+      if (!StepNames.isReplacing(entry) && !entry.equals(StepNames.BEGUN)) {
         compare(new Move("went on to '%s'".formatted(entry), Bytes.EMPTY));
       }
       boolean hasPrefix = STEP_PREFIXES.stream().anyMatch(entry::startsWith);

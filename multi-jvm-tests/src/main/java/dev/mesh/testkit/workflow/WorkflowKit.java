@@ -141,6 +141,7 @@ public final class WorkflowKit implements HandlerRegistry {
   }
 
   private Answer call(LongFunction<Call> call) {
+    worker.sendLingering();
     Answer answer = ledger.call(call);
     worker.stopIfRevoked();
     return LedgerClient.accepted(answer);
@@ -211,6 +212,7 @@ public final class WorkflowKit implements HandlerRegistry {
   }
 
   private void runUntil(long endMillis, BooleanSupplier isDone) {
+    worker.sendLingering();
     long limit = worker.effort() + maxEffort;
     while (!isDone.getAsBoolean()) {
       if (worker.effort() > limit) {

@@ -90,10 +90,10 @@ class ParallelWorkTest extends KitFixture {
   }
 
   @Test
-  void aTimerEndsTheRetriesOfAStep() {
+  void aStepThatLosesAgainstATimerKeepsItsRetries() {
     deploy(
         steps -> {
-          Pending<String> call = steps.start(failing("call", 99).retries(99).backoff(HOUR, HOUR));
+          Pending<String> call = steps.start(failing("call", 3).retries(99).backoff(HOUR, HOUR));
           boolean isInTime =
               steps.first("race", List.of(call, steps.timer("late", Duration.ofMinutes(90))))
                   == call;
@@ -101,7 +101,7 @@ class ParallelWorkTest extends KitFixture {
           return isInTime;
         });
     assertEquals("false", run(ORDER));
-    assertEffects("call", "call");
+    assertEffects("call", "call", "call", "call");
   }
 
   @Test

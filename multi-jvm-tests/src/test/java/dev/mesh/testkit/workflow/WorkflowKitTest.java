@@ -148,7 +148,7 @@ class WorkflowKitTest extends KitFixture {
         };
     assertContains(
         "task 't' would not survive a crash after step 'pay': its handler went on to step 'ship',"
-            + " but when it ran again from its top, it went on to step 'remind'.",
+            + " but when it ran again from its top, it failed (the handler asks for 'remind'",
         differenceOf(script));
     assertEffects();
   }

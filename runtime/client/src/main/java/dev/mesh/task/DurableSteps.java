@@ -46,6 +46,12 @@ public interface DurableSteps {
     void run() throws Exception;
   }
 
+  /** Work whose value is not kept. */
+  @FunctionalInterface
+  interface Expression {
+    Object evaluate() throws Exception;
+  }
+
   // ---- one after the other
 
   /**
@@ -73,6 +79,14 @@ public interface DurableSteps {
           work.run();
           return new byte[0];
         });
+  }
+
+  /**
+   * Runs a step without a result. If the work returns a {@code CompletionStage}, the step waits for
+   * that stage, and fails with it.
+   */
+  default void step(String name, Expression work) throws Exception {
+    step(name, (Action) work::evaluate);
   }
 
   /**
@@ -127,6 +141,14 @@ public interface DurableSteps {
     throw unsupported();
   }
 
+  /**
+   * Returns the id of a child that the handler has started under this name. That is {@code
+   * PARENT:name}, with a suffix if another task had that id. Submits the child at once.
+   */
+  default String childId(String name) {
+    throw unsupported();
+  }
+
   /** Starts a timer, for example as a time-out in {@link #first}. */
   default Pending<Void> timer(String name, Duration duration) {
     throw unsupported();
@@ -172,6 +194,15 @@ public interface DurableSteps {
   }
 
   /**
+   * Lets only the clean-up run after a cancel: each later call outside {@link #uncancellable}
+   * throws {@link Cancelled} again. Call it before the first step, or register the handler through
+   * {@link HandlerRegistry#stickyCancel}.
+   */
+  default void stickyCancel() {
+    throw unsupported();
+  }
+
+  /**
    * Sets the state that {@link TaskView#state} shows, as JSON of at most 32 KiB. The mesh stores it
    * before the next step or wait.
    */
@@ -192,8 +223,8 @@ public interface DurableSteps {
   /**
    * Lets a handler distinguish old tasks from new ones after the steps in its code have changed.
    * Returns false for an old task, and true for a new one. A task is old if an earlier run got
-   * beyond this point without making this call. The answer is the same in all later runs of the
-   * task.
+   * beyond this point without making this call, even if only to wait. The answer is the same in all
+   * later calls and runs of the task.
    *
    * <p>Keep the call in the handler until all tasks that have executed the call have ended.
    */

@@ -28,14 +28,22 @@ public interface HandlerRegistry {
     handle(kind, untyped(type.getType(), handler));
   }
 
+  /**
+   * Returns this registry for handlers with a {@linkplain DurableSteps#stickyCancel sticky cancel}.
+   */
+  default HandlerRegistry stickyCancel() {
+    return (kind, handler) ->
+        handle(
+            kind,
+            context -> {
+              context.stickyCancel();
+              return handler.handle(context);
+            });
+  }
+
   private static <T> TaskHandler untyped(Type type, TypedHandler<T> handler) {
     return context -> {
-      T payload;
-      try {
-        payload = MeshJson.read(context.payload(), type);
-      } catch (IllegalArgumentException e) {
-        throw new WrongVersion(e.getMessage());
-      }
+      T payload = context.payloadAs(type);
       return handler.handle(new TypedHandler.Input<>(payload, context)).thenApply(MeshJson::write);
     };
   }

@@ -1,5 +1,8 @@
 package dev.mesh.task;
 
+import dev.mesh.json.MeshJson;
+import dev.mesh.task.steps.WrongVersion;
+import java.lang.reflect.Type;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -12,6 +15,20 @@ public interface TaskContext extends DurableSteps {
 
   /** Returns a copy of the payload. */
   byte[] payload();
+
+  /**
+   * Returns the payload, read from JSON.
+   *
+   * @throws WrongVersion if the payload is not of this type
+   */
+  @SuppressWarnings("TypeParameterUnusedInFormals")
+  default <T> T payloadAs(Type type) {
+    try {
+      return MeshJson.read(payload(), type);
+    } catch (IllegalArgumentException e) {
+      throw new WrongVersion(e.getMessage());
+    }
+  }
 
   /**
    * Returns the number of this run, from 1. A wait in {@link DurableSteps} ends the run, and the

@@ -332,6 +332,16 @@ final class RemoteRun implements RunHost {
   }
 
   @Override
+  public boolean takesNotes() {
+    return false;
+  }
+
+  @Override
+  public void warn(String message) {
+    LOG.log(Level.WARNING, "task ''{0}'': {1}", id(), message);
+  }
+
+  @Override
   public void progress(String note) {
     unsentProgress.set(Bytes.utf8(note).asUtf8()); // replaces a surrogate that the cut has split
   }

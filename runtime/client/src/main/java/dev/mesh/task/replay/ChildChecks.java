@@ -8,15 +8,25 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.Task;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
 
-/** Lets a later run recognize a child, see {@link Started.Child}. */
+/**
+ * Lets a later run recognize a child, see {@link Started.Child}. A child without a name whose
+ * payload differs between runs is still the same child, unless something else explains the
+ * difference better. An instance belongs to one run.
+ */
 final class ChildChecks {
   /** The kind under which the ledger keeps a task with an agreement. */
   private static final String AGREE = "agree";
@@ -29,7 +39,76 @@ final class ChildChecks {
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .build();
 
-  private ChildChecks() {}
+  private static final int MAX_WARNED = 1_000;
+
+  /** The kinds of the children whose changing payload was logged. */
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
+  private final RunHistory history;
+  private final RunHost host;
+  private final RunEnd end;
+
+  /** The entries of the children that this run has taken despite their payloads, by check. */
+  private final Map<String, String> loose = new HashMap<>();
+
+  /** The last position of each check in the history; filled when a payload first differs. */
+  private final Map<String, Integer> positions = new HashMap<>();
+
+  ChildChecks(RunHistory history, RunHost host, RunEnd end) {
+    this.history = history;
+    this.host = host;
+    this.end = end;
+  }
+
+  /** Stops the run if a request is not the child at its place. Call it before the replay. */
+  void check(StepRequest.Child asked) {
+    Optional<Started.Child> stored = storedAt(asked.name());
+    if (stored.filter(it -> matches(asked, it)).isPresent()) {
+      return;
+    } else if (loose.containsKey(asked.check())) {
+      throw end.wrongVersion(
+          "the handler asks for a task of kind '%s' as '%s', which an earlier run has started as '%s'; let older tasks take their old way (see version), and retry this task"
+              .formatted(asked.task().kind(), asked.name(), loose.get(asked.check())));
+    } else if (stored.isEmpty()) {
+      return;
+    }
+    String kind = stored.get().check().split("/", 2)[0];
+    if (!kind.equals(asked.task().kind())) {
+      throw wrongVersion(asked, stored.get(), "the kind '" + kind + "'");
+    } else if (fitsElsewhere(asked)) {
+      throw wrongVersion(asked, stored.get(), "another payload");
+    }
+    loose.put(stored.get().check(), asked.name());
+    if (WARNED.size() < MAX_WARNED && WARNED.add(kind)) {
+      host.warn(
+          "the handler gives task '%s' another payload than an earlier run did, and gets the result for the earlier one; let a step return what can differ between runs, or give the child a name"
+              .formatted(stored.get().id()));
+    }
+  }
+
+  private Optional<Started.Child> storedAt(String entry) {
+    return history.find(StepNames.START + entry).map(it -> Started.Child.of(it.value()));
+  }
+
+  /** Returns whether the call has moved among the other entries, or a later child has its check. */
+  private boolean fitsElsewhere(StepRequest.Child asked) {
+    if (positions.isEmpty()) {
+      for (int number = 1; storedAt(StepNames.RUN + number).isPresent(); number++) {
+        String entry = StepNames.RUN + number;
+        positions.put(storedAt(entry).get().check(), history.positionOf(StepNames.START + entry));
+      }
+    }
+    int position = history.positionOf(asked.entry());
+    return history.isBehind(asked.entry())
+        || history.hasUnreplayedBefore(position)
+        || positions.getOrDefault(asked.check(), -1) > position;
+  }
+
+  private Error wrongVersion(StepRequest.Child asked, Started.Child stored, String difference) {
+    return end.wrongVersion(
+        "the handler asks for a task of kind '%s' as '%s', but an earlier run has started task '%s' there, with %s; let older tasks take their old way (see version), and retry this task"
+            .formatted(asked.task().kind(), asked.name(), stored.id(), difference));
+  }
 
   /**
    * Returns the check of a child without a name: its kind, and a hash of its payload. Fields
@@ -90,11 +169,5 @@ final class ChildChecks {
   /** Returns whether a check covers the payload, which that of data format 4 does not. */
   static boolean hasPayload(Started.Child stored) {
     return stored.check().contains("/");
-  }
-
-  /** Says how the stored child differs from the request. */
-  static String difference(StepRequest.Child asked, Started.Child stored) {
-    String kind = stored.check().split("/", 2)[0];
-    return kind.equals(asked.task().kind()) ? "another payload" : "the kind '" + kind + "'";
   }
 }

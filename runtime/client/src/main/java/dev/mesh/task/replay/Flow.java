@@ -1,19 +1,18 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Stand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.replay.RunHistory.Entry;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.WrongVersion;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -24,55 +23,44 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>{@link #beginNew} is the border between the replay and new work. It finds changed code,
  *       stores the failures that the handler has caught, and delivers a cancel.
- *   <li>{@link #awaitAny} runs steps until an outcome is there, or ends the run for a wait.
+ *   <li>{@link #awaitAny} lets {@link Waits} go on until an outcome is there.
  *   <li>{@link #get} gives the handler an outcome.
  * </ul>
  *
  * <p>A <i>call</i> is a text that names a call of the handler in the same way in every run.
  */
 final class Flow {
-  /** The pauses between two looks at the ledger while steps work and other events are awaited. */
-  private static final long FIRST_POLL_MILLIS = 20;
-
-  private static final long LONGEST_POLL_MILLIS = 500;
-
   private static final String CONTINUE = "continueAsNew:";
 
-  private final RunInput task;
-  private final RunHost host;
+  /** The value of the mark of a signal that the handler could not read, and has gone on from. */
+  private static final Bytes SKIPPED = Bytes.utf8("skipped");
+
   private final RunHistory history;
   private final StepRunner steps;
   private final RunEnd end;
   private final StoredFailures failures;
+  private final Cancellation cancels;
+  private final Waits waits;
 
   /** The marks of the signals that the handler has got and not yet acted on. */
-  private final Set<String> takenSignals = new LinkedHashSet<>();
+  private final Map<String, Bytes> takenSignals = new LinkedHashMap<>();
 
-  private boolean hasSeenCancel;
-
-  /** The depth of the blocks that a cancel must not skip. */
-  private int shields;
-
-  private volatile boolean hasRunStep;
+  /** The latest wait for signals that has timed out. */
+  private Optional<Stand> lapsed = Optional.empty();
 
   Flow(
-      RunInput task,
-      RunHost host,
       RunHistory history,
       StepRunner steps,
       RunEnd end,
-      StoredFailures failures) {
-    this.task = task;
-    this.host = host;
+      StoredFailures failures,
+      Cancellation cancels,
+      Waits waits) {
     this.history = history;
     this.steps = steps;
     this.end = end;
     this.failures = failures;
-  }
-
-  /** Returns whether a step may have had an effect that the ledger knows nothing about. */
-  boolean hasUnknownStep() {
-    return hasRunStep && !history.isBegunStored();
+    this.cancels = cancels;
+    this.waits = waits;
   }
 
   // ---- the border
@@ -80,10 +68,9 @@ final class Flow {
   /** Prepares a call that adds to the history or waits. */
   void beginNew(String call) throws InterruptedException {
     checkReplayed(() -> "asks for '%s'".formatted(RunTexts.plain(call)));
-    if (isCancelDue()) {
-      history.store(StepNames.CANCELLED, Bytes.utf8(call));
-      throw cancel();
-    }
+    history.forgetWait();
+    waits.noteTypes();
+    cancels.deliver(call);
   }
 
   /** Stops the run unless it has met the whole history. Then stores what it has seen. */
@@ -94,8 +81,9 @@ final class Flow {
               .formatted(what.get(), RunTexts.plain(history.firstUnreplayed())));
     }
     failures.storeSeen(history);
-    for (String mark : takenSignals) {
-      history.store(mark, Bytes.EMPTY);
+    steps.storeUnseenFailures();
+    for (Map.Entry<String, Bytes> mark : takenSignals.entrySet()) {
+      history.store(mark.getKey(), mark.getValue());
     }
     takenSignals.clear();
   }
@@ -104,68 +92,38 @@ final class Flow {
   private void take(Awaitable.Signal signal) throws InterruptedException {
     signal.take();
     String mark = StepNames.TAKEN + signal.entry();
-    history.replay(mark);
-    if (!history.has(mark) && !takenSignals.contains(mark)) {
+    history.replayCall(mark);
+    if (!history.has(mark) && !takenSignals.containsKey(mark)) {
       // A history of data format 4 has no marks, and only the first signal of each name.
       if (!signal.isFirst() && !history.isReplayed()) {
         checkReplayed(() -> "asks for '%s'".formatted(signal.entry()));
       }
-      takenSignals.add(mark);
+      takenSignals.put(mark, Bytes.EMPTY);
     }
   }
 
-  // ---- cancels
-
-  private boolean isCleanup() {
-    return history.has(StepNames.CANCEL);
+  /** Notes that the handler could not read a signal, so that later code skips it too. */
+  void skip(Awaitable signal) {
+    takenSignals.replace(StepNames.TAKEN + signal.entry(), SKIPPED);
   }
 
-  /** Returns whether a clean-up has replayed what the handler did before the cancel. */
-  boolean hasReachedCancel() {
-    int cancel = history.find(StepNames.CANCEL).orElseThrow().position();
-    return history.isReplayed()
-        || history.find(history.firstUnreplayed()).orElseThrow().position() > cancel;
+  boolean wasSkipped(Awaitable signal) {
+    return history
+        .find(StepNames.TAKEN + signal.entry())
+        .filter(it -> it.value().equals(SKIPPED))
+        .isPresent();
   }
 
-  boolean isShielded() {
-    return shields > 0;
-  }
-
-  void shield(int change) {
-    shields += change;
-  }
-
-  private boolean isCancelDue() {
-    return shields == 0 && isCancelPending();
-  }
-
-  private boolean isCancelPending() {
-    return !hasSeenCancel && isCleanup();
-  }
-
-  /** Throws the cancel if an earlier run has got it from this call. */
-  void replayCancel(String call) {
-    if (isCancelDue()
-        && history
-            .find(StepNames.CANCELLED)
-            .filter(it -> it.value().asUtf8().equals(call))
-            .isPresent()) {
-      history.replay(StepNames.CANCELLED);
-      throw cancel();
+  /**
+   * Stops the run if a timer without a name has ended only because it has taken the place of an
+   * earlier one, which the code no longer has.
+   */
+  void checkPlace(String timer, boolean wasBehind) {
+    if (wasBehind && history.isReplayed() && !history.hasWaitAhead()) {
+      throw end.wrongVersion(
+          "the handler asks for '%s' at a later point than an earlier run did; keep each sleep and time-out for older tasks (see version), and retry this task"
+              .formatted(timer));
     }
-  }
-
-  /** Ends the steps that were started before the cancel, and returns the exception. */
-  private Cancelled cancel() {
-    hasSeenCancel = true;
-    Cancelled cancelled = new Cancelled("the task was cancelled, or has expired");
-    for (StepWork step : steps.all()) {
-      if (!step.isShielded && step.state != StepWork.State.RUNNING && !steps.isSettled(step)) {
-        steps.giveUp(step);
-        step.failure = Optional.of(new StepWork.Failure(cancelled, history.nextPosition()));
-      }
-    }
-    return cancelled;
   }
 
   // ---- waiting
@@ -179,10 +137,12 @@ final class Flow {
     }
     Optional<Integer> result = history.find(name).map(Entry::position);
     if (awaitable instanceof StepWork step) {
-      return isCancelDue() ? result : result.or(() -> step.failure.map(StepWork.Failure::position));
-    } else if (isCancelDue()) {
+      return cancels.isDue()
+          ? result
+          : result.or(() -> step.failure.map(StepWork.Failure::position));
+    } else if (cancels.isDue()) {
       // The cancel came before any later event, and has caused the ends of the children.
-      return result.filter(it -> it < history.find(StepNames.CANCEL).orElseThrow().position());
+      return result.filter(it -> it < history.positionOf(StepNames.CANCEL));
     }
     return result.or(() -> errorOf(awaitable).map(Entry::position));
   }
@@ -193,8 +153,10 @@ final class Flow {
 
   /** Returns the index of the awaitable whose outcome came first. */
   private int awaitAny(String call, List<Awaitable> awaitables) throws InterruptedException {
-    replayCancel(call);
-    for (long poll = FIRST_POLL_MILLIS; ; poll = Math.min(2 * poll, LONGEST_POLL_MILLIS)) {
+    end.goOn();
+    cancels.replay(call);
+    history.replayWait(awaitables);
+    for (int round = 0; ; round++) {
       int first = -1;
       int earliest = Integer.MAX_VALUE;
       for (int i = 0; i < awaitables.size(); i++) {
@@ -203,78 +165,13 @@ final class Flow {
         earliest = Math.min(position, earliest);
       }
       if (first >= 0) {
+        history.reach(earliest);
         return first;
       }
       beginNew(call);
-      advance(awaitables, poll);
+      waits.advance(call, awaitables, round);
       end.checkGoesOn();
     }
-  }
-
-  private void advance(List<Awaitable> awaited, long pollMillis) throws InterruptedException {
-    boolean awaitsLedger = false;
-    for (Awaitable awaitable : awaited) {
-      if (awaitable instanceof StepWork step) {
-        steps.want(step);
-      } else {
-        awaitsLedger = true;
-      }
-    }
-    startSteps(awaited);
-    if (!steps.isWorking()) {
-      throw suspend(awaited);
-    } else if (awaitsLedger || !steps.retryTimers().isEmpty()) {
-      // Events that have happened during a step come before that step's end.
-      steps.awaitWork(pollMillis, history::refresh);
-    } else {
-      steps.awaitWork(Long.MAX_VALUE, () -> {});
-    }
-  }
-
-  private void startSteps(List<Awaitable> awaited) throws InterruptedException {
-    List<StepWork> due =
-        steps.takeDue(it -> !isCancelPending() || it.isShielded || awaited.contains(it));
-    if (due.isEmpty()) {
-      return;
-    }
-    // A cancelled task keeps too little for a late report of its first step, except in this case.
-    boolean mayReportLate =
-        history.isEmpty() && task.payload().length() <= TaskRecord.MAX_KEPT_PAYLOAD;
-    if (!hasRunStep && !history.isBegunStored() && !mayReportLate) {
-      history.store(StepNames.BEGUN, Bytes.EMPTY);
-    }
-    history.flush();
-    hasRunStep = true;
-    end.checkGoesOn();
-    if (steps.hasOneStep() && awaited.equals(due)) {
-      steps.runHere(due.get(0));
-    } else {
-      due.forEach(steps::runInParallel);
-    }
-  }
-
-  private Error suspend(List<Awaitable> awaited) {
-    host.obstacleToWait()
-        .ifPresent(
-            why -> {
-              throw end.refuse(why);
-            });
-    Stream<String> events =
-        awaited.stream().filter(it -> !(it instanceof StepWork)).map(Awaitable::entry);
-    Stream<String> ownRetries =
-        awaited.stream()
-            .flatMap(
-                it ->
-                    it instanceof StepWork step
-                        ? Stream.of(step.retryTimer(step.retried))
-                        : Stream.of());
-    List<String> entries =
-        Stream.of(events, ownRetries, steps.retryTimers().stream())
-            .flatMap(it -> it)
-            .distinct()
-            .limit(Wait.MAX_ENTRIES)
-            .toList();
-    return end.leave(Outcome.SUSPENDED, Wait.forAny(entries).toBytes());
   }
 
   // ---- outcomes
@@ -284,6 +181,7 @@ final class Flow {
    */
   private Optional<Throwable> failureOf(Awaitable awaitable) {
     String name = awaitable.entry();
+    cancels.got(awaitable);
     if (awaitable instanceof StepWork step) {
       step.isSeen = true;
     }
@@ -292,6 +190,9 @@ final class Flow {
       return Optional.of(failures.restore(name, stored.get().value()));
     } else if (history.has(name)) {
       return Optional.empty();
+    } else if (history.has(StepNames.UNKEPT + name)) {
+      // The other task has succeeded, so the handler must not compensate for a failure.
+      throw end.abort(errorOf(awaitable).orElseThrow().value().asUtf8());
     }
     Throwable failure =
         awaitable instanceof StepWork step
@@ -307,6 +208,7 @@ final class Flow {
 
   /** Waits for an outcome, and returns the result or throws the failure. */
   Bytes get(Awaitable awaitable) throws Exception {
+    cancels.checkMayAwait(awaitable);
     if (awaitable instanceof StepWork step
         && history.hasOldUnreplayed()
         && positionOf(step).isEmpty()) {
@@ -323,7 +225,9 @@ final class Flow {
   /** Returns the result of an awaitable that has its outcome, or throws its failure. */
   private Bytes resultOf(Awaitable awaitable) throws Exception {
     Throwable failure = failureOf(awaitable).orElse(null);
-    if (failure instanceof Exception exception) {
+    if (failure instanceof WrongVersion wrong) {
+      throw end.unhandled(wrong);
+    } else if (failure instanceof Exception exception) {
       throw exception;
     } else if (failure instanceof Error error) {
       throw error;
@@ -335,6 +239,7 @@ final class Flow {
 
   /** Waits for all outcomes, and returns the results or throws the first failure in the list. */
   List<Bytes> getAll(String call, List<Awaitable> awaitables) throws Exception {
+    awaitables.forEach(cancels::checkMayAwait);
     for (Awaitable awaitable : awaitables) {
       if (awaitable instanceof Awaitable.Signal signal) {
         take(signal);
@@ -358,11 +263,13 @@ final class Flow {
    * Returns the index of the awaitable that came first, which the history keeps as {@code entry}.
    */
   int first(String entry, List<Awaitable> awaitables) throws InterruptedException {
-    history.replay(entry);
+    cancels.checkMayStart();
+    history.replayCall(entry);
     if (!history.has(entry)) {
-      replayCancel(entry);
+      cancels.replay(entry);
+      history.replayWait(awaitables);
       beginNew(entry);
-      history.store(entry, Bytes.utf8(awaitables.get(awaitAny(entry, awaitables)).entry()));
+      decide(entry, awaitables.get(awaitAny(entry, awaitables)), awaitables);
     }
     String stored = history.find(entry).orElseThrow().value().asUtf8();
     int first = awaitables.stream().map(Awaitable::entry).toList().indexOf(stored);
@@ -373,21 +280,35 @@ final class Flow {
     }
     for (int i = 0; i < awaitables.size(); i++) {
       if (i != first && awaitables.get(i) instanceof StepWork loser) {
-        steps.giveUp(loser);
+        loser.isWanted = false;
       } else if (i == first && awaitables.get(i) instanceof Awaitable.Signal signal) {
         take(signal);
       } else if (awaitables.get(i) instanceof StepWork winner) {
         steps.want(winner);
       }
     }
+    cancels.got(awaitables.get(first));
     return first;
+  }
+
+  private void decide(String entry, Awaitable winner, List<Awaitable> awaitables)
+      throws InterruptedException {
+    history.store(entry, Bytes.utf8(winner.entry()));
+    List<String> awaited =
+        Stream.concat(
+                Stream.of(winner), awaitables.stream().filter(Awaitable.Signal.class::isInstance))
+            .map(Awaitable::entry)
+            .toList();
+    if (StepNames.isTimer(winner.entry()) && awaited.size() > 1) {
+      lapsed = Optional.of(new Stand(List.of(), awaited, Optional.of(entry)));
+    }
   }
 
   /** Returns whether the task has the mark of a version, which it gets unless it is beyond it. */
   boolean version(String mark) throws InterruptedException {
-    replayCancel(mark);
-    history.replay(mark);
-    if (!history.has(mark) && history.isReplayed()) {
+    cancels.replay(mark);
+    history.replayCall(mark);
+    if (!history.has(mark) && history.isReplayed() && !history.hasWaitAhead()) {
       beginNew(mark);
       history.store(mark, Bytes.EMPTY);
     }
@@ -405,20 +326,35 @@ final class Flow {
 
   /** Returns when the task may start afresh. A cancelled task may not. */
   void prepareContinuation() throws Exception {
-    replayCancel(CONTINUE);
+    cancels.replay(CONTINUE);
     awaitStarted();
     beginNew(CONTINUE);
-    if (isCleanup()) {
-      throw cancel();
+    if (cancels.isCleanup()) {
+      throw cancels.cancel();
     }
   }
 
   /** Waits for the steps that the handler has started and never asked for. */
   private void awaitStarted() throws Exception {
-    for (StepWork step : steps.all()) {
-      if (step.isWanted && !step.isSeen) {
-        get(step);
+    // After a sticky cancel, these are steps of the clean-up.
+    int shield = cancels.isSticking() ? 1 : 0;
+    cancels.shield(shield);
+    try {
+      for (StepWork step : steps.all()) {
+        if (step.isWanted && !step.isSeen) {
+          get(step);
+        }
       }
+    } finally {
+      cancels.shield(-shield);
     }
+  }
+
+  /**
+   * Returns a note in place of the last call's entry, if that call has timed out. The ledger then
+   * decides whether a signal has come after all.
+   */
+  Optional<Stand> withdrawTimeOut() {
+    return lapsed.filter(it -> history.withdrawLastCall(it.lapsed().orElseThrow()));
   }
 }

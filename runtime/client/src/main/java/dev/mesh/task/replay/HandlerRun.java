@@ -1,7 +1,9 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Stand;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.InvalidTaskException;
@@ -11,7 +13,9 @@ import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.WrongVersion;
+import java.lang.reflect.Type;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -27,7 +31,9 @@ import java.util.concurrent.atomic.AtomicReference;
  *
  * <ul>
  *   <li>which entries each call has: {@link StepCalls};
- *   <li>changed code, cancels and waits: {@link Flow};
+ *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
+ *   <li>waits and notes: {@link Waits}; cancels: {@link Cancellation};
+ *   <li>when a request leaves: {@link Outbox};
  *   <li>parallel steps and their retries: {@link StepRunner};
  *   <li>failures that the handler catches: {@link StoredFailures};
  *   <li>how the run ends: {@link #run}.
@@ -37,8 +43,6 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   private static final List<StepRequest> BEGUN =
       List.of(new StepRequest.Plain(StepCommand.Store.BEGUN));
 
-  private final RunHost host;
-
   /** The thread inside {@link #run}. Guarded by this run. */
   private Optional<Thread> thread = Optional.empty();
 
@@ -46,10 +50,11 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   private volatile String id;
 
   private volatile boolean isCleanup;
+  private volatile boolean knowsAttempt;
 
   public HandlerRun(RunInput task, RunHost host) {
     super(task, host);
-    this.host = host;
+
     this.id = task.id();
   }
 
@@ -60,11 +65,12 @@ public final class HandlerRun extends StepCalls implements TaskContext {
       failures.loadClassesWith(
           Objects.requireNonNullElse(
               Thread.currentThread().getContextClassLoader(), handler.getClass().getClassLoader()));
-      return report(Outcome.SUCCESS, resultOf(handler));
+      return report(Outcome.SUCCESS, resultOf(handler), Optional.empty());
     } catch (Throwable failure) {
       return report(StoredFailures.unwrap(failure));
     } finally {
       steps.close();
+      outbox.close();
       leave();
     }
   }
@@ -112,7 +118,7 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   private RunOutput report(Throwable failure) {
     if (isCleanup && StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance)) {
       try {
-        return report(Outcome.SUCCESS, call(() -> flow.complete(Bytes.EMPTY)));
+        return report(Outcome.SUCCESS, call(() -> flow.complete(Bytes.EMPTY)), Optional.empty());
       } catch (Throwable other) {
         return fail(other);
       }
@@ -125,17 +131,20 @@ public final class HandlerRun extends StepCalls implements TaskContext {
         failure instanceof PermanentFailure || failure instanceof InvalidTaskException;
     boolean isWrongVersion =
         failure instanceof WrongVersion
-            || StoredFailures.withCauses(failure).anyMatch(UnstoredFailure.class::isInstance);
+            || StoredFailures.withCauses(failure)
+                .anyMatch(
+                    it -> it instanceof UnstoredFailure || it.equals(end.unhandled().orElse(null)));
     String error =
         isFinal || isWrongVersion ? String.valueOf(failure.getMessage()) : host.describe(failure);
-    Outcome outcome =
-        isFinal || failures.comesAgain(failure) ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
+    Outcome outcome = isFinal ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
     return report(
-        isWrongVersion ? Outcome.WRONG_VERSION : outcome, Bytes.utf8(RunTexts.shortenError(error)));
+        isWrongVersion ? Outcome.WRONG_VERSION : outcome,
+        Bytes.utf8(RunTexts.shortenError(error)),
+        Optional.of(failure));
   }
 
   /** Returns the report of an end, unless one of the handler's calls has decided another end. */
-  private RunOutput report(Outcome ownOutcome, Bytes ownOutput) {
+  private RunOutput report(Outcome ownOutcome, Bytes ownOutput, Optional<Throwable> thrown) {
     Outcome outcome = end.decision().map(RunEnd.Decision::outcome).orElse(ownOutcome);
     Bytes output = end.decision().map(RunEnd.Decision::output).orElse(ownOutput);
     Thread.interrupted(); // an interrupt that the handler has left must not cut the report short
@@ -147,15 +156,16 @@ public final class HandlerRun extends StepCalls implements TaskContext {
     try {
       if (end.decision().isEmpty()) {
         steps.drain();
-        if (outcome.isFailure()) {
+        outcome =
+            outcome == Outcome.FAILURE && isFinal(thrown.orElseThrow())
+                ? Outcome.PERMANENT_FAILURE
+                : outcome;
+        if (outcome != Outcome.SUCCESS) {
           steps.dropUnseenFailures();
         }
       }
-      List<StepRequest> requests = history.takeUnsent(output.length());
-      boolean isUnknown = requests.isEmpty() && flow.hasUnknownStep();
-      return end.isStopped()
-          ? lastReport()
-          : new RunOutput(outcome, output, isUnknown ? BEGUN : requests);
+      List<StepRequest> requests = lastRequests(outcome, output);
+      return end.isStopped() ? lastReport() : new RunOutput(outcome, output, requests);
     } catch (InterruptedException | CancellationException over) {
       return lastReport();
     } catch (PermanentFailure refusal) {
@@ -163,18 +173,47 @@ public final class HandlerRun extends StepCalls implements TaskContext {
     }
   }
 
+  /** Returns whether a retry would end the same way, because the failure is stored for good. */
+  private boolean isFinal(Throwable failure) throws InterruptedException {
+    return failures.comesAgain(failure) && !(host.takesNotes() && failures.undo(failure, history));
+  }
+
+  private List<StepRequest> lastRequests(Outcome outcome, Bytes output)
+      throws InterruptedException {
+    boolean isEnd = outcome == Outcome.SUCCESS || outcome.isFailure();
+    Optional<Stand> timeOut =
+        isEnd && host.takesNotes() && end.decision().isEmpty()
+            ? flow.withdrawTimeOut()
+            : Optional.empty();
+    history.addState();
+    if (timeOut.isPresent()) {
+      history.note(timeOut.get());
+    } else if (outcome != Outcome.SUCCESS
+        && outcome.isAnsweredWithTask()
+        && (waits.hasRunStep() || history.hasUndone())) {
+      // A step that has failed is no longer open, so that a fix may replace it.
+      history.note(history.standWith(steps.working()));
+    }
+    List<StepRequest> requests =
+        new ArrayList<>(outbox.takeRest(output.length(), outcome != Outcome.SUCCESS));
+    if (waits.hasUnknownStep() && requests.stream().noneMatch(StepRequest::showsSteps)) {
+      requests.addAll(0, BEGUN);
+    }
+    return requests;
+  }
+
   /**
    * Tells the ledger that no step of a stopped run works any more, so that a clean-up may begin.
    */
   private RunOutput lastReport() {
-    return history.isBegunStored() && !steps.hasThreads()
+    return outbox.isBegunStored() && !steps.hasThreads()
         ? new RunOutput(Outcome.STEP, Bytes.EMPTY, BEGUN)
         : stoppedReport();
   }
 
   /** Returns the report of a run that was stopped. Any thread may call this at any time. */
   public RunOutput stoppedReport() {
-    return new RunOutput(Outcome.STEP, Bytes.EMPTY, flow.hasUnknownStep() ? BEGUN : List.of());
+    return new RunOutput(Outcome.STEP, Bytes.EMPTY, waits.hasUnknownStep() ? BEGUN : List.of());
   }
 
   // ---- for the worker
@@ -183,6 +222,7 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   public synchronized void stop() {
     end.stop();
     steps.close();
+    outbox.close();
     thread.ifPresent(Thread::interrupt);
   }
 
@@ -223,8 +263,28 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   }
 
   @Override
+  @SuppressWarnings("TypeParameterUnusedInFormals")
+  public <T> T payloadAs(Type type) {
+    T payload = TaskContext.super.payloadAs(type);
+    if (types.hasChanged(types.use(type))) {
+      try {
+        UnknownFields.checkNoneIsRenamed(payload(), payload);
+      } catch (IllegalArgumentException e) {
+        throw end.wrongVersion("the handler cannot use its payload: " + e.getMessage());
+      }
+    }
+    return payload;
+  }
+
+  @Override
   public int attempt() {
+    knowsAttempt = true;
     return task.attempt();
+  }
+
+  @Override
+  boolean knowsAttempt() {
+    return knowsAttempt;
   }
 
   @Override
@@ -256,6 +316,6 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   public boolean cancelled() {
     // A clean-up step must not take the cancel for its own, so only the code between steps sees it.
     boolean isBetweenSteps = caller.get() == null && !steps.isOnStepThread();
-    return end.isStopped() || (isCleanup && isBetweenSteps && flow.hasReachedCancel());
+    return end.isStopped() || (isCleanup && isBetweenSteps && cancels.isReached());
   }
 }

@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.steps.WrongVersion;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 
@@ -30,6 +31,9 @@ final class RunEnd {
   private volatile Optional<Decision> decision = Optional.empty();
   private volatile boolean isStopped;
 
+  /** The wrong version that the latest call has thrown. */
+  private volatile Optional<WrongVersion> unhandled = Optional.empty();
+
   Optional<Decision> decision() {
     return decision;
   }
@@ -53,6 +57,26 @@ final class RunEnd {
 
   Error wrongVersion(String why) {
     return leave(Outcome.WRONG_VERSION, Bytes.utf8(RunTexts.shortenError(why)));
+  }
+
+  /** Fails the task for good, in a way that the handler does not catch. Returns what to throw. */
+  Error abort(String why) {
+    return leave(Outcome.PERMANENT_FAILURE, Bytes.utf8(why));
+  }
+
+  /** Returns a wrong version that the handler may skip, but must not compensate for. */
+  WrongVersion unhandled(WrongVersion wrong) {
+    unhandled = Optional.of(wrong);
+    return wrong;
+  }
+
+  Optional<WrongVersion> unhandled() {
+    return unhandled;
+  }
+
+  /** Notes that the handler goes on to another outcome. */
+  void goOn() {
+    unhandled = Optional.empty();
   }
 
   /** Fails the task for good because the handler does what cannot work. Returns what to throw. */

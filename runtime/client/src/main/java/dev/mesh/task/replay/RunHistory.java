@@ -1,37 +1,49 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Stand;
 import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 
 /**
- * A run's copy of its task's history, with the requests that the ledger does not have yet. The
- * requests reach the ledger in their order. Used by one thread at a time.
+ * A run's copy of its task's history, and how far the run has replayed it. Used by one thread at a
+ * time.
  */
 final class RunHistory {
-  /** Requests are sent before they grow beyond this size together. */
-  private static final int BATCH_BYTES = 128 * 1024;
-
   /** The entry at a position. The handler's own entries count in the order of their requests. */
   record Entry(int position, Bytes value) {}
 
   private final RunHost host;
+  private final Outbox outbox;
   private final Map<String, Entry> entries = new HashMap<>();
 
   /** The entries of earlier runs that this run has not come across yet, oldest first. */
   private final Set<String> unreplayed = new LinkedHashSet<>();
 
-  private List<StepRequest> unsent = new ArrayList<>();
-  private int unsentBytes;
+  /** The steps that an earlier run was in, and that this run has not come across yet. */
+  private final Set<String> openSteps = new LinkedHashSet<>();
+
+  /** What the latest wait of an earlier run was for, until this run has come to that wait. */
+  private Set<String> openWait = Set.of();
+
+  /** The latest position that the run has come across, in the order of its calls. */
+  private int reached = -1;
+
+  /** What this run's latest wait was for, unless the history shows that the run is beyond it. */
+  private List<String> awaited = List.of();
+
+  /** The latest entry that this run has added for a call. */
+  private String lastCall = "";
+
   private Optional<Bytes> published = Optional.empty();
 
   /** The number of the ledger's entries that were read. */
@@ -39,12 +51,11 @@ final class RunHistory {
 
   private int positions;
   private boolean isCut;
+  private boolean hasUndone;
 
-  /** Whether the ledger knows that the handler uses steps. Any thread may read this. */
-  private volatile boolean isBegunStored;
-
-  RunHistory(HistoryPage first, RunHost host) {
+  RunHistory(HistoryPage first, RunHost host, Outbox outbox) {
     this.host = host;
+    this.outbox = outbox;
     take(first, true);
   }
 
@@ -69,14 +80,21 @@ final class RunHistory {
   private void take(HistoryPage page, boolean isOfEarlierRuns) {
     for (Step step : page.entries()) {
       String name = step.name();
-      if (!has(name) || name.startsWith(StepNames.ENDED)) {
+      Entry known = entries.get(name);
+      if (known == null || name.startsWith(StepNames.ENDED) || name.equals(StepNames.RETRIED)) {
         entries.put(name, new Entry(positions++, step.result()));
+      } else if (name.startsWith(StepNames.START)) {
+        entries.put(name, new Entry(known.position(), step.result()));
       }
       if (isOfEarlierRuns && StepNames.mustBeReplayed(name) && !isOldWait(name)) {
         unreplayed.add(name);
+      } else if (isOfEarlierRuns && name.equals(StepNames.NOTE)) {
+        Stand stand = Stand.fromBytes(step.result());
+        openSteps.addAll(stand.working());
+        openWait = Set.copyOf(stand.awaited());
       }
       if (StepNames.authorOf(name) == StepNames.Author.HANDLER && !name.equals(StepNames.STATE)) {
-        isBegunStored = true;
+        outbox.markBegunStored();
       }
     }
     read += page.entries().size();
@@ -101,10 +119,7 @@ final class RunHistory {
 
   /** Returns whether the handler has yet to come across an entry of data format 4. */
   boolean hasOldUnreplayed() {
-    return !isReplayed()
-        && find(StepNames.UPGRADED)
-            .filter(mark -> entries.get(firstUnreplayed()).position() < mark.position())
-            .isPresent();
+    return find(StepNames.UPGRADED).filter(it -> hasUnreplayedBefore(it.position())).isPresent();
   }
 
   Optional<Entry> find(String name) {
@@ -119,8 +134,9 @@ final class RunHistory {
     return entries.isEmpty();
   }
 
-  boolean isBegunStored() {
-    return isBegunStored;
+  /** Returns the position of an entry; -1 if there is none. */
+  int positionOf(String name) {
+    return find(name).map(Entry::position).orElse(-1);
   }
 
   /** Returns a position after all entries so far. */
@@ -128,48 +144,134 @@ final class RunHistory {
     return positions++;
   }
 
+  // ---- replaying
+
   /** Notes that the handler has come across the entries of a step, a timer or a child. */
   void replay(String name) {
-    if (!unreplayed.isEmpty()) {
+    if (!isReplayed()) {
       unreplayed.remove(name);
       unreplayed.remove(StepNames.START + name);
       unreplayed.remove(StepNames.FAILED + name);
+      openSteps.remove(name);
     }
   }
 
+  /** Notes that the handler has come across the entry of a call, if there is one. */
+  void replayCall(String name) {
+    replay(name);
+    reach(positionOf(name));
+  }
+
+  /** Notes that the handler has seen the entry at a position. */
+  void reach(int position) {
+    reached = Math.max(reached, position);
+  }
+
+  /** Returns whether the handler has seen something that happened after this entry was stored. */
+  boolean isBehind(String name) {
+    return has(name) && positionOf(name) < reached;
+  }
+
+  /** Notes that the handler waits for these, and has no stored decision among them. */
+  void replayWait(List<Awaitable> awaitables) {
+    if (!openWait.isEmpty() && awaitables.stream().anyMatch(it -> openWait.contains(it.entry()))) {
+      openWait = Set.of();
+      reach(positions);
+    }
+  }
+
+  /** Returns whether an earlier run has come to a wait that still lies ahead of this run. */
+  boolean hasWaitAhead() {
+    return !openWait.isEmpty();
+  }
+
+  /** Lets the handler leave out the wait of an earlier run. A wait has had no effect. */
+  void forgetWait() {
+    openWait = Set.of();
+  }
+
+  /** Lets the handler leave out the steps that an earlier run was in. */
+  void forgetOpenSteps() {
+    openSteps.clear();
+  }
+
   boolean isReplayed() {
-    return unreplayed.isEmpty();
+    return unreplayed.isEmpty() && openSteps.isEmpty();
+  }
+
+  boolean hasUnreplayedBefore(int position) {
+    return !unreplayed.isEmpty() && positionOf(firstUnreplayed()) < position;
   }
 
   /** Returns the oldest entry that the handler has not come across; there must be one. */
   String firstUnreplayed() {
-    return unreplayed.iterator().next();
+    return (unreplayed.isEmpty() ? openSteps : unreplayed).iterator().next();
+  }
+
+  /** Returns the names of the entries that are accepted, in no order. */
+  List<String> names(BiPredicate<String, Entry> accepts) {
+    return entries.keySet().stream().filter(it -> accepts.test(it, entries.get(it))).toList();
   }
 
   // ---- writing
 
   void store(String name, Bytes value) throws InterruptedException {
-    add(name, value, new StepRequest.Plain(new StepCommand.Store(name, value)));
+    add(value, Outbox.store(name, value));
+  }
+
+  /** Adds the result of a step, which is in the outbox already. */
+  void addResult(String step, Bytes value) {
+    entries.putIfAbsent(step, new Entry(positions++, value));
   }
 
   void startTimer(String name, long millis, String note) throws InterruptedException {
-    add(
-        StepNames.START + name,
-        Bytes.EMPTY,
-        new StepRequest.Plain(new StepCommand.StartTimer(name, millis, note)));
+    add(Bytes.EMPTY, new StepRequest.Plain(new StepCommand.StartTimer(name, millis, note)));
   }
 
   void startChild(StepRequest.Child child) throws InterruptedException {
-    add(StepNames.START + child.name(), Bytes.EMPTY, child);
+    add(Bytes.EMPTY, child);
   }
 
-  private void add(String entry, Bytes value, StepRequest request) throws InterruptedException {
-    if (unsentBytes + request.bytes() > BATCH_BYTES) {
-      send();
-    }
+  private void add(Bytes value, StepRequest request) throws InterruptedException {
+    String entry = request.entry();
+    outbox.add(request);
     entries.put(entry, new Entry(positions++, value));
-    unsent.add(request);
-    unsentBytes += request.bytes();
+    if (StepNames.isCall(entry)) {
+      lastCall = entry;
+      awaited = List.of();
+    }
+  }
+
+  /** Takes back the entry of the latest call, and returns false if it is too late for that. */
+  boolean withdrawLastCall(String entry) {
+    return lastCall.equals(entry) && outbox.withdraw(entry);
+  }
+
+  /** Asks the ledger to remove stored failures, from that of a step on. */
+  void undo(String step, List<String> failures) throws InterruptedException {
+    failures.forEach(entries::remove);
+    outbox.add(Outbox.store(StepNames.UNDO, Bytes.utf8(step)));
+    awaited = List.of(step);
+    hasUndone = true;
+  }
+
+  boolean hasUndone() {
+    return hasUndone;
+  }
+
+  /** Notes what the handler waits for, see {@link #standWith}. */
+  void awaits(List<Awaitable> awaitables) {
+    awaited = awaitables.stream().map(Awaitable::entry).toList();
+  }
+
+  Stand standWith(List<String> working) {
+    return Stand.of(working, awaited);
+  }
+
+  void note(Stand stand) throws InterruptedException {
+    if (host.takesNotes()) {
+      outbox.add(Outbox.store(StepNames.NOTE, stand.toBytes()));
+    }
   }
 
   /** Sets the state for the next batch. Of all states that a replay sets, only the last is sent. */
@@ -180,36 +282,14 @@ final class RunHistory {
   /** Returns when the ledger has all requests. */
   void flush() throws InterruptedException {
     addState();
-    send();
+    outbox.flush();
   }
 
-  /** Returns the requests that go with an output of this size, and sends those that do not fit. */
-  List<StepRequest> takeUnsent(int outputBytes) throws InterruptedException {
-    addState();
-    if (unsentBytes + outputBytes > 2 * BATCH_BYTES) {
-      send();
-    }
-    return unsent;
-  }
-
-  private void addState() throws InterruptedException {
+  void addState() throws InterruptedException {
     if (published.isPresent()
         && isReplayed()
         && !published.equals(find(StepNames.STATE).map(Entry::value))) {
       store(StepNames.STATE, published.get());
     }
-  }
-
-  private void send() throws InterruptedException {
-    if (!unsent.isEmpty()) {
-      host.store(unsent);
-      isBegunStored = isBegunStored || unsent.stream().anyMatch(it -> !isState(it));
-      unsent = new ArrayList<>();
-      unsentBytes = 0;
-    }
-  }
-
-  private static boolean isState(StepRequest request) {
-    return request instanceof StepRequest.Plain it && it.command().name().equals(StepNames.STATE);
   }
 }

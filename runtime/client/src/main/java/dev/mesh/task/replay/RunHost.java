@@ -3,6 +3,8 @@ package dev.mesh.task.replay;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** What a {@link HandlerRun} needs from its worker. */
 public interface RunHost {
@@ -20,8 +22,16 @@ public interface RunHost {
    */
   HistoryPage read(int from) throws InterruptedException;
 
-  /** Runs the work of a parallel step on another thread. */
+  /** Runs work that may block, such as a parallel step, on another thread. */
   void execute(Runnable work);
+
+  /** Runs a short action after a time. */
+  default void later(long millis, Runnable action) {
+    CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run).execute(action);
+  }
+
+  /** Returns whether the mesh stores notes, which peers of 0.3 refuse. */
+  boolean takesNotes();
 
   /** Calls the work of a step, on whichever thread it runs. */
   default byte[] inStep(String name, Callable<byte[]> work) throws Exception {
@@ -35,6 +45,9 @@ public interface RunHost {
 
   /** Explains a failure to users. */
   String describe(Throwable failure);
+
+  /** Logs a warning about the handler's code. */
+  void warn(String message);
 
   void progress(String note);
 

@@ -1,8 +1,6 @@
 package dev.mesh.task.replay;
 
-import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.MeshJson;
-import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
@@ -15,8 +13,6 @@ import dev.mesh.task.DurableSteps;
 import dev.mesh.task.Task;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
-import dev.mesh.task.steps.WrongVersion;
-import java.lang.reflect.Type;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 
 /**
  * Implements the calls of a handler: gives each its entries in the history, and checks that the
@@ -44,16 +39,23 @@ abstract class StepCalls implements DurableSteps {
   private static final Duration LONGEST_TIMER = Duration.ofDays(365_000);
 
   final RunInput task;
+  final RunHost host;
+  final Outbox outbox;
   final RunHistory history;
   final StepRunner steps;
   final RunEnd end = new RunEnd();
   final StoredFailures failures = new StoredFailures(end);
+  final Cancellation cancels;
+  final ReadTypes types;
+  final Waits waits;
   final Flow flow;
+  private final ChildChecks children;
 
   /** The thread that is inside a call now. */
   final AtomicReference<Thread> caller = new AtomicReference<>();
 
   private final Set<String> names = new HashSet<>();
+  private final Map<String, Boolean> versions = new HashMap<>();
   private final Map<String, Integer> signalsTaken = new HashMap<>();
 
   /** How many calls without a name each prefix has had. */
@@ -61,10 +63,19 @@ abstract class StepCalls implements DurableSteps {
 
   StepCalls(RunInput task, RunHost host) {
     this.task = task;
-    this.history = new RunHistory(task.history(), host);
-    this.steps = new StepRunner(history, host, failures, end);
-    this.flow = new Flow(task, host, history, steps, end, failures);
+    this.host = host;
+    this.outbox = new Outbox(host);
+    this.history = new RunHistory(task.history(), host, outbox);
+    this.steps = new StepRunner(history, outbox, host, failures, end);
+    this.cancels = new Cancellation(history, steps);
+    this.types = new ReadTypes(history);
+    this.children = new ChildChecks(history, host, end);
+    this.waits = new Waits(this);
+    this.flow = new Flow(history, steps, end, failures, cancels, waits);
   }
+
+  /** Returns whether the handler has asked which attempt this is, and so may take another way. */
+  abstract boolean knowsAttempt();
 
   // ---- one call after the other
 
@@ -79,6 +90,10 @@ abstract class StepCalls implements DurableSteps {
     try {
       end.checkGoesOn();
       history.load();
+
+      if (knowsAttempt()) {
+        history.forgetOpenSteps();
+      }
       return body.call();
     } catch (InterruptedException | CancellationException e) {
       end.checkGoesOn();
@@ -131,11 +146,21 @@ abstract class StepCalls implements DurableSteps {
   }
 
   @Override
+  public void step(String name, Expression work) throws Exception {
+    step(
+        name,
+        () -> {
+          StepWork.valueOf(work.evaluate());
+          return new byte[0];
+        });
+  }
+
+  @Override
   public <T> Pending<T> start(Step<T> step) {
-    Callable<byte[]> work = () -> jsonOf(step.work().call());
+    Callable<byte[]> work = () -> jsonOf(StepWork.valueOf(step.work().call()));
     Backoff backoff = new Backoff(step.firstPause(), step.longestPause());
     StepWork added = quietCall(() -> add(step.name(), work, step.retries(), backoff));
-    return typed(added, step.type());
+    return Handle.typed(this, added, step.type());
   }
 
   private static byte[] jsonOf(Object result) {
@@ -147,8 +172,9 @@ abstract class StepCalls implements DurableSteps {
   }
 
   private StepWork add(String name, Callable<byte[]> body, int retries, Backoff backoff) {
+    cancels.checkMayStart();
     StepWork step = new StepWork(unique("", name), body, retries, backoff);
-    step.isShielded = flow.isShielded();
+    step.isShielded = cancels.isShielded();
     steps.add(step);
     return step;
   }
@@ -157,13 +183,20 @@ abstract class StepCalls implements DurableSteps {
 
   @Override
   public void sleep(Duration duration) {
-    quietCall(() -> flow.get(startTimer(next(StepNames.SLEEP), duration)));
+    quietCall(
+        () -> {
+          String timer = next(StepNames.SLEEP);
+          boolean isBehind = history.isBehind(StepNames.START + timer);
+          flow.get(startTimer(timer, duration));
+          flow.checkPlace(timer, isBehind);
+          return timer;
+        });
   }
 
   @Override
   public Pending<Void> timer(String name, Duration duration) {
     return new Handle<>(
-        quietCall(() -> startTimer(unique(StepNames.TIMER, name), duration)), over -> null);
+        this, quietCall(() -> startTimer(unique(StepNames.TIMER, name), duration)), over -> null);
   }
 
   private Awaitable startTimer(String entry, Duration duration) throws InterruptedException {
@@ -177,8 +210,10 @@ abstract class StepCalls implements DurableSteps {
   /** Returns whether no earlier run has started a timer or a child, so that this run must. */
   private boolean isNew(String entry) throws InterruptedException {
     String start = StepNames.START + entry;
-    flow.replayCancel(start);
+    cancels.checkMayStart();
+    cancels.replay(start);
     history.replay(entry);
+    history.replayCall(start);
     // A history of data format 4 has the outcome without the start.
     boolean isNew = !history.has(start) && !history.has(entry);
     if (isNew && entry.startsWith(StepNames.RUN) && history.hasOldUnreplayed()) {
@@ -199,16 +234,20 @@ abstract class StepCalls implements DurableSteps {
     return quietCall(
         () -> {
           Awaitable signal = awaitableSignal(name);
-          Awaitable timer = startTimer(next(StepNames.TIMER + name + ":"), timeout);
-          return flow.first(next(StepNames.FIRST + name + ":"), List.of(signal, timer)) == 0
-              ? Optional.of(flow.get(signal).toArray())
-              : Optional.empty();
+          String timer = next(StepNames.TIMER + name + ":");
+          boolean isBehind = history.isBehind(StepNames.START + timer);
+          List<Awaitable> both = List.of(signal, startTimer(timer, timeout));
+          if (flow.first(next(StepNames.FIRST + name + ":"), both) == 0) {
+            return Optional.of(flow.get(signal).toArray());
+          }
+          flow.checkPlace(timer, isBehind);
+          return Optional.empty();
         });
   }
 
   @Override
   public Pending<byte[]> nextSignal(String name) {
-    return new Handle<>(awaitableSignal(name), Bytes::toArray);
+    return new Handle<>(this, awaitableSignal(name), Bytes::toArray);
   }
 
   private Awaitable awaitableSignal(String name) {
@@ -237,6 +276,7 @@ abstract class StepCalls implements DurableSteps {
 
   private Pending<byte[]> startNamed(String name, boolean isDetached, Task child) {
     return new Handle<>(
+        this,
         quietCall(() -> startChild(unique(StepNames.CHILD, name), child.kind(), isDetached, child)),
         Bytes::toArray);
   }
@@ -244,22 +284,31 @@ abstract class StepCalls implements DurableSteps {
   private Awaitable startChild(String entry, String check, boolean isDetached, Task child)
       throws InterruptedException {
     StepRequest.Child request =
-        new StepRequest.Child(entry, check, isDetached || flow.isShielded(), child);
+        new StepRequest.Child(entry, check, isDetached || cancels.isShielded(), child);
     checkSize("the payload of child '%s'".formatted(entry), child.payload(), Steps.MAX_VALUE_BYTES);
-    Optional<Started.Child> stored =
-        history.find(StepNames.START + entry).map(it -> Started.Child.of(it.value()));
+    cancels.checkMayStart();
+    children.check(request);
     if (isNew(entry)) {
       history.startChild(request);
-    } else if (stored.isPresent() && !ChildChecks.matches(request, stored.get())) {
-      throw end.wrongVersion(
-          "the handler asks for a task of kind '%s' as '%s', but an earlier run has started task '%s' there, with %s; let older tasks take their old way (see version), and retry this task"
-              .formatted(
-                  child.kind(),
-                  entry,
-                  stored.get().id(),
-                  ChildChecks.difference(request, stored.get())));
     }
     return new Awaitable.Event(entry);
+  }
+
+  @Override
+  public String childId(String name) {
+    String start = StepNames.START + StepNames.CHILD + name;
+    return quietCall(
+        () -> {
+          if (!names.contains(StepNames.CHILD + name) || !history.has(start)) {
+            throw end.refuse(
+                "the handler asks for the id of child '%s'; start that child first"
+                    .formatted(name));
+          } else if (history.find(start).orElseThrow().value().isEmpty()) {
+            history.flush();
+            history.refresh();
+          }
+          return Started.Child.of(history.find(start).orElseThrow().value()).id();
+        });
   }
 
   private void checkSize(String what, Bytes value, int maxBytes) {
@@ -281,7 +330,7 @@ abstract class StepCalls implements DurableSteps {
                     .formatted(id));
           }
           history.replay(entry);
-          return new Handle<>(new Awaitable.Event(entry), Bytes::toArray);
+          return new Handle<>(this, new Awaitable.Event(entry), Bytes::toArray);
         });
   }
 
@@ -293,7 +342,7 @@ abstract class StepCalls implements DurableSteps {
     List<Bytes> values = call(() -> flow.getAll(next("all:"), awaitables));
     List<T> results = new ArrayList<>();
     for (int i = 0; i < values.size(); i++) {
-      results.add(((Handle<? extends T>) pending.get(i)).read.apply(values.get(i)));
+      results.add(((Handle<? extends T>) pending.get(i)).read().apply(values.get(i)));
     }
     return results;
   }
@@ -312,12 +361,12 @@ abstract class StepCalls implements DurableSteps {
   private List<Awaitable> awaitablesOf(List<? extends Pending<?>> pending) {
     List<Awaitable> awaitables = new ArrayList<>();
     for (Pending<?> it : pending) {
-      if (!(it instanceof Handle<?> handle) || !handle.isOf(this)) {
+      if (!(it instanceof Handle<?> handle) || !equals(handle.run())) {
         throw end.refuse(
             "the handler waits for a Pending that this run has not made; start it again in each"
                 + " run");
       }
-      awaitables.add(handle.awaitable);
+      awaitables.add(handle.awaitable());
     }
     return awaitables;
   }
@@ -326,12 +375,21 @@ abstract class StepCalls implements DurableSteps {
 
   @Override
   public void uncancellable(Action calls) throws Exception {
-    flow.shield(1);
+    // If the history has more, the calls either replay it or stop the run by themselves.
+    if (end.unhandled().isPresent() && history.isReplayed()) {
+      throw end.wrongVersion(end.unhandled().get().getMessage());
+    }
+    cancels.shield(1);
     try {
       calls.run();
     } finally {
-      flow.shield(-1);
+      cancels.shield(-1);
     }
+  }
+
+  @Override
+  public void stickyCancel() {
+    cancels.makeSticky();
   }
 
   @Override
@@ -364,58 +422,12 @@ abstract class StepCalls implements DurableSteps {
 
   @Override
   public boolean version(String name) {
-    return quietCall(() -> flow.version(unique(StepNames.VERSION, name)));
-  }
-
-  // ---- outcomes
-
-  private <T> Pending<T> typed(Awaitable awaitable, Type type) {
-    return new Handle<>(
-        awaitable,
-        json -> {
-          try {
-            T value = MeshJson.read(json.toArray(), type);
-            if (awaitable instanceof StepWork) {
-              UnknownFields.checkNoneIsRenamed(json.toArray(), value);
-            }
-            return value;
-          } catch (IllegalArgumentException e) {
-            String why =
-                "the handler cannot use '%s': %s".formatted(awaitable.entry(), e.getMessage());
-            if (awaitable instanceof Awaitable.Signal) {
-              throw new WrongVersion(why); // its sender may be wrong, so a handler may skip it
-            }
-            throw end.wrongVersion(why);
+    return quietCall(
+        () -> {
+          if (!versions.containsKey(name)) {
+            versions.put(name, flow.version(StepNames.VERSION + Task.checkStep(name)));
           }
+          return versions.get(name);
         });
-  }
-
-  private final class Handle<T> implements Pending<T> {
-    private final Awaitable awaitable;
-    private final Function<Bytes, T> read;
-
-    Handle(Awaitable awaitable, Function<Bytes, T> read) {
-      this.awaitable = awaitable;
-      this.read = read;
-    }
-
-    boolean isOf(StepCalls run) {
-      return StepCalls.this.equals(run);
-    }
-
-    @Override
-    public T get() throws Exception {
-      return read.apply(call(() -> flow.get(awaitable)));
-    }
-
-    @Override
-    public <U> Pending<U> as(Class<U> type) {
-      return typed(awaitable, type);
-    }
-
-    @Override
-    public <U> Pending<U> as(TypeReference<U> type) {
-      return typed(awaitable, type.getType());
-    }
   }
 }

@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.Task;
 
 /** What a handler adds to its history. A peer converts a child to a {@link StepCommand}, too. */
@@ -10,6 +11,18 @@ public sealed interface StepRequest {
 
   /** A child, see {@link StepCommand.StartChild}. The id of the task is ignored. */
   record Child(String name, String check, boolean isDetached, Task task) implements StepRequest {}
+
+  /** Returns the name of the entry that the request adds. */
+  default String entry() {
+    return this instanceof Child it
+        ? StepNames.START + it.name()
+        : ((Plain) this).command().entry();
+  }
+
+  /** Returns whether the entry shows the ledger that the handler uses steps. */
+  default boolean showsSteps() {
+    return !StepNames.isReplacing(entry());
+  }
 
   /** Returns the approximate size in a message. */
   default int bytes() {

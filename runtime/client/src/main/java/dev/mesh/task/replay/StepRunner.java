@@ -6,12 +6,15 @@ import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.StepWork.State;
+import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.WrongVersion;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,15 +26,14 @@ import java.util.function.Predicate;
 
 /**
  * Runs the steps of one run, and retries them. Other threads only do the work of parallel steps:
- * the thread that waits for an outcome makes all decisions, and writes all entries.
+ * the thread that waits for an outcome makes all decisions, and writes all entries but the results.
  */
 final class StepRunner {
   /** The most steps of one run that work at the same time. */
   private static final int MAX_PARALLEL = 32;
 
   /** The end of a step's work: a result, or else a failure. */
-  private record Done(
-      StepWork step, boolean isParallel, Optional<Bytes> result, Optional<Throwable> failure) {}
+  private record Done(StepWork step, Optional<Bytes> result, Optional<Throwable> failure) {}
 
   /** Says why the result of a step cannot be stored. */
   static final class UnusableResult extends RuntimeException {
@@ -43,13 +45,18 @@ final class StepRunner {
   }
 
   private final RunHistory history;
+  private final Outbox outbox;
   private final RunHost host;
   private final StoredFailures failures;
   private final RunEnd runEnd;
   private final List<StepWork> all = new ArrayList<>();
   private final Deque<StepWork> queued = new ArrayDeque<>();
   private final List<StepWork> paused = new ArrayList<>();
-  private final Set<StepWork> running = new HashSet<>();
+  private final Set<StepWork> running = new LinkedHashSet<>();
+
+  /** The steps whose failure is in no entry. */
+  private final List<StepWork> failed = new ArrayList<>();
+
   private final BlockingQueue<Done> done = new LinkedBlockingQueue<>();
 
   /** The threads that do parallel work now. Guarded by this runner. */
@@ -57,8 +64,10 @@ final class StepRunner {
 
   private volatile boolean isClosed;
 
-  StepRunner(RunHistory history, RunHost host, StoredFailures failures, RunEnd runEnd) {
+  StepRunner(
+      RunHistory history, Outbox outbox, RunHost host, StoredFailures failures, RunEnd runEnd) {
     this.history = history;
+    this.outbox = outbox;
     this.host = host;
     this.failures = failures;
     this.runEnd = runEnd;
@@ -74,14 +83,20 @@ final class StepRunner {
     history.replay(step.name);
     while (history.has(StepNames.START + step.retryTimer(step.retried + 1))) {
       history.replay(step.retryTimer(++step.retried));
+      step.forgiven += isBeforeRetry(StepNames.START + step.retryTimer(step.retried)) ? 1 : 0;
     }
     while (history.has(step.unseenEntry(step.unseen + 1))) {
       history.replay(step.unseenEntry(++step.unseen));
     }
     step.failure =
         unseenFailure(step)
+            .filter(any -> !isBeforeRetry(step.unseenEntry(step.unseen)))
             .map(it -> new StepWork.Failure(failures.read(step.name, it.value()), it.position()));
     want(step);
+  }
+
+  private boolean isBeforeRetry(String entry) {
+    return history.positionOf(entry) < history.positionOf(StepNames.RETRIED);
   }
 
   /** Returns whether the outcome of a step is stored for good. */
@@ -93,6 +108,19 @@ final class StepRunner {
     return step.unseen == 0 || isSettled(step)
         ? Optional.empty()
         : history.find(step.unseenEntry(step.unseen)).filter(it -> !it.value().isEmpty());
+  }
+
+  /**
+   * Stores the failures that the handler has not got, so that no wait lets their steps run again.
+   */
+  void storeUnseenFailures() throws InterruptedException {
+    for (StepWork step : failed) {
+      Throwable failure = step.failure.orElseThrow().thrown();
+      if (!step.isSeen && !(failure instanceof Cancelled)) {
+        history.store(step.unseenEntry(++step.unseen), StoredFailures.toJson(failure));
+      }
+    }
+    failed.clear();
   }
 
   /** Lets the next attempt run each step again whose failure the handler has not acted on. */
@@ -107,6 +135,10 @@ final class StepRunner {
   /** Lets a step run, unless it has ended. */
   void want(StepWork step) {
     step.isWanted = true;
+    enqueue(step);
+  }
+
+  private void enqueue(StepWork step) {
     if (step.state == State.IDLE && step.failure.isEmpty() && !isSettled(step)) {
       boolean isDue = step.retried == 0 || history.has(step.retryTimer(step.retried));
       step.state = isDue ? State.QUEUED : State.PAUSED;
@@ -114,9 +146,13 @@ final class StepRunner {
     }
   }
 
-  /** Keeps a step from starting again. If it runs now, it goes on. */
+  /** Keeps a step that does not run now from starting. */
   void giveUp(StepWork step) {
     step.isWanted = false;
+    dequeue(step);
+  }
+
+  private void dequeue(StepWork step) {
     if (step.state == State.QUEUED || step.state == State.PAUSED) {
       (step.state == State.QUEUED ? queued : paused).remove(step);
       step.state = State.IDLE;
@@ -132,12 +168,17 @@ final class StepRunner {
     return !running.isEmpty();
   }
 
+  /** Returns the names of the steps that were taken and have not ended. */
+  List<String> working() {
+    return running.stream().map(it -> it.name).toList();
+  }
+
   /** Takes the steps that are next, as many as may run. */
   List<StepWork> takeDue(Predicate<StepWork> mayStart) {
     for (StepWork step : List.copyOf(paused)) {
       if (history.has(step.retryTimer(step.retried))) {
-        giveUp(step);
-        want(step);
+        dequeue(step);
+        enqueue(step);
       }
     }
     List<StepWork> due = new ArrayList<>();
@@ -161,7 +202,7 @@ final class StepRunner {
 
   /** Does the work of a step on this thread. */
   void runHere(StepWork step) {
-    done.add(attempt(step, false));
+    done.add(attempt(step));
   }
 
   void runInParallel(StepWork step) {
@@ -169,7 +210,7 @@ final class StepRunner {
       host.execute(
           () -> {
             if (enter()) {
-              Done end = attempt(step, true);
+              Done end = attempt(step);
               leave();
               done.add(end);
             }
@@ -181,7 +222,7 @@ final class StepRunner {
     }
   }
 
-  private Done attempt(StepWork step, boolean isParallel) {
+  private Done attempt(StepWork step) {
     try {
       byte[] result = host.inStep(step.name, step.body);
       if (result == null) {
@@ -192,9 +233,11 @@ final class StepRunner {
             "its result has %d bytes, more than %d; store it elsewhere and return its name"
                 .formatted(result.length, Steps.MAX_VALUE_BYTES));
       }
-      return new Done(step, isParallel, Optional.of(Bytes.wrap(result.clone())), Optional.empty());
+      Bytes copy = Bytes.wrap(result.clone());
+      outbox.addResult(step.name, copy);
+      return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
-      return new Done(step, isParallel, Optional.empty(), Optional.of(failure));
+      return new Done(step, Optional.empty(), Optional.of(failure));
     }
   }
 
@@ -236,7 +279,7 @@ final class StepRunner {
       next = done.poll(millis, TimeUnit.MILLISECONDS);
     }
     beforeEntries.run();
-    for (; next != null && !isClosed; next = done.poll()) {
+    for (next = next == null ? done.poll() : next; next != null && !isClosed; next = done.poll()) {
       record(next);
     }
   }
@@ -253,28 +296,23 @@ final class StepRunner {
     running.remove(step);
     step.state = State.IDLE;
     if (end.result().isPresent()) {
-      history.store(step.name, end.result().get());
+      history.addResult(step.name, end.result().get());
       return;
     }
     Throwable failure = end.failure().orElseThrow();
     if (failure instanceof UnusableResult) {
       // The work has succeeded, so the handler must not compensate for a failure.
       throw runEnd.refuse("step '%s' has run, but %s".formatted(step.name, failure.getMessage()));
-    } else if (step.retried >= step.retries || isFinal(StoredFailures.unwrap(failure))) {
+    } else if (step.retried - step.forgiven >= step.retries
+        || isFinal(StoredFailures.unwrap(failure))) {
       step.failure = Optional.of(new StepWork.Failure(failure, history.nextPosition()));
-      if (end.isParallel()) {
-        // The handler may wait for other things first, and the step must not run after each wait.
-        history.store(step.unseenEntry(++step.unseen), StoredFailures.toJson(failure));
-      }
+      failed.add(step);
       return;
     }
-    step.retried++;
+    Duration pause = step.backoff.after(++step.retried - step.forgiven);
     String note = RunTexts.shortenProgress("'%s': %s".formatted(step.name, host.describe(failure)));
-    history.startTimer(
-        step.retryTimer(step.retried), step.backoff.after(step.retried).toMillis(), note);
-    if (step.isWanted) {
-      want(step);
-    }
+    history.startTimer(step.retryTimer(step.retried), pause.toMillis(), note);
+    enqueue(step);
   }
 
   private static boolean isFinal(Throwable failure) {

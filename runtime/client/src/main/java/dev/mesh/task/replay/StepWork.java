@@ -4,6 +4,8 @@ import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 
 /** A step of one run. {@link StepRunner} changes its state. */
 final class StepWork implements Awaitable {
@@ -28,7 +30,8 @@ final class StepWork implements Awaitable {
   boolean isShielded;
 
   /**
-   * False after the step has lost against another outcome, until the handler waits for it again.
+   * Whether the task must wait for the step. False after the step has lost against another outcome,
+   * until the handler waits for it again.
    */
   boolean isWanted = true;
 
@@ -39,6 +42,9 @@ final class StepWork implements Awaitable {
 
   /** The number of retries whose timers were started. */
   int retried;
+
+  /** How many of these came before the latest manual retry, and so no longer count. */
+  int forgiven;
 
   Optional<Failure> failure = Optional.empty();
 
@@ -64,5 +70,14 @@ final class StepWork implements Awaitable {
 
   String unseenEntry(int number) {
     return StepNames.UNSEEN + name + ":" + number;
+  }
+
+  /** Returns what the work of a step has returned, or the value of that stage when it has one. */
+  static Object valueOf(Object returned) throws Exception {
+    try {
+      return returned instanceof CompletionStage<?> it ? it.toCompletableFuture().get() : returned;
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof Exception cause ? cause : e;
+    }
   }
 }

@@ -6,8 +6,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.StepNames;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
@@ -87,6 +89,38 @@ final class StoredFailures {
   /** Returns whether a failure is or wraps a stored one, so that a retry would end the same way. */
   boolean comesAgain(Throwable failure) {
     return withCauses(failure).anyMatch(stored::containsValue);
+  }
+
+  /**
+   * Removes a stored failure that ends the attempt, if the handler has done nothing since but
+   * pause. Returns whether the next attempt will run its step again.
+   */
+  boolean undo(Throwable failure, RunHistory history) throws InterruptedException {
+    List<Throwable> chain = withCauses(failure).toList();
+    String step =
+        stored.keySet().stream()
+            .filter(it -> chain.contains(stored.get(it)))
+            .min(Comparator.comparingInt(it -> history.positionOf(StepNames.FAILED + it)))
+            .orElseThrow();
+    int from = history.positionOf(StepNames.FAILED + step);
+    List<String> since = history.names((name, entry) -> entry.position() >= from && isTrace(name));
+    boolean hasOnlyPaused =
+        history.isReplayed()
+            && since.stream().allMatch(it -> it.matches(StepNames.FAILED + "[^:]*"));
+    if (hasOnlyPaused) {
+      history.undo(step, since);
+    }
+    return hasOnlyPaused;
+  }
+
+  /** Returns whether an entry shows that the handler has done more than start a timer. */
+  private static boolean isTrace(String name) {
+    boolean isPause =
+        name.startsWith(StepNames.START + StepNames.SLEEP)
+            || name.startsWith(StepNames.START + StepNames.TIMER);
+    return StepNames.authorOf(name) == StepNames.Author.HANDLER
+        && StepNames.mustBeReplayed(name)
+        && !isPause;
   }
 
   static Stream<Throwable> withCauses(Throwable failure) {

@@ -5,7 +5,8 @@ import dev.mesh.protocols.MeshException;
 /**
  * Tells a handler that its task was cancelled or has expired. The handler gets this exception once,
  * from the step or the wait that it had reached. Steps in its {@code catch} and {@code finally}
- * blocks then run as usual, and are as durable as any others.
+ * blocks then run as usual, and are as durable as any others. With a sticky cancel, only the calls
+ * inside {@code uncancellable} run, and all others throw this exception again.
  */
 public final class Cancelled extends MeshException {
   private static final long serialVersionUID = 1L;

@@ -1,6 +1,7 @@
 package dev.mesh.task.steps;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import java.util.Optional;
 
 /**
  * The outcome of a step, a child, a timer or a signal that a handler has not waited for yet. It
@@ -14,6 +15,16 @@ public interface Pending<T> {
    *     without a result
    */
   T get() throws Exception;
+
+  /**
+   * Works like {@link #get}, but skips a signal that cannot be read as the type of {@link #as}. A
+   * skipped signal stays skipped, even if later code could read it.
+   *
+   * @return empty for a skipped signal, and for the value {@code null}
+   */
+  default Optional<T> getOrSkip() throws Exception {
+    return Optional.ofNullable(get());
+  }
 
   /** Returns the same outcome, read from JSON. */
   <U> Pending<U> as(Class<U> type);

@@ -57,6 +57,14 @@ class HandlerRunTest {
   /** Keeps only the names of the entries. The test ends the timers. */
   private final class Host implements RunHost {
     @Override
+    public boolean takesNotes() {
+      return false;
+    }
+
+    @Override
+    public void warn(String message) {}
+
+    @Override
     public void store(List<StepRequest> requests) {
       entriesOf(requests).forEach(HandlerRunTest.this::add);
     }

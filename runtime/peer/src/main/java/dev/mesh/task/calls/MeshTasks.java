@@ -8,8 +8,10 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskCounts;
@@ -86,7 +88,8 @@ public final class MeshTasks implements ActivityReads, Tasks {
 
   @Override
   public void handle(String kind, TaskHandler handler) {
-    handlers.put(kind, handler);
+    HandlerRegistry registry = handlers::put;
+    (settings.isCancelSticky() ? registry.stickyCancel() : registry).handle(kind, handler);
   }
 
   // ---- submitting

@@ -26,12 +26,15 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Hosts one {@link HandlerRun} at this peer. The run waits for a slot first, and then occupies the
  * slot's thread until the handler's stage completes. {@link Slots} has the exceptions. Thread-safe.
  */
 final class Execution implements RunHost, Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(Execution.class);
   private static final int MAX_OUTPUT = 16_000;
   private static final int MAX_FRAMES = 100;
 
@@ -50,6 +53,7 @@ final class Execution implements RunHost, Runnable {
   private final Executions executions;
   private final Executions.Listener listener;
   private final HandlerRun handlerRun;
+  private final boolean takesNotes;
 
   /** Whether the run has started, or was withdrawn before it could start. */
   private final AtomicBoolean leftQueue = new AtomicBoolean();
@@ -82,6 +86,7 @@ final class Execution implements RunHost, Runnable {
     this.handler = handler;
     this.executions = executions;
     this.listener = listener;
+    this.takesNotes = executions.commands().takesNotes().getAsBoolean();
     this.handlerRun =
         new HandlerRun(
             TaskContents.inputOf(run.award(), run.kind(), run.deadline(), maxResult), this);
@@ -309,6 +314,16 @@ final class Execution implements RunHost, Runnable {
   @Override
   public String describe(Throwable failure) {
     return Failures.describe(failure);
+  }
+
+  @Override
+  public boolean takesNotes() {
+    return takesNotes;
+  }
+
+  @Override
+  public void warn(String message) {
+    LOG.warn("Task '{}': {}", id(), message);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.mesh.task.service;
 
 import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -10,6 +11,7 @@ import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 
@@ -17,10 +19,14 @@ import java.util.function.IntSupplier;
  * Converts what a handler reports to the form that the ledger keeps.
  *
  * @param refusal says why the mesh does not accept a task
+ * @param takesNotes says whether the feature level of the mesh allows notes in histories
  */
-public record StepCommands(Function<Task, Optional<TasksException>> refusal) {
+public record StepCommands(
+    Function<Task, Optional<TasksException>> refusal, BooleanSupplier takesNotes) {
   public static StepCommands of(TaskSettings settings, IntSupplier level) {
-    return new StepCommands(task -> settings.refusal(task, level.getAsInt()));
+    return new StepCommands(
+        task -> settings.refusal(task, level.getAsInt()),
+        () -> level.getAsInt() >= LedgerBounds.LOTS_LEVEL);
   }
 
   public Result resultOf(String id, long token, RunOutput report) {

@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param maxPayload the maximum size of a payload or a result, in bytes
  * @param slots the number of tasks that this peer runs at once
  * @param spareThreads the number of threads that may hang, or wait without a slot
+ * @param isCancelSticky whether all handlers of the application have a sticky cancel
  * @param readableFolders the folders whose files the built-in kinds may read; empty for all files
  */
 public record TaskSettings(
@@ -26,6 +27,7 @@ public record TaskSettings(
     DeskSettings ledger,
     int slots,
     int spareThreads,
+    boolean isCancelSticky,
     ExecSettings exec,
     Optional<List<Path>> readableFolders,
     NotifySettings notifications,
@@ -60,6 +62,7 @@ public record TaskSettings(
             LOST_AFTER_MILLIS),
         slots == 0 ? Runtime.getRuntime().availableProcessors() : slots,
         tasks.integer("spare-threads", 0, 10_000),
+        tasks.config().getBoolean("sticky-cancel"),
         ExecSettings.of(tasks.sub("exec")),
         root.getString(PeerKeys.SETTING).isEmpty()
             ? Optional.empty()

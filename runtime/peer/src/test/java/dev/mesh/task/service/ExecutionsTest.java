@@ -34,7 +34,7 @@ class ExecutionsTest {
           100,
           Optional.empty(),
           new AttemptCounts(),
-          new StepCommands(task -> Optional.empty()),
+          new StepCommands(task -> Optional.empty(), () -> true),
           () -> null);
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   private final BlockingQueue<CompletableFuture<byte[]>> stages = new LinkedBlockingQueue<>();

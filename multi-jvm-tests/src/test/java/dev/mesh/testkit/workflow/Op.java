@@ -1,0 +1,124 @@
+package dev.mesh.testkit.workflow;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A statement of the small language in which the simulation and the suite of histories write their
+ * workflows. The suite's README defines it.
+ *
+ * @param id unique in a program; also the name of a step, a child, a timer or a race
+ * @param name of a signal or a version, or the id that a {@code get} refers to
+ * @param minutes of a sleep, a timer, a time-out, or the pause between the tries of a step
+ * @param fails how many times a step fails before it succeeds
+ */
+@JsonInclude(JsonInclude.Include.NON_DEFAULT)
+record Op(
+    Type op,
+    String id,
+    String name,
+    long minutes,
+    int fails,
+    int retries,
+    Flag flag,
+    List<Op> body,
+    List<Op> other) {
+  enum Type {
+    STEP,
+    SLEEP,
+    TIMER,
+    SIGNAL,
+    SIGNAL_WITHIN,
+    DRAIN,
+    RUN,
+    CHILD,
+    START,
+    GET,
+    ALL,
+    FIRST,
+    TRY,
+    UNCANCELLABLE,
+    VERSION,
+    IF,
+    PUBLISH,
+    CONTINUE,
+    FAIL
+  }
+
+  enum Flag {
+    /** The failure of a step is permanent. */
+    PERMANENT,
+    /** The type of a step's result has another name for its field. */
+    RENAMED,
+    DETACHED,
+    /** A {@code try} throws the failure again after its {@code other} block. */
+    RETHROWS
+  }
+
+  Op {
+    body = body == null ? List.of() : List.copyOf(body);
+    other = other == null ? List.of() : List.copyOf(other);
+  }
+
+  static Op of(Type op, String id) {
+    return new Op(op, id, null, 0, 0, 0, null, List.of(), List.of());
+  }
+
+  Op withId(String next) {
+    return new Op(op, next, name, minutes, fails, retries, flag, body, other);
+  }
+
+  Op named(String next) {
+    return new Op(op, id, next, minutes, fails, retries, flag, body, other);
+  }
+
+  Op lasting(long next) {
+    return new Op(op, id, name, next, fails, retries, flag, body, other);
+  }
+
+  Op failing(int times, int nextRetries) {
+    return new Op(op, id, name, minutes, times, nextRetries, flag, body, other);
+  }
+
+  Op with(Flag next) {
+    return new Op(op, id, name, minutes, fails, retries, next, body, other);
+  }
+
+  Op with(List<Op> nextBody, List<Op> nextOther) {
+    return new Op(op, id, name, minutes, fails, retries, flag, nextBody, nextOther);
+  }
+
+  /** Returns whether the body is the program of another task, or of a fresh start. */
+  boolean hasOwnPart() {
+    return op == Type.RUN || op == Type.CHILD || op == Type.CONTINUE;
+  }
+
+  /** Returns these statements and all statements inside them. */
+  static Stream<Op> all(List<Op> ops) {
+    return ops.stream()
+        .flatMap(it -> Stream.of(Stream.of(it), all(it.body), all(it.other)).flatMap(each -> each));
+  }
+
+  static String describe(List<Op> ops) {
+    return ops.stream().map(Op::toString).collect(Collectors.joining("; "));
+  }
+
+  @Override
+  public String toString() {
+    return Stream.of(
+            op,
+            id,
+            name,
+            flag,
+            minutes > 0 ? minutes + "m" : null,
+            fails > 0 ? fails + "/" + retries : null,
+            body.isEmpty() ? null : "{" + describe(body) + "}",
+            other.isEmpty() ? null : "else {" + describe(other) + "}")
+        .filter(Objects::nonNull)
+        .map(Object::toString)
+        .collect(Collectors.joining(" "));
+  }
+}

@@ -1,0 +1,322 @@
+package dev.mesh.testkit.workflow;
+
+import static dev.mesh.testkit.workflow.Interpreter.CANCELLED;
+
+import dev.mesh.testkit.workflow.Op.Flag;
+import dev.mesh.testkit.workflow.Op.Type;
+import dev.mesh.testkit.workflow.Story.End;
+import dev.mesh.testkit.workflow.Story.Entered;
+import dev.mesh.testkit.workflow.Story.Event;
+import dev.mesh.testkit.workflow.Story.Run;
+import dev.mesh.testkit.workflow.Story.Saw;
+import dev.mesh.testkit.workflow.Story.Started;
+import dev.mesh.testkit.workflow.Story.When;
+import dev.mesh.testkit.workflow.Story.Work;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Decides whether a {@link Story} is one that processes without crashes could have told. It knows
+ * nothing of histories, and uses no class of the engine or the ledger.
+ *
+ * <p>{@link PlainProcess} checks each outcome that a run has acted on. This class checks that the
+ * runs of a task add up to one such process: they agree, repeat no effect, and end as they must.
+ */
+final class Oracle {
+  private final Story story;
+  private final Play.Plan plan;
+
+  /** Whether the mesh has the rules that peers of 0.3 lack. */
+  private final boolean hasNotes;
+
+  Oracle(Story story, Play.Plan plan) {
+    this.story = story;
+    this.plan = plan;
+    this.hasNotes = plan.level() > 1;
+  }
+
+  static void require(boolean holds, String breach, Object... values) {
+    if (!holds) {
+      throw new AssertionError(breach + " " + Arrays.toString(values));
+    }
+  }
+
+  static boolean hasActed(Run run) {
+    return !actedOn(run).isEmpty();
+  }
+
+  /** Returns the events of a run up to its last effect, or up to an end that counts. */
+  static List<Event> actedOn(Run run) {
+    if (run.hasEnded(End.COMPLETED, End.WAITS, End.CONTINUED)) {
+      return run.events;
+    }
+    int end = run.events.size();
+    while (end > 0 && !(run.events.get(end - 1) instanceof Work)) {
+      end--;
+    }
+    return run.events.subList(0, end);
+  }
+
+  void check() {
+    story.runs.stream().map(it -> it.part).distinct().forEach(this::checkTask);
+    story.works.forEach(this::checkRepetition);
+    story.cancel.ifPresent(this::checkCancel);
+  }
+
+  // ---- one process
+
+  private void checkTask(String part) {
+    List<Run> runs = story.runsOf(part);
+    require(
+        runs.stream().map(it -> it.task).distinct().count() == 1,
+        "a child was started twice",
+        part);
+    Map<String, String> known = new LinkedHashMap<>();
+    for (Run run : runs) {
+      if (run.hasEnded(End.WRONG_VERSION)) {
+        checkWrongVersion(run);
+        continue;
+      }
+      boolean hasFailed = run.hasEnded(End.FAILED, End.FAILED_FOR_GOOD);
+      // A failure has no effect, so it may come from changed code that is not stopped yet.
+      List<Event> events = hasFailed && !run.isDeployed ? run.events : actedOn(run);
+      PlainProcess process = new PlainProcess(story, plan, run, signalsTakenBefore(part));
+      events.forEach(process::follow);
+      if (hasNotes && (hasFailed || run.hasEnded(End.COMPLETED)) && events.equals(run.events)) {
+        process.checkNoSignalIsDropped(known.keySet());
+      }
+      checkAgreement(run, known);
+      checkEnd(run, process);
+      forgetPausedFailure(run, known);
+    }
+  }
+
+  /** Returns how many signals of each name the task has taken before it was continued as new. */
+  private Map<String, Integer> signalsTakenBefore(String part) {
+    for (Run run : story.runsOf(Interpreter.ROOT)) {
+      if (!part.equals(Interpreter.ROOT)
+          && run.hasEnded(End.CONTINUED)
+          && story.runsOf(part).get(0).task.equals(run.task)) {
+        PlainProcess process = new PlainProcess(story, plan, run, Map.of());
+        run.events.forEach(process::follow);
+        return process.signalsTaken();
+      }
+    }
+    return Map.of();
+  }
+
+  /** What a run has acted on, every later run that acts sees too. */
+  private void checkAgreement(Run run, Map<String, String> known) {
+    for (Event event : actedOn(run)) {
+      if (event instanceof Saw it) {
+        String before = known.putIfAbsent(it.call(), it.outcome());
+        require(
+            before == null || before.equals(it.outcome()),
+            "a run sees another outcome than an earlier one has acted on",
+            it.call(),
+            before,
+            it.outcome());
+        if (it.op().op() == Type.VERSION && !it.outcome().equals(CANCELLED) && before == null) {
+          checkVersion(it);
+        }
+      }
+    }
+    Set<String> started =
+        run.all(Started.class).map(it -> it.op().id()).collect(Collectors.toSet());
+    for (Work work : hasActed(run) ? story.works : List.<Work>of()) {
+      boolean isEarlier =
+          work.run.part.equals(run.part) && work.at.isBefore(run.events.get(0).at());
+      require(
+          !isEarlier || work.code > 0 || !isOnRecord(work) || started.contains(work.step.id()),
+          "a run goes on without a step that has had its effect",
+          work);
+    }
+  }
+
+  /** Only the very first steps of a task begin before the mesh knows of them. */
+  private boolean isOnRecord(Work work) {
+    return hasNotes
+        ? story.runsOf(work.run.part).stream()
+                .takeWhile(it -> !it.equals(work.run))
+                .anyMatch(Oracle::hasStored)
+            || hasStored(work.run)
+        : !work.isInDoubt;
+  }
+
+  private static boolean hasStored(Run run) {
+    return run.confirmed.isPresent() && hasActed(run);
+  }
+
+  private void checkEnd(Run run, PlainProcess process) {
+    if (run.hasEnded(End.COMPLETED)) {
+      process.checkStartedStepsHaveEnded();
+      String seen = run.all(Saw.class).map(Saw::outcome).collect(Collectors.joining(","));
+      require(
+          run.result.equals("\"" + seen + "\"") || (run.isCleanup && run.result.isEmpty()),
+          "the result is not the handler's",
+          run.result);
+    } else if (run.hasEnded(End.WAITS) && !run.isCleanup) {
+      process.checkStartedStepsHaveBegun();
+    }
+  }
+
+  /** A failure that the handler throws after nothing but a sleep is tried again, like any other. */
+  private void forgetPausedFailure(Run run, Map<String, String> known) {
+    List<Saw> seen = run.all(Saw.class).toList();
+    int failure = seen.size() - 1;
+    while (failure >= 0 && seen.get(failure).op().op() == Type.SLEEP) {
+      failure--;
+    }
+    if (failure < 0
+        || failure == seen.size() - 1
+        || !seen.get(failure).outcome().startsWith("declined")) {
+      return;
+    } else if (run.hasEnded(End.FAILED)) {
+      seen.subList(failure, seen.size()).forEach(it -> known.remove(it.call()));
+    }
+    boolean isAlone =
+        run.all(Started.class)
+                .allMatch(it -> it.op().op() == Type.STEP && it.op().flag() != Flag.PERMANENT)
+            && run.all(Entered.class)
+                .noneMatch(
+                    it ->
+                        Set.of(Type.START, Type.FIRST, Type.ALL, Type.FAIL).contains(it.op().op()))
+            && seen.stream().filter(it -> it.outcome().startsWith("declined")).count() == 1;
+    require(
+        !hasNotes || !isAlone || !run.hasEnded(End.FAILED_FOR_GOOD),
+        "a pause has ended the retries",
+        run.part);
+  }
+
+  // ---- effects
+
+  private void checkRepetition(Work work) {
+    List<Work> earlier =
+        story.worksOf(work.run.part, work.step).stream()
+            .filter(it -> it.at.isBefore(work.at))
+            .toList();
+    require(
+        earlier.stream().allMatch(it -> it.code > 0 || it.isInDoubt),
+        "a finished step has run again",
+        work);
+    long lostAttempts =
+        story.runsOf(work.run.part).stream()
+            .takeWhile(it -> !it.equals(work.run))
+            .filter(it -> it.isStopped || it.hasEnded(End.FAILED, End.FAILED_FOR_GOOD))
+            .count();
+    long rounds = 1 + story.retries.stream().filter(it -> it.isBefore(work.at)).count();
+    int retries = work.step.flag() == Flag.PERMANENT ? 0 : work.step.retries();
+    require(
+        earlier.size() <= lostAttempts + rounds * retries, "a failed step has run too often", work);
+  }
+
+  // ---- cancels
+
+  private void checkCancel(When cancel) {
+    Set<String> stopped = new HashSet<>();
+    for (Run run : story.runs) {
+      if (run.task.equals(Play.TASK) && !run.isCleanup) {
+        stopped.add(run.part);
+        stopped.addAll(attachedChildren(run));
+      }
+    }
+    List<Run> cleanups =
+        story.runs.stream().filter(it -> it.isCleanup && it.task.equals(Play.TASK)).toList();
+    for (Work work : story.works) {
+      if (stopped.contains(work.run.part) && !work.run.isCleanup) {
+        require(work.at.isBefore(cancel), "a step has begun after the cancel", work);
+        boolean isOwnFirst = work.run.task.equals(Play.TASK) && !isOnRecord(work);
+        require(
+            !cleanups.isEmpty() || !work.run.task.equals(Play.TASK) || isOwnFirst,
+            "a cancelled task has had no clean-up",
+            work);
+        cleanups.stream()
+            .filter(any -> hasNotes)
+            .flatMap(it -> it.all(Work.class))
+            .forEach(
+                it ->
+                    require(
+                        work.end.orElseThrow().isBefore(it.at)
+                            || it.at.millis() - cancel.millis() >= 30_000,
+                        "a clean-up has overtaken a step",
+                        it,
+                        work));
+      }
+    }
+  }
+
+  private static List<String> attachedChildren(Run run) {
+    List<String> children = new ArrayList<>();
+    boolean isShielded = false;
+    for (Event event : run.events) {
+      if (event instanceof Entered it) {
+        isShielded = it.isShielded();
+      }
+      Op op =
+          event instanceof Started it
+              ? it.op()
+              : event instanceof Entered it && it.op().op() == Type.RUN ? it.op() : null;
+      if (op != null && op.hasOwnPart() && op.flag() != Flag.DETACHED && !isShielded) {
+        children.add(op.id());
+      }
+    }
+    return children;
+  }
+
+  // ---- deploys
+
+  /** Returns when runs of the old code have come to the changed statement. */
+  private Map<Run, When> arrivals() {
+    Map<Run, When> arrivals = new LinkedHashMap<>();
+    String anchor = plan.deploy().orElseThrow().anchor().id();
+    for (Run run : story.runsOf(Interpreter.ROOT)) {
+      run.all(Entered.class)
+          .filter(it -> !run.isDeployed && it.op().id().equals(anchor))
+          .forEach(it -> arrivals.put(run, it.at()));
+    }
+    return arrivals;
+  }
+
+  private void checkWrongVersion(Run run) {
+    require(
+        run.all(Work.class).findAny().isEmpty(), "a wrong version has had an effect", run.result);
+    boolean mayStop =
+        run.isDeployed && !plan.deploy().orElseThrow().isVersioned() && !arrivals().isEmpty();
+    require(mayStop, "code that fits the task was stopped", run.result);
+  }
+
+  private void checkVersion(Saw answer) {
+    boolean isNew = Boolean.parseBoolean(answer.outcome());
+    if (!answer.op().name().equals(Programs.NEW_VERSION) || arrivals().isEmpty()) {
+      require(isNew, "a new task is taken for an old one", answer.call());
+      return;
+    }
+    arrivals()
+        .forEach(
+            (run, at) -> {
+              boolean hasPassed =
+                  run.hasEnded(End.WAITS)
+                      || run.all(Work.class).anyMatch(it -> at.isBefore(it.at) && isOnRecord(it));
+              require(
+                  !isNew || !hasPassed || isTriedAgain(run, at),
+                  "an old task is taken for a new one",
+                  answer.call());
+            });
+  }
+
+  /** Returns whether the run was in the pause after a failure, which a later attempt has undone. */
+  private boolean isTriedAgain(Run run, When arrival) {
+    return run.all(Saw.class)
+            .anyMatch(it -> it.at().isBefore(arrival) && it.outcome().startsWith("declined"))
+        && story.runsOf(run.part).stream()
+            .anyMatch(
+                it ->
+                    it.hasEnded(End.FAILED) && it.confirmed.filter(arrival::isBefore).isPresent());
+  }
+}

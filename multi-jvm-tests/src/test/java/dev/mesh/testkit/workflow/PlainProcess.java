@@ -1,0 +1,310 @@
+package dev.mesh.testkit.workflow;
+
+import static dev.mesh.testkit.workflow.Interpreter.CANCELLED;
+import static dev.mesh.testkit.workflow.Interpreter.NOT_COMPLETED;
+import static dev.mesh.testkit.workflow.Interpreter.TIMED_OUT;
+import static dev.mesh.testkit.workflow.Oracle.require;
+
+import dev.mesh.testkit.workflow.Op.Flag;
+import dev.mesh.testkit.workflow.Op.Type;
+import dev.mesh.testkit.workflow.Story.End;
+import dev.mesh.testkit.workflow.Story.Entered;
+import dev.mesh.testkit.workflow.Story.Event;
+import dev.mesh.testkit.workflow.Story.Run;
+import dev.mesh.testkit.workflow.Story.Saw;
+import dev.mesh.testkit.workflow.Story.Started;
+import dev.mesh.testkit.workflow.Story.When;
+import dev.mesh.testkit.workflow.Story.Work;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The meaning of each call in a process that never crashes. It follows the calls of one run, and
+ * works out their outcomes from what has happened in the world: which work was done, which children
+ * have ended, which signals were sent, and how much time has passed.
+ */
+final class PlainProcess {
+  /** An outcome, and the earliest time at which it can be there. */
+  private record Outcome(String text, long millis) {
+    boolean isFailure() {
+      return text.equals(NOT_COMPLETED) || text.matches("declined [0-9]+");
+    }
+  }
+
+  /** Something that the process has started. */
+  private record Start(Op op, long millis, boolean isShielded, boolean isAfterCancel) {}
+
+  private final Story story;
+  private final Play.Plan plan;
+  private final Run run;
+  private final Map<String, Integer> taken;
+  private final Map<String, Start> starts = new LinkedHashMap<>();
+
+  /** The signals that have won a race, by the id of their statement. */
+  private final Map<String, Outcome> won = new HashMap<>();
+
+  private final Set<String> losers = new HashSet<>();
+
+  /** The earliest time at which the process can be at its present statement. */
+  private long clock;
+
+  private boolean isShielded;
+  private boolean hasSeenCancel;
+
+  /** The latest call, if it has waited for a signal and timed out. */
+  private Optional<Saw> timeOut = Optional.empty();
+
+  PlainProcess(Story story, Play.Plan plan, Run run, Map<String, Integer> taken) {
+    this.story = story;
+    this.plan = plan;
+    this.run = run;
+    this.taken = new HashMap<>(taken);
+    this.clock =
+        story.runsOf(run.part).get(0).events.stream()
+            .mapToLong(it -> it.at().millis())
+            .findFirst()
+            .orElse(0);
+  }
+
+  Map<String, Integer> signalsTaken() {
+    return taken;
+  }
+
+  void follow(Event event) {
+    if (event instanceof Entered it) {
+      isShielded = it.isShielded();
+    } else if (event instanceof Started it) {
+      starts.put(it.op().id(), new Start(it.op(), clock, isShielded, hasSeenCancel));
+      timeOut = Optional.empty();
+    } else if (event instanceof Work it) {
+      checkMayWork(it);
+      timeOut = Optional.empty();
+    } else if (event instanceof Saw it) {
+      see(it);
+    }
+  }
+
+  private void checkMayWork(Work work) {
+    Start start = starts.get(work.step.id());
+    boolean isCleanupStep =
+        start.isShielded() || isShielded || (start.isAfterCancel() && !plan.isSticky());
+    require(!run.isCleanup || isCleanupStep, "a cancelled task goes on", work);
+  }
+
+  private void see(Saw saw) {
+    if (!saw.call().endsWith("/winner")) {
+      timeOut = Optional.empty();
+    }
+    if (saw.outcome().equals(CANCELLED)) {
+      seeCancel(saw);
+      return;
+    }
+    switch (saw.op().op()) {
+      case VERSION -> {}
+      case ALL -> seeAll(saw);
+      case FIRST -> seeFirst(saw);
+      case SIGNAL_WITHIN, DRAIN -> seeSignalWithin(saw);
+      default -> expect(saw, take(saw.op(), saw.at()));
+    }
+    // After a swap, the calls may have happened in the order of the old program.
+    boolean isSwapped =
+        plan.deploy()
+            .filter(it -> it.change() == Programs.Change.SWAP && !it.isVersioned())
+            .isPresent();
+    require(isSwapped || clock <= saw.at().millis(), "a wait has ended too early", saw.call());
+  }
+
+  private void expect(Saw saw, Outcome outcome) {
+    require(
+        saw.outcome().equals(outcome.text()),
+        "a call has another outcome than its work",
+        saw.call(),
+        saw.outcome(),
+        outcome.text());
+  }
+
+  private void seeCancel(Saw saw) {
+    require(
+        run.isCleanup && story.cancel.isPresent(),
+        "a task has seen a cancel that nobody sent",
+        saw.call());
+    boolean isOfEarlierStep =
+        saw.awaited().stream()
+            .anyMatch(it -> it.op() == Type.STEP && !starts.get(it.id()).isAfterCancel());
+    boolean mayComeAgain =
+        (plan.isSticky() && !isShielded) || isOfEarlierStep || saw.op().op() == Type.CONTINUE;
+    require(
+        hasSeenCancel ? mayComeAgain : !isShielded,
+        "the cancel comes from the wrong call",
+        saw.call());
+    if (saw.op().op() == Type.STEP && !saw.awaited().isEmpty()) {
+      require(
+          story.worksOf(run.part, saw.op()).stream()
+              .noneMatch(it -> it.code == 0 && !it.isInDoubt && !it.run.isCleanup),
+          "a cancel has forgotten a finished step",
+          saw.call());
+    }
+    hasSeenCancel = true;
+  }
+
+  private void seeAll(Saw saw) {
+    List<Outcome> outcomes =
+        saw.awaited().stream()
+            .map(
+                it ->
+                    hasSeenCancel && it.op() == Type.STEP && outcomeOf(it, saw.at()).isEmpty()
+                        ? new Outcome(CANCELLED, 0)
+                        : take(it, saw.at()))
+            .toList();
+    String joined = outcomes.stream().map(Outcome::text).collect(Collectors.joining("+"));
+    expect(
+        saw,
+        outcomes.stream().filter(Outcome::isFailure).findFirst().orElse(new Outcome(joined, 0)));
+  }
+
+  private void seeFirst(Saw saw) {
+    Op winner = saw.awaited().get(Integer.parseInt(saw.outcome()));
+    saw.awaited().stream().filter(it -> !it.equals(winner)).forEach(it -> losers.add(it.id()));
+    if (winner.op() == Type.TIMER) {
+      long due = outcomeOf(winner, saw.at()).orElseThrow().millis();
+      for (Op other : saw.awaited()) {
+        boolean isSure =
+            other.op() != Type.STEP
+                || story.worksOf(run.part, other).stream().noneMatch(it -> it.isInDoubt);
+        require(
+            !isSure
+                || outcomeOf(other, saw.at())
+                    .filter(it -> !it.isFailure() && it.millis() < due)
+                    .isEmpty(),
+            "a timer has won against an earlier outcome",
+            saw.call(),
+            other.id());
+      }
+      timeOut = Optional.of(saw);
+    } else if (winner.op() == Type.SIGNAL) {
+      won.put(winner.id(), take(winner, saw.at()));
+    }
+  }
+
+  private void seeSignalWithin(Saw saw) {
+    if (!saw.outcome().equals(TIMED_OUT)) {
+      expect(saw, take(saw.op(), saw.at()));
+      return;
+    }
+    clock += Duration.ofMinutes(saw.op().minutes()).toMillis();
+    require(
+        run.isDeployed || outcomeOf(saw.op(), saw.at()).filter(it -> it.millis() < clock).isEmpty(),
+        "a wait has timed out although its signal was there",
+        saw.call());
+    timeOut = Optional.of(saw);
+  }
+
+  /** Waits for an outcome. */
+  private Outcome take(Op op, When now) {
+    Optional<Outcome> outcome = outcomeOf(op, now);
+    require(outcome.isPresent(), "a call has ended before its work", op.id());
+    if (op.name() != null && !won.containsKey(op.id())) {
+      taken.merge(op.name(), 1, Integer::sum);
+    }
+    clock = Math.max(clock, outcome.get().millis());
+    return outcome.get();
+  }
+
+  private Optional<Outcome> outcomeOf(Op op, When now) {
+    long length = Duration.ofMinutes(op.minutes()).toMillis();
+    return switch (op.op()) {
+      case SLEEP -> Optional.of(new Outcome(Interpreter.OVER, clock + length));
+      case TIMER ->
+          Optional.of(new Outcome(Interpreter.OVER, starts.get(op.id()).millis() + length));
+      case STEP -> outcomeOfStep(op, now);
+      case RUN, CHILD -> outcomeOfChild(op, now);
+      default -> Optional.ofNullable(won.get(op.id())).or(() -> nextSignal(op.name(), now));
+    };
+  }
+
+  private Optional<Outcome> nextSignal(String name, When now) {
+    return story.signals.stream()
+        .filter(it -> it.name().equals(name) && it.at().isBefore(now))
+        .skip(taken.getOrDefault(name, 0))
+        .map(it -> new Outcome(it.value(), it.at().millis()))
+        .findFirst();
+  }
+
+  private Optional<Outcome> outcomeOfStep(Op step, When now) {
+    List<Work> works =
+        story.worksOf(run.part, step).stream().filter(it -> it.at.isBefore(now)).toList();
+    if (works.isEmpty()) {
+      return Optional.empty();
+    }
+    Work last = works.get(works.size() - 1);
+    boolean hasRetries =
+        last.code > 0 && step.flag() != Flag.PERMANENT && works.size() <= step.retries();
+    String text = last.code == 0 ? step.id() : "declined " + last.code;
+    return Optional.of(new Outcome(text, last.at.millis())).filter(any -> !hasRetries);
+  }
+
+  private Optional<Outcome> outcomeOfChild(Op child, When now) {
+    List<Run> runs = story.runsOf(child.id()).stream().filter(it -> !it.isCleanup).toList();
+    for (Run it : runs) {
+      if (it.hasEnded(End.COMPLETED)) {
+        When end = it.confirmed.orElseThrow();
+        return Optional.of(new Outcome(it.result.replace("\"", ""), end.millis()))
+            .filter(any -> end.isBefore(now));
+      }
+    }
+    boolean hasFailed =
+        !runs.isEmpty()
+            && (runs.get(runs.size() - 1).isStopped
+                || runs.get(runs.size() - 1).hasEnded(End.FAILED, End.FAILED_FOR_GOOD));
+    return Optional.of(new Outcome(NOT_COMPLETED, 0))
+        .filter(any -> hasFailed || story.cancel.isPresent());
+  }
+
+  // ---- the end of the run
+
+  /** Checks that the run has not ended on a time-out, unless something was done on that. */
+  void checkNoSignalIsDropped(Set<String> actedOn) {
+    When end = run.confirmed.orElseThrow();
+    for (Op awaited :
+        timeOut.filter(it -> !actedOn.contains(it.call())).map(Saw::awaited).orElse(List.of())) {
+      require(
+          awaited.name() == null || nextSignal(awaited.name(), end).isEmpty(),
+          "a task has ended past a signal that it has looked for",
+          awaited.id());
+    }
+  }
+
+  void checkStartedStepsHaveBegun() {
+    steps()
+        .forEach(
+            it ->
+                require(
+                    story.worksOf(run.part, it).stream()
+                        .anyMatch(work -> work.at.isBefore(run.confirmed.orElseThrow())),
+                    "a task waits, and has not begun a step",
+                    it.id()));
+  }
+
+  void checkStartedStepsHaveEnded() {
+    steps()
+        .filter(it -> !run.isCleanup && !losers.contains(it.id()))
+        .forEach(
+            it ->
+                require(
+                    outcomeOf(it, run.confirmed.orElseThrow()).isPresent(),
+                    "a task has completed before its step",
+                    it.id()));
+  }
+
+  private Stream<Op> steps() {
+    return starts.values().stream().map(Start::op).filter(it -> it.op() == Type.STEP);
+  }
+}

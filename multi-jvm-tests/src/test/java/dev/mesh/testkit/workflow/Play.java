@@ -1,0 +1,394 @@
+package dev.mesh.testkit.workflow;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.json.MeshJson;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.TaskContext;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TasksException;
+import dev.mesh.testkit.workflow.Programs.Deploy;
+import dev.mesh.testkit.workflow.Story.End;
+import dev.mesh.testkit.workflow.Story.Run;
+import dev.mesh.testkit.workflow.Story.When;
+import dev.mesh.testkit.workflow.Story.Work;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Runs a program on the real ledger and the real engine, and disturbs it at chosen points. There is
+ * a point inside each step, after each call, and before and after each report.
+ */
+final class Play extends KitLedger {
+  static final String TASK = "t";
+
+  enum Disturbance {
+    CRASH,
+    NEW_LEADER,
+    STOP,
+    TIME_OUT,
+    CANCEL,
+    DEADLINE,
+    SIGNAL,
+    DEPLOY,
+    CRASH_AND_DEPLOY
+  }
+
+  /**
+   * Everything that decides a play.
+   *
+   * @param level 1 for a mesh that still has peers of 0.3
+   * @param isForgetful whether the ledger keeps ended tasks for seconds only
+   */
+  record Plan(
+      long seed,
+      List<Op> program,
+      Optional<Deploy> deploy,
+      Map<Integer, Disturbance> disturbances,
+      boolean isSticky,
+      int level,
+      boolean isForgetful,
+      boolean replaysEveryStep) {}
+
+  private static final long START_MILLIS = 1_000_000_000_000L;
+  private static final Duration DEADLINE = Duration.ofDays(365 * 500);
+  private static final int MAX_ROUNDS = 100;
+
+  final Story story = new Story();
+
+  /** The history with which each run has begun. */
+  final Map<Run, Steps> histories = new HashMap<>();
+
+  private final Plan plan;
+  private final SplittableRandom random;
+  private final WorkflowKit kit;
+  private final Map<Long, Run> byToken = new HashMap<>();
+
+  /** The runs whose end has not reached the ledger. */
+  private final Set<Run> active = new HashSet<>();
+
+  private final Set<Run> crashed = new HashSet<>();
+  private boolean isDeployed;
+  private boolean isRolledBack;
+  private boolean isDisturbing;
+  private long order;
+  private int points;
+
+  Play(Plan plan) {
+    super(START_MILLIS, plan.isForgetful() ? 2_000 : Duration.ofDays(365_000).toMillis());
+    this.plan = plan;
+    this.random = new SplittableRandom(plan.seed());
+    this.kit = new WorkflowKit(this, plan.replaysEveryStep(), 1_000_000);
+  }
+
+  @Override
+  int level() {
+    return plan.level();
+  }
+
+  int points() {
+    return points;
+  }
+
+  private When now() {
+    return new When(++order, nowMillis());
+  }
+
+  /**
+   * Sends signals from time to time, and repairs and retries a failed task, until all has ended.
+   */
+  Story play() {
+    HandlerRegistry registry = plan.isSticky() ? kit.stickyCancel() : kit;
+    List<Op> all = new ArrayList<>(plan.program());
+    plan.deploy().ifPresent(it -> all.addAll(it.program()));
+    Op.all(all)
+        .map(Interpreter::kindOf)
+        .distinct()
+        .forEach(kind -> registry.handle(kind, this::handle));
+    kit.submit(
+        Interpreter.task(Interpreter.KIND, Interpreter.ROOT)
+            .id(TASK)
+            .deadline(kit.now().plus(DEADLINE)));
+    int retries = random.nextInt(3);
+    for (int round = 0; round == 0 || state().kinds().openTasks() > 0; round++) {
+      assertTrue(round < MAX_ROUNDS, "the tasks do not end");
+      // Half a minute keeps the signals apart from the ends of timers.
+      kit.runFor(
+          Duration.ofSeconds(
+              30 + 60L * random.nextInt(random.nextBoolean() ? 100 : 2 * Programs.MAX_MINUTES)));
+      point(false);
+      Optional<String> failed =
+          Stream.of(TASK, TASK + ":cleanup")
+              .filter(it -> statusOf(it).equals(Optional.of(TaskStatus.FAILED)))
+              .reduce((one, later) -> later);
+      if (failed.isPresent() && (rollBack() || retries-- > 0)) {
+        story.retries.add(now());
+        kit.retry(failed.get());
+      }
+      signal();
+    }
+    state().checkInvariants();
+    return story;
+  }
+
+  private boolean rollBack() {
+    boolean isNeeded =
+        isDeployed
+            && story.runs.stream().anyMatch(it -> it.hasEnded(End.WRONG_VERSION))
+            && story.runs.stream().noneMatch(it -> it.isDeployed && Oracle.hasActed(it));
+    isRolledBack = isRolledBack || isNeeded;
+    isDeployed = isDeployed && !isNeeded;
+    return isNeeded;
+  }
+
+  /** Like any call of the kit, this lets lingering results leave, and stops a revoked run. */
+  private Optional<TaskStatus> statusOf(String id) {
+    try {
+      return Optional.of(kit.view(id).status());
+    } catch (TasksException unknown) {
+      return Optional.empty();
+    }
+  }
+
+  private void signal() {
+    String name = Programs.SIGNALS.get(random.nextInt(3) / 2);
+    String value = "s" + story.signals.size();
+    // At level 1, a clean-up takes signals only under its own id.
+    String id = story.cancel.isPresent() && plan.level() == 1 ? TASK + ":cleanup" : TASK;
+    try {
+      kit.queueSignal(id, name, value, MeshJson.write(value));
+      story.signals.add(new Story.Signal(name, value, now()));
+    } catch (TasksException ended) {
+      // The sender knows that this signal does not count.
+    }
+  }
+
+  // ---- handlers
+
+  private CompletionStage<byte[]> handle(TaskContext task) throws Exception {
+    TaskRecord held =
+        state().heldTasks().stream()
+            .filter(it -> it.accepts(task.token()))
+            .findFirst()
+            .orElseThrow();
+    String part = Interpreter.partOf(task);
+    Run run =
+        new Run(
+            task.id(),
+            part,
+            !held.id().equals(task.id()),
+            isDeployed && part.equals(Interpreter.ROOT));
+    story.runs.add(run);
+    histories.put(run, held.steps());
+    active.remove(byToken.put(task.token(), run));
+    active.add(run);
+    List<Op> program = plan.program();
+    if (run.isDeployed
+        || (!part.equals(Interpreter.ROOT)
+            && Op.all(program).noneMatch(it -> it.id().equals(part)))) {
+      program = plan.deploy().orElseThrow().program();
+    }
+    return new Interpreter(task, new Witness(run)).run(program);
+  }
+
+  private final class Witness implements Interpreter.World {
+    private final Run run;
+
+    Witness(Run run) {
+      this.run = run;
+    }
+
+    @Override
+    public int work(Op step) {
+      int number = story.worksOf(run.part, step).size() + 1;
+      Work work = new Work(run, step, now(), number <= step.fails() ? number : 0);
+      story.works.add(work);
+      run.events.add(work);
+      point(true);
+      work.end = Optional.of(now());
+      return work.code;
+    }
+
+    @Override
+    public void enters(Op op, boolean isShielded) {
+      run.events.add(new Story.Entered(op, isShielded, now()));
+    }
+
+    @Override
+    public void started(Op op) {
+      run.events.add(new Story.Started(op, now()));
+    }
+
+    @Override
+    public void saw(String call, Op op, List<Op> awaited, String outcome) {
+      run.events.add(new Story.Saw(call, op, awaited, outcome, now()));
+      point(true);
+    }
+  }
+
+  // ---- reports
+
+  @Override
+  Answer answer(Call call) {
+    if (!(call instanceof Call.Finish finish)) {
+      return super.answer(call);
+    }
+    Result result = finish.result();
+    Run run = byToken.get(result.token());
+    point(false);
+    if (!crashed.contains(run)) {
+      boolean counts =
+          state().find(result.id()).filter(it -> it.record().accepts(result.token())).isPresent();
+      Answer answer = super.answer(call);
+      if (counts) {
+        confirm(run, result);
+      }
+      point(false);
+      if (!crashed.contains(run)) {
+        return answer;
+      }
+    }
+    return new Answer.Refused(call.number(), Answer.Reason.CONFLICT, "the worker has crashed");
+  }
+
+  private void confirm(Run run, Result result) {
+    run.confirmed = Optional.of(now());
+    if (result.outcome() == Outcome.STEP) {
+      return;
+    }
+    active.remove(run);
+    boolean isWithdrawn =
+        state()
+            .find(result.id())
+            .map(it -> it.record())
+            .filter(TaskRecord::isOpen)
+            .flatMap(TaskRecord::award)
+            .filter(it -> it.state() == TaskRecord.Award.State.SUSPENDED)
+            .isPresent();
+    run.result = result.outcome().isAnsweredWithTask() ? result.output().asUtf8() : "";
+    run.end =
+        switch (result.outcome()) {
+          case SUSPENDED -> Optional.of(End.WAITS);
+          case CONTINUED -> Optional.of(End.CONTINUED);
+          case WRONG_VERSION -> Optional.of(End.WRONG_VERSION);
+          case SUCCESS -> Optional.of(End.COMPLETED).filter(any -> !isWithdrawn);
+          case FAILURE -> Optional.of(End.FAILED).filter(any -> !isWithdrawn);
+          default -> Optional.of(End.FAILED_FOR_GOOD).filter(any -> !isWithdrawn);
+        };
+  }
+
+  // ---- disturbances
+
+  /**
+   * @param isInHandler whether the handler's own code runs now, and so may take its time
+   */
+  private void point(boolean isInHandler) {
+    Disturbance next = isDisturbing ? null : plan.disturbances().get(points++);
+    if (next == null) {
+      return;
+    }
+    isDisturbing = true;
+    if (isInHandler) {
+      statusOf(TASK);
+    }
+    disturb(next, isInHandler);
+    story.disturbances.add(next + "@" + order);
+    statusOf(TASK);
+    Thread.interrupted(); // the step ignores its interrupt
+    isDisturbing = false;
+    if (next == Disturbance.CANCEL && isInHandler) {
+      kit.runFor(Duration.ofSeconds(5));
+    }
+  }
+
+  private void disturb(Disturbance disturbance, boolean isInHandler) {
+    switch (disturbance) {
+      case NEW_LEADER -> changeLeader();
+      case SIGNAL -> signal();
+      case DEPLOY -> deploy();
+      case CRASH, CRASH_AND_DEPLOY, STOP -> {
+        crashed.addAll(disturbance == Disturbance.STOP ? Set.of() : active);
+        desk().sessionsEnded(Set.of(KitWorker.SESSION));
+        commit();
+        stop(any -> true, isInHandler);
+        if (disturbance == Disturbance.CRASH_AND_DEPLOY) {
+          deploy();
+        }
+      }
+      case TIME_OUT -> {
+        skipTo(nowMillis() + 2 * Interpreter.TIME_OUT.toMillis());
+        stop(any -> true, isInHandler);
+      }
+      case CANCEL, DEADLINE -> cancel(disturbance == Disturbance.DEADLINE, isInHandler);
+    }
+  }
+
+  private void deploy() {
+    isDeployed = plan.deploy().isPresent() && !isRolledBack;
+  }
+
+  private void cancel(boolean isDeadline, boolean isInHandler) {
+    boolean isOpen = state().find(TASK).filter(it -> it.record().isOpen()).isPresent();
+    if (story.cancel.isPresent()
+        || !(isOpen
+            || (!isDeadline
+                && plan.level() > 1
+                && statusOf(TASK).equals(Optional.of(TaskStatus.FAILED))))) {
+      return;
+    }
+    if (isDeadline) {
+      skipTo(START_MILLIS + DEADLINE.toMillis() + 1);
+    } else {
+      try {
+        kit.cancel(TASK);
+      } catch (TasksException hasNoSteps) {
+        return;
+      }
+    }
+    if (statusOf(TASK).filter(it -> it == TaskStatus.FAILED).isEmpty()) {
+      story.cancel = Optional.of(now());
+    }
+    stop(
+        run ->
+            byToken.entrySet().stream()
+                .noneMatch(
+                    it ->
+                        it.getValue().equals(run)
+                            && state().heldTasks().stream()
+                                .anyMatch(task -> task.accepts(it.getKey()))),
+        isInHandler);
+  }
+
+  /** Notes that runs were stopped. A result that has had a moment to leave is in no doubt. */
+  private void stop(Predicate<Run> isHit, boolean hasHadTime) {
+    for (Run run : List.copyOf(active)) {
+      if (isHit.test(run)) {
+        run.isStopped = true;
+        active.remove(run);
+        run.all(Work.class)
+            .forEach(
+                it ->
+                    it.isInDoubt =
+                        it.end.isEmpty()
+                            || (!hasHadTime
+                                && run.confirmed.filter(it.end.get()::isBefore).isEmpty()));
+      }
+    }
+  }
+}

@@ -1,0 +1,255 @@
+package dev.mesh.testkit.workflow;
+
+import dev.mesh.testkit.workflow.Op.Flag;
+import dev.mesh.testkit.workflow.Op.Type;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/** Draws programs, and the changes that a deploy makes to them. */
+final class Programs {
+  static final List<String> SIGNALS = List.of("go", "stop");
+  static final String NEW_VERSION = "deployed";
+  static final int MAX_MINUTES = 100_000;
+
+  private static final int DEPTH = 2;
+
+  enum Change {
+    ADD,
+    REMOVE,
+    SWAP,
+    RENAME,
+    RENAME_FIELD
+  }
+
+  /**
+   * A changed program.
+   *
+   * @param anchor the first statement of the old program that the change concerns
+   */
+  record Deploy(List<Op> program, Change change, Op anchor, boolean isVersioned) {}
+
+  private final SplittableRandom random;
+
+  /** Whether programs may use calls that only Java has. */
+  private final boolean isForJava;
+
+  private int ids;
+
+  Programs(SplittableRandom random, boolean isForJava) {
+    this.random = random;
+    this.isForJava = isForJava;
+  }
+
+  List<Op> program() {
+    List<Op> ops = new ArrayList<>(part(DEPTH, true));
+    switch (random.nextInt(8)) {
+      case 0 -> ops.add(op(Type.CONTINUE).with(part(1, true), List.of()));
+      case 1, 2 -> ops.add(signal(Type.DRAIN).lasting(random.nextInt(2) * minutes()));
+      default -> {}
+    }
+    return ops;
+  }
+
+  /** Returns the program of a task, which mostly has a clean-up. */
+  private List<Op> part(int depth, boolean isRoot) {
+    List<Op> body = block(depth, isRoot, 1 + random.nextInt(isRoot ? 4 : 2));
+    if (random.nextInt(3) == 0) {
+      return body;
+    }
+    List<Op> cleanup = block(0, isRoot, 1);
+    Op handler =
+        op(Type.TRY)
+            .with(
+                body,
+                random.nextBoolean()
+                    ? cleanup
+                    : List.of(op(Type.UNCANCELLABLE).with(cleanup, List.of())));
+    return List.of(handler.with(random.nextBoolean() ? Flag.RETHROWS : null));
+  }
+
+  private List<Op> block(int depth, boolean isRoot, int length) {
+    List<Op> ops = new ArrayList<>();
+    for (int i = 0; i < length; i++) {
+      ops.addAll(statements(depth, isRoot));
+    }
+    return ops;
+  }
+
+  private List<Op> inner(int depth, boolean isRoot) {
+    return block(depth - 1, isRoot, 1 + random.nextInt(2));
+  }
+
+  private List<Op> statements(int depth, boolean isRoot) {
+    return switch (random.nextInt(depth == 0 ? 6 : 18)) {
+      case 0, 1, 2 -> List.of(step());
+      case 3 -> apart(op(Type.SLEEP).lasting(minutes()), isRoot);
+      case 4 -> List.of(isRoot ? signal(Type.SIGNAL) : step());
+      case 5 ->
+          isRoot
+              ? apart(signal(Type.SIGNAL_WITHIN).lasting(minutes()), true)
+              : List.of(op(Type.PUBLISH));
+      case 6 -> List.of(child(isForJava ? Type.RUN : Type.CHILD, depth));
+      case 7 -> List.of(child(Type.CHILD, depth));
+      case 8, 9 ->
+          List.of(op(Type.ALL).with(List.of(work(depth), work(depth), work(depth)), List.of()));
+      case 10 -> List.of(race(work(depth), depth, isRoot));
+      case 11 -> startedEarly(depth, isRoot);
+      case 12 -> List.of(op(Type.UNCANCELLABLE).with(inner(depth, isRoot), List.of()));
+      case 13, 14 -> List.of(op(Type.TRY).with(inner(depth, isRoot), inner(depth, isRoot)));
+      case 15 ->
+          List.of(
+              op(Type.TRY)
+                  .with(
+                      List.of(step().failing(1 + random.nextInt(2), 0)),
+                      List.of(op(Type.SLEEP).lasting(minutes())))
+                  .with(Flag.RETHROWS),
+              step());
+      case 16 ->
+          List.of(
+              op(Type.VERSION)
+                  .named("v" + random.nextInt(2))
+                  .with(inner(depth, isRoot), List.of(op(Type.FAIL))));
+      default ->
+          List.of(op(Type.IF).with(inner(depth, isRoot), inner(depth, isRoot)), op(Type.PUBLISH));
+    };
+  }
+
+  /** Of two timers without a name and with nothing between them, each can pass for the other. */
+  private List<Op> apart(Op timer, boolean isRoot) {
+    return List.of(
+        timer, isRoot && random.nextBoolean() ? signal(Type.SIGNAL) : step().failing(0, 0));
+  }
+
+  private List<Op> startedEarly(int depth, boolean isRoot) {
+    Op early = work(depth);
+    List<Op> ops = new ArrayList<>(List.of(op(Type.START).with(List.of(early), List.of())));
+    ops.addAll(inner(depth, isRoot));
+    Op get = op(Type.GET).named(early.id());
+    switch (random.nextInt(4)) {
+      case 0 -> ops.add(race(get, depth, isRoot));
+      case 1, 2 -> ops.add(get);
+      default -> {}
+    }
+    return ops;
+  }
+
+  private Op race(Op one, int depth, boolean isRoot) {
+    List<Op> items = new ArrayList<>(List.of(one, op(Type.TIMER).lasting(minutes())));
+    items.add(
+        random.nextInt(3), isRoot && random.nextBoolean() ? signal(Type.SIGNAL) : work(depth));
+    return op(Type.FIRST).with(items, List.of());
+  }
+
+  private Op work(int depth) {
+    return random.nextBoolean()
+        ? step()
+        : child(Type.CHILD, depth).with(random.nextInt(4) == 0 ? Flag.DETACHED : null);
+  }
+
+  private Op child(Type type, int depth) {
+    List<Op> body = new ArrayList<>(part(random.nextInt(4) == 0 ? depth - 1 : 0, false));
+    if (random.nextInt(8) == 0) {
+      body.add(op(Type.FAIL));
+    }
+    return op(type).with(body, List.of());
+  }
+
+  private Op step() {
+    Op step = op(Type.STEP);
+    return switch (random.nextInt(12)) {
+      case 0 -> step.failing(1, 0);
+      case 1 -> step.failing(random.nextInt(4), 2).lasting(minutes());
+      case 2 -> step.failing(2 + random.nextInt(6), 1).lasting(minutes());
+      case 3 -> step.failing(1 + random.nextInt(3), random.nextInt(2)).with(Flag.PERMANENT);
+      default -> step;
+    };
+  }
+
+  private Op signal(Type type) {
+    return op(type).named(SIGNALS.get(random.nextInt(4) / 3));
+  }
+
+  private long minutes() {
+    return 1 + random.nextInt(random.nextBoolean() ? 100 : MAX_MINUTES);
+  }
+
+  private Op op(Type type) {
+    return Op.of(type, "n" + ++ids);
+  }
+
+  // ---- deploys
+
+  /** Changes one statement of the first task. */
+  Deploy change(List<Op> program) {
+    while (true) {
+      List<List<Op>> blocks = new ArrayList<>();
+      addBlocks(program, blocks);
+      List<Op> block = blocks.get(random.nextInt(blocks.size()));
+      int index = random.nextInt(block.size());
+      Change change = Change.values()[random.nextInt(Change.values().length)];
+      List<Op> old =
+          block.subList(index, Math.min(block.size(), index + (change == Change.SWAP ? 2 : 1)));
+      Optional<List<Op>> next = changed(old, change);
+      if (next.isPresent()) {
+        boolean isVersioned = random.nextInt(3) == 0;
+        List<Op> edited = new ArrayList<>(block.subList(0, index));
+        edited.addAll(
+            isVersioned
+                ? List.of(op(Type.VERSION).named(NEW_VERSION).with(next.get(), old))
+                : next.get());
+        edited.addAll(block.subList(index + old.size(), block.size()));
+        return new Deploy(replace(program, block, edited), change, old.get(0), isVersioned);
+      }
+    }
+  }
+
+  private Optional<List<Op>> changed(List<Op> old, Change change) {
+    Op first = old.get(0);
+    boolean isMovable = old.stream().allMatch(Programs::isCall);
+    return Optional.ofNullable(
+        switch (change) {
+          case ADD -> List.of(random.nextInt(4) == 0 ? signal(Type.SIGNAL) : step(), first);
+          case REMOVE -> isMovable ? List.of() : null;
+          case SWAP -> isMovable && old.size() == 2 ? List.of(old.get(1), first) : null;
+          case RENAME ->
+              first.op() == Type.STEP || first.op() == Type.CHILD
+                  ? List.of(first.withId("n" + ++ids))
+                  : null;
+          case RENAME_FIELD ->
+              isForJava && first.op() == Type.STEP && first.flag() == null
+                  ? List.of(first.with(Flag.RENAMED))
+                  : null;
+        });
+  }
+
+  private static boolean isCall(Op op) {
+    return Set.of(
+            Type.STEP, Type.SLEEP, Type.SIGNAL, Type.SIGNAL_WITHIN, Type.RUN, Type.CHILD, Type.ALL)
+        .contains(op.op());
+  }
+
+  private static void addBlocks(List<Op> block, List<List<Op>> blocks) {
+    if (!block.isEmpty()) {
+      blocks.add(block);
+    }
+    for (Op op : block) {
+      if (Set.of(Type.TRY, Type.UNCANCELLABLE, Type.IF, Type.VERSION).contains(op.op())) {
+        addBlocks(op.body(), blocks);
+        addBlocks(op.op() == Type.VERSION ? List.of() : op.other(), blocks);
+      }
+    }
+  }
+
+  private static List<Op> replace(List<Op> ops, List<Op> block, List<Op> edited) {
+    return ops.equals(block)
+        ? edited
+        : ops.stream()
+            .map(
+                it ->
+                    it.with(replace(it.body(), block, edited), replace(it.other(), block, edited)))
+            .toList();
+  }
+}

@@ -1,0 +1,150 @@
+package dev.mesh.testkit.workflow;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** What has happened in one play, as its handlers and its callers have seen it. */
+final class Story {
+  /** Orders all events, and has their time. */
+  record When(long order, long millis) {
+    boolean isBefore(When other) {
+      return order < other.order;
+    }
+  }
+
+  /** How a run has ended, if the mesh has accepted that end. */
+  enum End {
+    COMPLETED,
+    FAILED,
+    FAILED_FOR_GOOD,
+    WAITS,
+    CONTINUED,
+    WRONG_VERSION
+  }
+
+  sealed interface Event {
+    When at();
+  }
+
+  record Entered(Op op, boolean isShielded, When at) implements Event {}
+
+  record Started(Op op, When at) implements Event {}
+
+  record Saw(String call, Op op, List<Op> awaited, String outcome, When at) implements Event {}
+
+  /** One time that the work of a step was done. */
+  static final class Work implements Event {
+    final Run run;
+    final Op step;
+    final When at;
+
+    /** 0 if it has succeeded. */
+    final int code;
+
+    Optional<When> end = Optional.empty();
+
+    /** Whether the run was stopped before the mesh had the outcome. */
+    boolean isInDoubt;
+
+    Work(Run run, Op step, When at, int code) {
+      this.run = run;
+      this.step = step;
+      this.at = at;
+      this.code = code;
+    }
+
+    @Override
+    public When at() {
+      return at;
+    }
+
+    @Override
+    public String toString() {
+      return "Work[%s, code=%d, isInDoubt=%b, %s]".formatted(step.id(), code, isInDoubt, at);
+    }
+  }
+
+  /** One call of a handler. */
+  static final class Run {
+    final String task;
+    final String part;
+    final boolean isCleanup;
+    final boolean isDeployed;
+    final List<Event> events = new ArrayList<>();
+
+    /** When the mesh has last confirmed a report of this run. */
+    Optional<When> confirmed = Optional.empty();
+
+    Optional<End> end = Optional.empty();
+    String result = "";
+
+    /** Whether its worker was lost or stopped, or its time was over. */
+    boolean isStopped;
+
+    Run(String task, String part, boolean isCleanup, boolean isDeployed) {
+      this.task = task;
+      this.part = part;
+      this.isCleanup = isCleanup;
+      this.isDeployed = isDeployed;
+    }
+
+    boolean hasEnded(End... ends) {
+      return end.filter(List.of(ends)::contains).isPresent();
+    }
+
+    <T extends Event> Stream<T> all(Class<T> type) {
+      return events.stream().filter(type::isInstance).map(type::cast);
+    }
+  }
+
+  /** A signal that the mesh has acknowledged. */
+  record Signal(String name, String value, When at) {}
+
+  final List<Run> runs = new ArrayList<>();
+  final List<Work> works = new ArrayList<>();
+  final List<Signal> signals = new ArrayList<>();
+
+  /** The manual retries of the first task. */
+  final List<When> retries = new ArrayList<>();
+
+  /** When the first task was cancelled or has expired. */
+  Optional<When> cancel = Optional.empty();
+
+  /** What has disturbed the play, for the report of a failure. */
+  final List<String> disturbances = new ArrayList<>();
+
+  List<Work> worksOf(String part, Op step) {
+    return works.stream()
+        .filter(it -> it.run.part.equals(part) && it.step.id().equals(step.id()))
+        .toList();
+  }
+
+  List<Run> runsOf(String part) {
+    return runs.stream().filter(it -> it.part.equals(part)).toList();
+  }
+
+  @Override
+  public String toString() {
+    StringBuilder text = new StringBuilder("%s%n%s%n".formatted(disturbances, signals));
+    for (Run run : runs) {
+      text.append(
+          "%s %s%s%s:"
+              .formatted(
+                  run.task,
+                  run.part,
+                  run.isCleanup ? " clean-up" : "",
+                  run.isDeployed ? " deployed" : ""));
+      for (Event event : run.events) {
+        if (event instanceof Saw it) {
+          text.append(" %s=%s@%d".formatted(it.call(), it.outcome(), it.at().order()));
+        } else if (event instanceof Work it) {
+          text.append(" ").append(it);
+        }
+      }
+      text.append(" -> %s %s%n".formatted(run.end.map(End::name).orElse("no end"), run.result));
+    }
+    return text.toString();
+  }
+}

@@ -1,0 +1,141 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.task.steps.Cancelled;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Decides which calls of a clean-up throw {@link Cancelled}. The first new call outside {@code
+ * uncancellable} does. If the cancel is sticky, so does each later one. The history keeps both
+ * decisions. Used by one thread at a time.
+ */
+final class Cancellation {
+  private static final String STICKY = StepNames.CANCELLED + "sticky";
+
+  private final RunHistory history;
+  private final StepRunner steps;
+
+  /** The outcomes that the handler has got. */
+  private final Set<Awaitable> known = new HashSet<>();
+
+  private boolean wantsSticky;
+  private boolean isSeen;
+
+  /** The depth of the blocks that a cancel must not skip. */
+  private int shields;
+
+  Cancellation(RunHistory history, StepRunner steps) {
+    this.history = history;
+    this.steps = steps;
+  }
+
+  void makeSticky() {
+    wantsSticky = true;
+  }
+
+  boolean isShielded() {
+    return shields > 0;
+  }
+
+  void shield(int change) {
+    shields += change;
+  }
+
+  boolean isCleanup() {
+    return history.has(StepNames.CANCEL);
+  }
+
+  /** Returns whether a clean-up has replayed what the handler did before the cancel. */
+  boolean isReached() {
+    return !history.hasUnreplayedBefore(history.positionOf(StepNames.CANCEL));
+  }
+
+  /** Returns whether the handler has yet to get the cancel. */
+  boolean isPending() {
+    return !isSeen && isCleanup();
+  }
+
+  boolean isDue() {
+    return shields == 0 && isPending();
+  }
+
+  boolean isSticking() {
+    return isSeen && history.has(STICKY);
+  }
+
+  /** Throws the cancel from a new call, if it is due. */
+  void deliver(String call) throws InterruptedException {
+    if (isDue()) {
+      history.store(StepNames.CANCELLED, Bytes.utf8(call));
+      if (wantsSticky) {
+        history.store(STICKY, Bytes.EMPTY);
+      }
+      throw cancel();
+    }
+  }
+
+  /** Throws the cancel if an earlier run has got it from this call. */
+  void replay(String call) {
+    if (isDue()
+        && history
+            .find(StepNames.CANCELLED)
+            .filter(it -> it.value().asUtf8().equals(call))
+            .isPresent()) {
+      history.replayCall(StepNames.CANCELLED);
+      history.replayCall(STICKY);
+      throw cancel();
+    }
+  }
+
+  /** Ends the steps that were started before the cancel, and returns the exception. */
+  Cancelled cancel() {
+    isSeen = true;
+    Cancelled cancelled = exception();
+    for (StepWork step : steps.all()) {
+      if (!step.isShielded && step.state != StepWork.State.RUNNING && !steps.isSettled(step)) {
+        steps.giveUp(step);
+        step.failure = Optional.of(new StepWork.Failure(cancelled, history.nextPosition()));
+      }
+    }
+    return cancelled;
+  }
+
+  private static Cancelled exception() {
+    return new Cancelled("the task was cancelled, or has expired");
+  }
+
+  /** Throws from a call that starts or decides something, if the cancel is sticky. */
+  void checkMayStart() {
+    if (shields == 0 && isSticking()) {
+      throw exception();
+    }
+  }
+
+  /**
+   * Throws from a wait, if the cancel is sticky. A clean-up may still ask for an outcome from
+   * before the cancel, such as the booking that it must release.
+   */
+  void checkMayAwait(Awaitable awaitable) {
+    if (isSticking() && !known.contains(awaitable) && !hasEndedBeforeCancel(awaitable)) {
+      checkMayStart();
+    }
+  }
+
+  private boolean hasEndedBeforeCancel(Awaitable awaitable) {
+    int cancel = history.positionOf(StepNames.CANCEL);
+    return !(awaitable instanceof Awaitable.Signal)
+        && Stream.of("", StepNames.FAILED, StepNames.ENDED)
+            .map(prefix -> history.positionOf(prefix + awaitable.entry()))
+            .anyMatch(it -> it >= 0 && it < cancel);
+  }
+
+  void got(Awaitable awaitable) {
+    if (isCleanup()) {
+      known.add(awaitable);
+    }
+  }
+}

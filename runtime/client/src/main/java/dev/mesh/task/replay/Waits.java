@@ -1,0 +1,151 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Stand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * What a run does while its handler waits: it notes where the handler stands and runs the steps
+ * that are due. If no step works, the run ends. Used by one thread at a time.
+ */
+final class Waits {
+  /** The pauses between two looks at the ledger while steps work and other events are awaited. */
+  private static final long FIRST_POLL_MILLIS = 20;
+
+  private static final long LONGEST_POLL_MILLIS = 500;
+
+  private final RunInput task;
+  private final RunHost host;
+  private final RunHistory history;
+  private final Outbox outbox;
+  private final StepRunner steps;
+  private final RunEnd end;
+  private final Cancellation cancels;
+  private final ReadTypes types;
+
+  /** The call of the latest note. */
+  private String noted = "";
+
+  private volatile boolean hasRunStep;
+
+  Waits(StepCalls run) {
+    this.task = run.task;
+    this.host = run.host;
+    this.history = run.history;
+    this.outbox = run.outbox;
+    this.steps = run.steps;
+    this.end = run.end;
+    this.cancels = run.cancels;
+    this.types = run.types;
+  }
+
+  boolean hasRunStep() {
+    return hasRunStep;
+  }
+
+  /** Returns whether a step may have had an effect that the ledger knows nothing about. */
+  boolean hasUnknownStep() {
+    return hasRunStep && !outbox.isBegunStored();
+  }
+
+  void noteTypes() {
+    if (host.takesNotes()) {
+      types.takeNote().ifPresent(it -> outbox.addRider(Outbox.store(StepNames.TYPES, it)));
+    }
+  }
+
+  /**
+   * Returns when something may have changed, or ends the run.
+   *
+   * @param round how often the call has come here before
+   */
+  void advance(String call, List<Awaitable> awaited, int round) throws InterruptedException {
+    boolean awaitsLedger = false;
+    for (Awaitable awaitable : awaited) {
+      if (awaitable instanceof StepWork step) {
+        steps.want(step);
+      } else {
+        awaitsLedger = true;
+      }
+    }
+    List<StepWork> due =
+        steps.takeDue(it -> !cancels.isPending() || it.isShielded || awaited.contains(it));
+    if (!steps.isWorking()) {
+      throw suspend(awaited);
+    } else if (!due.isEmpty() || !call.equals(noted)) {
+      noted = call;
+      history.awaits(awaited);
+      note();
+    }
+    start(due, awaited);
+    if (awaitsLedger || !steps.retryTimers().isEmpty()) {
+      // Events that have happened during a step come before that step's end.
+      long poll = Math.min(FIRST_POLL_MILLIS << Math.min(round, 10), LONGEST_POLL_MILLIS);
+      steps.awaitWork(poll, history::refresh);
+    } else {
+      steps.awaitWork(Long.MAX_VALUE, () -> {});
+    }
+  }
+
+  /** The very first step does not wait for its note, which saves each workflow one commit. */
+  private void note() throws InterruptedException {
+    Stand stand = history.standWith(steps.working());
+    // A cancelled task keeps too little for a late report of its first step, except in this case.
+    boolean isFirst =
+        !hasRunStep && history.isEmpty() && task.payload().length() <= TaskRecord.MAX_KEPT_PAYLOAD;
+    if (!isFirst) {
+      if (!hasRunStep && !outbox.isBegunStored()) {
+        history.store(StepNames.BEGUN, Bytes.EMPTY);
+      }
+      history.note(stand);
+    } else if (host.takesNotes()) {
+      outbox.addStart(
+          List.of(
+              Outbox.store(StepNames.BEGUN, Bytes.EMPTY),
+              Outbox.store(StepNames.NOTE, stand.toBytes())));
+    }
+  }
+
+  private void start(List<StepWork> due, List<Awaitable> awaited) throws InterruptedException {
+    if (due.isEmpty()) {
+      return;
+    }
+    history.flush();
+    hasRunStep = true;
+    end.checkGoesOn();
+    if (steps.hasOneStep() && awaited.equals(due)) {
+      steps.runHere(due.get(0));
+    } else {
+      due.forEach(steps::runInParallel);
+    }
+  }
+
+  private Error suspend(List<Awaitable> awaited) {
+    host.obstacleToWait()
+        .ifPresent(
+            why -> {
+              throw end.refuse(why);
+            });
+    Stream<String> events =
+        awaited.stream().filter(it -> !(it instanceof StepWork)).map(Awaitable::entry);
+    Stream<String> ownRetries =
+        awaited.stream()
+            .flatMap(
+                it ->
+                    it instanceof StepWork step
+                        ? Stream.of(step.retryTimer(step.retried))
+                        : Stream.of());
+    List<String> entries =
+        Stream.of(events, ownRetries, steps.retryTimers().stream())
+            .flatMap(it -> it)
+            .distinct()
+            .limit(Wait.MAX_ENTRIES)
+            .toList();
+    return end.leave(Outcome.SUSPENDED, Wait.forAny(entries).toBytes());
+  }
+}
