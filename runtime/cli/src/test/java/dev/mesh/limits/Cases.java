@@ -103,6 +103,10 @@ final class Cases {
           heavy(HISTORY, HistoryTrials::entries),
           heavy(HISTORY, HistoryTrials::children),
           heavy(HISTORY, HistoryTrials::bytes),
+          new HeldBy(
+              "a caught failure of a Java handler",
+              "FailureEntriesTest#keepsAllUpToTheBoundAndThenLeavesOutTheLargestField",
+              NO_PEER),
           heavy("results of its children and predecessors", HistoryTrials::resultsOfOthers),
           heavy("its signals", HistoryTrials::signals),
           heavy("its signals", HistoryTrials::signalBytes),

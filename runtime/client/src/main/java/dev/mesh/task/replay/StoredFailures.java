@@ -1,11 +1,9 @@
 package dev.mesh.task.replay;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.task.failure.FailureEntries;
+import dev.mesh.task.failure.UnreadableFailure;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -18,8 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * The failures that a handler sees. A failure is stored only when the handler goes on from it; one
- * that ends the attempt is tried again. An entry is JSON with {@code type} and {@code message}, and
- * with {@code java} for an exact copy.
+ * that ends the attempt is tried again. {@link FailureEntries} has the form of an entry.
  */
 final class StoredFailures {
   private static final int MAX_CAUSES = 20;
@@ -60,12 +57,7 @@ final class StoredFailures {
   }
 
   static Bytes toJson(Throwable failure) {
-    ObjectNode json = JsonNodeFactory.instance.objectNode();
-    String message = failure.getMessage();
-    json.put("message", message == null ? null : RunTexts.shortenError(message));
-    json.put("type", failure.getClass().getName());
-    ExceptionCopies.write(failure).ifPresent(copy -> json.put("java", copy));
-    return JsonValues.write(json);
+    return FailureEntries.write(failure, RunTexts::shortenError);
   }
 
   /** Returns the failure that an earlier run has acted on. */
@@ -73,17 +65,15 @@ final class StoredFailures {
     return stored.computeIfAbsent(step, any -> read(step, entry));
   }
 
-  /** Returns the failure of an entry, or ends the run if this code does not have its class. */
+  /** Returns the failure of an entry, or ends the run if this code cannot rebuild all of it. */
   Throwable read(String step, Bytes entry) {
-    JsonNode json = JsonValues.read(entry, JsonNode.class);
-    String type = json.path("type").asText();
-    return ExceptionCopies.read(json.path("java").asText(), loader)
-        .or(() -> ExceptionCopies.create(type, json.path("message").textValue(), loader))
-        .orElseThrow(
-            () ->
-                end.wrongVersion(
-                    "an earlier run has got a %s from '%s', which this code cannot create again; keep that class, give it a constructor that takes the message, and retry this task"
-                        .formatted(type, step)));
+    try {
+      return FailureEntries.read(entry, loader);
+    } catch (UnreadableFailure e) {
+      throw end.wrongVersion(
+          "an earlier run has got a failure from '%s', which this code cannot create again: %s; restore that class as it was, and retry this task"
+              .formatted(step, e.getMessage()));
+    }
   }
 
   /** Returns whether a failure is or wraps a stored one, so that a retry would end the same way. */

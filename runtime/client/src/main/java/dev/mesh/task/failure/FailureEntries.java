@@ -1,0 +1,143 @@
+package dev.mesh.task.failure;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.json.JsonValues;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * The entries of failures in a history. Thread-safe.
+ *
+ * <p>An entry is JSON. It begins with {@code message}, which previews show, and {@code type}. The
+ * exception is in {@code data}, as {@link ValueWriter} writes it and {@link ValueReader} reads it.
+ * An entry of 0.3 has {@code java} instead, for {@link ExceptionCopies}.
+ */
+public final class FailureEntries {
+  private static final System.Logger LOG = System.getLogger(FailureEntries.class.getName());
+  private static final int MAX_NAMED_LACKS = 10;
+
+  /** Keeps a worker of 0.3 from finding the class, which it would create from the message alone. */
+  private static final String NEEDS_DATA = " (stored by 0.4 or later)";
+
+  private static final ClassValue<AtomicBoolean> HAS_WARNED =
+      new ClassValue<>() {
+        @Override
+        protected AtomicBoolean computeValue(Class<?> type) {
+          return new AtomicBoolean();
+        }
+      };
+
+  /** An entry, with all that it lacks of the original. */
+  record Copy(Bytes entry, List<String> lacks) {}
+
+  private FailureEntries() {}
+
+  /**
+   * Returns the entry of a failure, with at most {@link Steps#MAX_VALUE_BYTES}. Warns once for each
+   * class whose entry lacks something.
+   *
+   * @param shorten bounds the message that previews show
+   */
+  public static Bytes write(Throwable failure, UnaryOperator<String> shorten) {
+    String message = failure.getMessage();
+    Copy copy = copy(failure, message == null ? null : shorten.apply(message));
+    warnOnce(failure.getClass(), copy.lacks());
+    return copy.entry();
+  }
+
+  /** Leaves out the largest fields until the entry fits. */
+  static Copy copy(Throwable failure, String message) {
+    String type = failure.getClass().getName();
+    String why = "it has more than %d bytes".formatted(Steps.MAX_VALUE_BYTES);
+    for (int maxFieldBytes = Steps.MAX_VALUE_BYTES; maxFieldBytes > 0; maxFieldBytes /= 2) {
+      ValueWriter writer = new ValueWriter(maxFieldBytes);
+      JsonNode data = writer.write(failure);
+      String mark = isInMessage(failure.getClass(), message, data) ? "" : NEEDS_DATA;
+      Bytes entry = JsonValues.write(head(message, type + mark).set("data", data));
+      if (entry.length() <= Steps.MAX_VALUE_BYTES) {
+        try {
+          ValueReader.read(data, writer.classes());
+          return new Copy(entry, writer.lacks());
+        } catch (UnreadableFailure e) {
+          why = writer.lacks().isEmpty() ? e.getMessage() : writer.lacks().get(0);
+          break;
+        }
+      }
+    }
+    return new Copy(JsonValues.write(head(message, type)), onlyMessage(why));
+  }
+
+  private static ObjectNode head(String message, String type) {
+    return JsonNodeFactory.instance.objectNode().put("message", message).put("type", type);
+  }
+
+  /** Returns whether a worker of 0.3 gets all of an exception from its message. */
+  private static boolean isInMessage(Class<?> type, String message, JsonNode data) {
+    return ExceptionFields.isOfJdk(type)
+        && ExceptionCopies.create(type, message)
+            .filter(it -> new ValueWriter(Steps.MAX_VALUE_BYTES).write(it).equals(data))
+            .isPresent();
+  }
+
+  /**
+   * Rebuilds the failure of an entry. Call this on the handler's thread, whose frames know the
+   * classes that {@code loader} does not.
+   *
+   * @throws UnreadableFailure if this code cannot hold all that the entry has
+   */
+  public static Throwable read(Bytes entry, ClassLoader loader) {
+    ClassFinder classes = ClassFinder.startingWith(loader);
+    JsonNode json;
+    try {
+      json = JsonValues.read(entry, JsonNode.class);
+    } catch (IllegalArgumentException e) {
+      throw new UnreadableFailure(e.getMessage(), e);
+    }
+    if (json.has("data")) {
+      return ValueReader.read(json.get("data"), classes);
+    }
+    return Optional.ofNullable(json.path("java").textValue())
+        .flatMap(it -> ExceptionCopies.read(it, classes))
+        .orElseGet(() -> fromMessage(json, classes));
+  }
+
+  /** Reads an entry from which no run has ever got more than the message. */
+  private static Throwable fromMessage(JsonNode json, ClassFinder classes) {
+    Class<?> type = classes.find(json.path("type").asText());
+    Throwable failure =
+        ExceptionCopies.create(type, json.path("message").textValue())
+            .orElseThrow(
+                () ->
+                    new UnreadableFailure(
+                        "only the message is stored, and %s has no constructor that takes it"
+                            .formatted(type.getName())));
+    warnOnce(type, onlyMessage("its entry has no usable copy"));
+    return failure;
+  }
+
+  private static List<String> onlyMessage(String why) {
+    return List.of("only its message is stored, because " + why);
+  }
+
+  private static void warnOnce(Class<?> type, List<String> lacks) {
+    if (!lacks.isEmpty() && !HAS_WARNED.get(type).getAndSet(true)) {
+      LOG.log(
+          Level.WARNING,
+          "Later runs of a handler get a %s that differs from the one that a step has thrown: %s. Do not branch on these parts, or keep them in fields with plain values."
+              .formatted(
+                  type.getName(),
+                  lacks.stream()
+                      .distinct()
+                      .limit(MAX_NAMED_LACKS)
+                      .collect(Collectors.joining("; "))));
+    }
+  }
+}
