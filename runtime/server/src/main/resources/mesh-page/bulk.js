@@ -64,7 +64,7 @@ async function find(filter, states, max) {
 
 /** Leaves out a child whose parent has gone on from its failure, and the descendants of such a child. */
 async function retryUnlessHandled(id) {
-  for (let next = id; parentOf(next); next = parentOf(next)) {
+  for (let next = id; parentOf(next) && !/:(cleanup(\.\d+)?|notify)$/.test(next); next = parentOf(next)) {
     const task = await describe(next).catch(failure => OUTDATED.includes(failure.status) ? {} : Promise.reject(failure));
     if (task.status === 'failed' && task.steps?.some(it => it.name === 'handled:')) return HANDLED;
   }

@@ -16,6 +16,8 @@ import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -205,6 +207,73 @@ abstract class WorkerCases extends RemoteFixture {
         List.of(1, 2), ids.stream().map(id -> mesh.result(id, LONG).attempt()).sorted().toList());
     assertThrows(
         IllegalStateException.class, () -> first.handle("late", steps -> completedStage(DONE)));
+  }
+
+  @Test
+  void orderlyStopsUseUpNothing() {
+    String id = mesh.submit(Task.of("deployed"));
+    for (int stops = 1; stops <= 11; stops++) {
+      RemoteWorker worker =
+          worker(
+              mesh,
+              ONE_SLOT,
+              "deployed",
+              steps -> {
+                effects.add("run");
+                gate.acquire();
+                return completedStage(DONE);
+              });
+      int runs = stops;
+      until(() -> effects.size() == runs);
+      worker.close(Duration.ZERO);
+    }
+    worker(mesh, ONE_SLOT, "deployed", steps -> completedStage(DONE));
+    assertEquals(12, mesh.result(id, LONG).attempt());
+  }
+
+  @Test
+  void aCleanupWaitsForAChildThatIgnoresItsInterrupt() {
+    RemoteWorker worker =
+        worker(
+            mesh,
+            WorkerOptions.DEFAULT,
+            "undone",
+            steps -> completedStage(steps.run(Task.of("stubborn"))));
+    worker.handle(
+        "stubborn",
+        steps -> {
+          effects.add("started");
+          gate.acquireUninterruptibly();
+          return completedStage(DONE);
+        });
+    String id = mesh.submit(Task.of("undone"));
+    until(() -> !effects.isEmpty());
+    mesh.cancel(id);
+    TaskView waiting = mesh.await(id + ":cleanup", Duration.ofSeconds(1));
+    assertHas("1 run to stop", waiting.why());
+
+    gate.release();
+    mesh.result(id + ":cleanup", Duration.ofSeconds(20)); // before the bound of the wait
+  }
+
+  @Test
+  void aRetryOfAllLeavesOutWhatAParentHasHandled() {
+    worker(
+        mesh,
+        ONE_SLOT,
+        "paying",
+        steps -> {
+          switch (steps.id()) {
+            case "paid" -> assertThrows(TasksException.class, () -> steps.run(Task.of("paying")));
+            case "paid:1" -> steps.run(Task.of("paying"));
+            default -> throw new IllegalStateException("the card service is down");
+          }
+          return completedStage(steps.step("debit", () -> DONE));
+        });
+    mesh.result(mesh.submit(Task.of("paying").id("paid")), LONG);
+
+    assertHas("left out 2 of 2 tasks", node.run(0, "retry --all --kind paying"));
+    assertHas("retrying paid:1:1", node.run(0, "retry paid:1:1"));
   }
 
   @Test

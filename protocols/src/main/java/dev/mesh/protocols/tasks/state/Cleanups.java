@@ -136,7 +136,8 @@ public final class Cleanups {
                 content.readSpec().forCleanup(), content.payload(), content.readTrace()));
     Step cancel = new Step(StepNames.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
     // The handler has not seen the event that it waits for, so the cancel comes before that event.
-    List<Step> history = new ArrayList<>(state.workflows.noted(stopped.steps()).finished());
+    Steps own = state.workflows.noted(stopped.steps()).without(StepNames.HANDLED);
+    List<Step> history = new ArrayList<>(own.finished());
     List<String> awaited = stopped.steps().awaits().map(Wait::entries).orElse(List.of());
     history.add(
         (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count(), cancel);
