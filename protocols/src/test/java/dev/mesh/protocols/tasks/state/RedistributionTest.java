@@ -141,4 +141,21 @@ class RedistributionTest {
     assertTrue(back.find("parent:c").orElseThrow().isAbandoned());
     assertEquals(List.of("g"), back.taskGroups().cancelled());
   }
+
+@Test
+  void aCleanupStillWaitsForTheCleanupOfAChild() {
+    StateFixture ledger = new StateFixture(LedgerBounds.DEFAULT);
+    TaskContent child = StateFixture.task(Optional.empty());
+    long token = ledger.start("p");
+    ledger.record("p", token, new StepCommand.StartChild("child:c", "work", false, child, Optional.empty()));
+    ledger.apply(it -> it.suspend("p", token, Wait.forSignal("go"), Long.MAX_VALUE));
+    ledger.record("p:c", ledger.award("p:c"), StepCommand.Store.BEGUN);
+    ledger.end("p", 0, Status.CANCELLED);
+    ledger.end("p:c", 0, Status.CANCELLED);
+
+    ledger.restore();
+    assertTrue(ledger.row("p:cleanup").record().tries().notBefore() > ledger.wall());
+    ledger.end("p:c:cleanup", ledger.award("p:c:cleanup"), Status.COMPLETED);
+    assertEquals(0, ledger.row("p:cleanup").record().tries().notBefore());
+  }
 }
