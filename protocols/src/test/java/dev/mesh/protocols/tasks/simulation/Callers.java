@@ -45,7 +45,9 @@ final class Callers {
       return Optional.of(it.id());
     } else if (call instanceof Call.Assign it) {
       return Optional.of(it.id());
-    } else if (call instanceof Call.GiveBack it) { return Optional.of(it.id()); } else if (call instanceof Call.Progress it) {
+    } else if (call instanceof Call.GiveBack it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.Progress it) {
       return Optional.of(it.id());
     }
     return call instanceof Call.Finish it ? Optional.of(it.result().id()) : Optional.empty();

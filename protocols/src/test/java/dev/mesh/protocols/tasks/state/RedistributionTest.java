@@ -142,12 +142,13 @@ class RedistributionTest {
     assertEquals(List.of("g"), back.taskGroups().cancelled());
   }
 
-@Test
+  @Test
   void aCleanupStillWaitsForTheCleanupOfAChild() {
     StateFixture ledger = new StateFixture(LedgerBounds.DEFAULT);
     TaskContent child = StateFixture.task(Optional.empty());
     long token = ledger.start("p");
-    ledger.record("p", token, new StepCommand.StartChild("child:c", "work", false, child, Optional.empty()));
+    ledger.record(
+        "p", token, new StepCommand.StartChild("child:c", "work", false, child, Optional.empty()));
     ledger.apply(it -> it.suspend("p", token, Wait.forSignal("go"), Long.MAX_VALUE));
     ledger.record("p:c", ledger.award("p:c"), StepCommand.Store.BEGUN);
     ledger.end("p", 0, Status.CANCELLED);

@@ -213,7 +213,12 @@ public final class HandlerRun extends StepCalls implements TaskContext {
 
   /** Returns the report of a run that was stopped. Any thread may call this at any time. */
   public RunOutput stoppedReport() {
-    return new RunOutput(Outcome.STEP, Bytes.EMPTY, waits.hasUnknownStep() ? BEGUN : List.of());
+    List<StepRequest> marks = new ArrayList<>(waits.hasUnknownStep() ? BEGUN : List.of());
+    boolean isAbandoned = thread().filter(it -> !it.equals(Thread.currentThread())).isPresent();
+    if (!marks.isEmpty() && host.takesNotes() && (isAbandoned || steps.hasThreads())) {
+      marks.add(new StepRequest.Plain(StepCommand.Store.WORKING)); // the clean-up must still wait
+    }
+    return new RunOutput(Outcome.STEP, Bytes.EMPTY, marks);
   }
 
   // ---- for the worker
