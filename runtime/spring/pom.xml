@@ -12,6 +12,7 @@
 
   <properties>
     <spring-boot3.version>3.5.16</spring-boot3.version>
+    <spring.version>6.2.19</spring.version> <!-- as in Spring Boot 3 -->
     <spring-boot4.version>4.2.1</spring-boot4.version>
   </properties>
 
@@ -25,6 +26,7 @@
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
 
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-tx</artifactId><version>${spring.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
   </dependencies>
 

@@ -14,7 +14,7 @@ class Orders {
     this.warehouse = warehouse;
   }
 
-  @MeshHandler("order")
+  @MeshHandler(value = "order", stickyCancel = true)
   String fulfil(Order order, DurableSteps steps) throws Exception {
     String parcel = steps.step("pack", String.class, () -> warehouse.pack(order));
     steps.signal("paid");

@@ -9,8 +9,8 @@ import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.schedule.Schedule;
-import dev.mesh.task.steps.WrongVersion;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
@@ -33,7 +33,8 @@ import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
 
 /** Calls a method with {@link MeshHandler} through its bean's proxy, so that advice applies. */
-record HandlerMethod(Object bean, Method method) implements TaskHandler {
+record HandlerMethod(Object bean, Method method, boolean hasStickyCancel, RollbackGuard guard)
+    implements TaskHandler {
   /** Registers the annotated methods of all beans, after checking all. Returns their schedules. */
   static List<Schedule> register(ConfigurableListableBeanFactory beans, HandlerRegistry registry) {
     Map<String, HandlerMethod> handlers = new HashMap<>();
@@ -48,7 +49,14 @@ record HandlerMethod(Object bean, Method method) implements TaskHandler {
         Method method = found.getKey();
         String kind = Task.checkKind(beans.resolveEmbeddedValue(found.getValue().value()));
         String when = beans.resolveEmbeddedValue(found.getValue().schedule());
-        var other = handlers.put(kind, of(beans.getBean(name), method, when.isEmpty() ? 1 : 0));
+        HandlerMethod handler =
+            of(
+                beans.getBean(name),
+                method,
+                when.isEmpty() ? 1 : 0,
+                found.getValue().stickyCancel());
+        handler.guard.checkDeclaration(type);
+        var other = handlers.put(kind, handler);
         if (other != null) {
           throw new IllegalStateException(
               "%s and %s both handle '%s'; remove one".formatted(other.method, method, kind));
@@ -59,17 +67,19 @@ record HandlerMethod(Object bean, Method method) implements TaskHandler {
         }
       }
     }
-    handlers.forEach(registry::handle);
+    handlers.forEach(
+        (kind, it) -> (it.hasStickyCancel ? registry.stickyCancel() : registry).handle(kind, it));
     return schedules;
   }
 
-  private static HandlerMethod of(Object bean, Method method, int maxPayloads) {
+  private static HandlerMethod of(
+      Object bean, Method method, int maxPayloads, boolean hasStickyCancel) {
     Assert.state(
         Stream.of(method.getParameters()).filter(HandlerMethod::isPayload).count() <= maxPayloads,
         () -> method + " has too many parameters; take one payload, or none with a schedule");
     Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
-    return new HandlerMethod(bean, invocable);
+    return new HandlerMethod(bean, invocable, hasStickyCancel, new RollbackGuard(method));
   }
 
   private static boolean isPayload(Parameter parameter) {
@@ -78,9 +88,12 @@ record HandlerMethod(Object bean, Method method) implements TaskHandler {
 
   @Override
   public CompletionStage<byte[]> handle(TaskContext task) throws Exception {
+    if (task instanceof HandlerRun run) {
+      guard.watch(run);
+    }
     Object[] arguments =
         Stream.of(method.getParameters())
-            .map(it -> isPayload(it) ? read(task.payload(), it) : task)
+            .map(it -> isPayload(it) ? read(task, it) : task)
             .toArray();
     try {
       Object result = method.invoke(bean, arguments);
@@ -93,12 +106,8 @@ record HandlerMethod(Object bean, Method method) implements TaskHandler {
     }
   }
 
-  private Object read(byte[] payload, Parameter parameter) {
+  private Object read(TaskContext task, Parameter parameter) {
     Type type = GenericTypeResolver.resolveType(parameter.getParameterizedType(), bean.getClass());
-    try {
-      return type == byte[].class ? payload : MeshJson.read(payload, type);
-    } catch (IllegalArgumentException e) {
-      throw new WrongVersion(e.getMessage());
-    }
+    return type == byte[].class ? task.payload() : task.<Object>payloadAs(type);
   }
 }

@@ -24,4 +24,10 @@ public @interface MeshHandler {
 
   /** The time zone of the schedule. */
   String zone() default "UTC";
+
+  /**
+   * Whether only clean-up runs after a cancel: each new call outside {@code uncancellable} throws
+   * {@code Cancelled} again. If false, the setting for all handlers decides.
+   */
+  boolean stickyCancel() default false;
 }

@@ -3,6 +3,7 @@ package dev.mesh.spring;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,18 +11,25 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import dev.mesh.Mesh;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
+import dev.mesh.task.DurableSteps;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskResult;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.steps.Cancelled;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -65,6 +73,21 @@ class StarterTest {
       ProxyFactory proxy = new ProxyFactory(new Advised());
       proxy.addAdvice((MethodInterceptor) call -> call.proceed() + "!");
       return (Advised) proxy.getProxy();
+    }
+
+    @Bean
+    TransactionalHandlers transactional() {
+      return TransactionalHandlers.withTransactions();
+    }
+
+    @MeshHandler(value = "sticky", stickyCancel = true)
+    String goOnAfterCancel(DurableSteps steps) throws Exception {
+      try {
+        steps.signal("never");
+      } catch (Cancelled e) {
+        return steps.step("charge", String.class, () -> "charged");
+      }
+      return "signalled";
     }
 
     @MeshHandler("sum")
@@ -119,6 +142,54 @@ class StarterTest {
     assertArrayEquals(
         new byte[] {7, 3},
         run(Task.of("bytes").id("abc").payload(new byte[] {7})).value().toArray());
+  }
+
+  @Test
+  void failsATaskWhoseStoredStepWasRolledBack() {
+    for (String kind : List.of("waits", "throws")) {
+      String message =
+          assertThrows(CompletionException.class, () -> run(Task.of(kind).retries(1))).getMessage();
+      assertTrue(message.contains("'insert' is stored as done, but the transaction"), message);
+      assertFalse(TransactionalHandlers.ROWS.contains(kind));
+    }
+  }
+
+  @Test
+  void keepsTransactionsThatUndoNoStep() {
+    run(Task.of("reads"));
+    for (String kind : List.of("commits", "plain", "inside")) {
+      run(Task.of(kind).retries(1));
+      assertEquals(1, Collections.frequency(TransactionalHandlers.ROWS, kind), kind);
+    }
+  }
+
+  @Test
+  void findsTheHandlersThatDeclareATransactionWithWrites() {
+    assertEquals(
+        List.of("commits", "fails", "plain", "waits"),
+        Stream.of(TransactionalHandlers.class.getMethods())
+            .filter(it -> Transactions.isDeclared(it, TransactionalHandlers.class))
+            .map(Method::getName)
+            .sorted()
+            .toList());
+  }
+
+  @Test
+  void runsNoNewStepAfterAStickyCancel() {
+    mesh.tasks().enqueue(Task.of("sticky").id("s")).toCompletableFuture().join();
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> view("s", Duration.ZERO).why().orElse("").contains("never"));
+    mesh.tasks().cancel("s").toCompletableFuture().join();
+    await()
+        .atMost(TIMEOUT)
+        .ignoreExceptions()
+        .until(() -> view("s:cleanup", TIMEOUT).status() == TaskStatus.COMPLETED);
+    assertEquals("", view("s:cleanup", TIMEOUT).result().orElseThrow().asUtf8());
+  }
+
+  private static TaskView view(String id, Duration wait) {
+    return mesh.tasks().await(id, wait).toCompletableFuture().join();
   }
 
   @Test

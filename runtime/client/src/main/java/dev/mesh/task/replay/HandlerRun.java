@@ -23,6 +23,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /**
  * One run of a handler, and the context that the handler gets. Thread-safe.
@@ -248,6 +249,18 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   private synchronized void leave() {
     thread = Optional.empty();
     Thread.interrupted();
+  }
+
+  // ---- for frameworks that call the handler
+
+  /** Tells a listener the name of each step that returns in this run, on the step's thread. */
+  public void afterEachStep(Consumer<String> listener) {
+    steps.afterStep = listener;
+  }
+
+  /** Fails the task for good, also if the handler has begun to wait. */
+  public void failForGood(String why) {
+    PermanentFailure unused = end.refuse(why);
   }
 
   // ---- the handler's context

@@ -22,6 +22,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -63,6 +64,9 @@ final class StepRunner {
   private final Set<Thread> threads = new HashSet<>();
 
   private volatile boolean isClosed;
+
+  /** Gets the name of each step whose result is stored, on the thread that has done its work. */
+  volatile Consumer<String> afterStep = any -> {};
 
   StepRunner(
       RunHistory history, Outbox outbox, RunHost host, StoredFailures failures, RunEnd runEnd) {
@@ -234,6 +238,7 @@ final class StepRunner {
                 .formatted(result.length, Steps.MAX_VALUE_BYTES));
       }
       Bytes copy = Bytes.wrap(result.clone());
+      afterStep.accept(step.name);
       outbox.addResult(step.name, copy);
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {

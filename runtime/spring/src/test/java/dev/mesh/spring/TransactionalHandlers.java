@@ -1,0 +1,111 @@
+package dev.mesh.spring;
+
+import dev.mesh.task.DurableSteps;
+import dev.mesh.task.TaskContext;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Handlers with transactions in the right and in the wrong places. Each writes its kind. */
+class TransactionalHandlers {
+  /** The rows whose transactions have committed. */
+  static final List<String> ROWS = new CopyOnWriteArrayList<>();
+
+  private static final ThreadLocal<List<String>> WRITTEN = ThreadLocal.withInitial(ArrayList::new);
+  private static final PlatformTransactionManager MANAGER = new Manager();
+  private static final Duration MOMENT = Duration.ofMillis(1);
+
+  private static final class Manager extends AbstractPlatformTransactionManager {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    protected Object doGetTransaction() {
+      return new Object();
+    }
+
+    @Override
+    protected void doBegin(Object transaction, TransactionDefinition definition) {
+      WRITTEN.remove();
+    }
+
+    @Override
+    protected void doCommit(DefaultTransactionStatus status) {
+      ROWS.addAll(WRITTEN.get());
+    }
+
+    @Override
+    protected void doRollback(DefaultTransactionStatus status) {
+      WRITTEN.remove();
+    }
+  }
+
+  static TransactionalHandlers withTransactions() {
+    TransactionInterceptor advice = new TransactionInterceptor();
+    advice.setTransactionManager(MANAGER);
+    advice.setTransactionAttributeSource(new AnnotationTransactionAttributeSource());
+    ProxyFactory proxy = new ProxyFactory(new TransactionalHandlers());
+    proxy.addAdvice(advice);
+    return (TransactionalHandlers) proxy.getProxy();
+  }
+
+  private static void write(String row) {
+    WRITTEN.get().add(row);
+  }
+
+  @MeshHandler("waits")
+  @Transactional
+  public void waits(DurableSteps steps) throws Exception {
+    steps.step("insert", () -> write("waits"));
+    steps.sleep(MOMENT);
+  }
+
+  @MeshHandler("throws")
+  @Transactional
+  public void fails(TaskContext task) throws Exception {
+    task.step("insert", () -> write("throws"));
+    if (task.attempt() == 1) {
+      throw new IllegalStateException("once");
+    }
+  }
+
+  @MeshHandler("commits")
+  @Transactional
+  public void commits(DurableSteps steps) throws Exception {
+    steps.sleep(MOMENT); // this rollback undoes no step
+    steps.step("insert", () -> write("commits"));
+  }
+
+  @MeshHandler("plain")
+  @Transactional
+  public void plain(TaskContext task) {
+    write("plain");
+    if (task.attempt() == 1) {
+      throw new IllegalStateException("once");
+    }
+  }
+
+  @MeshHandler("reads")
+  @Transactional(readOnly = true)
+  public void reads(DurableSteps steps) throws Exception {
+    steps.step("select", () -> {});
+    steps.sleep(MOMENT);
+  }
+
+  @MeshHandler("inside")
+  public void inside(DurableSteps steps) throws Exception {
+    TransactionTemplate transaction = new TransactionTemplate(MANAGER);
+    steps.step(
+        "insert", Boolean.class, () -> transaction.execute(it -> WRITTEN.get().add("inside")));
+    steps.sleep(MOMENT);
+  }
+}
