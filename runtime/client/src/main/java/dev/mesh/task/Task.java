@@ -1,5 +1,6 @@
 package dev.mesh.task;
 
+import dev.mesh.json.EncodedBytes;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.wire.Wire;
@@ -235,11 +236,13 @@ public record Task(
   }
 
   /**
-   * Returns a task whose payload is an object, written as JSON.
+   * Returns a task whose payload is an object, written as JSON. Bytes become Base64 in quotes, with
+   * a warning; {@link #payload(byte[])} sends them as they are.
    *
    * @throws IllegalArgumentException if {@link MeshJson} cannot write the object
    */
   public static Task of(String kind, Object payload) {
+    EncodedBytes.warnOnce(payload, "Task.of(kind, payload)", "use Task.of(kind).payload(bytes)");
     return of(kind).payload(Bytes.wrap(MeshJson.write(payload)));
   }
 

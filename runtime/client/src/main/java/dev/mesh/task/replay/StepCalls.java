@@ -1,5 +1,6 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.json.EncodedBytes;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
@@ -394,6 +395,7 @@ abstract class StepCalls implements DurableSteps {
 
   @Override
   public void publish(Object state) {
+    EncodedBytes.warnOnce(state, "publish(state)", "publish the object or the text itself");
     Bytes json = Bytes.wrap(MeshJson.write(state));
     checkSize("the published state", json, Steps.MAX_STATE_BYTES);
     quietCall(
