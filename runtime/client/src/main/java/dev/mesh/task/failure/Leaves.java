@@ -45,6 +45,7 @@ import java.util.stream.Stream;
  * The JDK's values that are stored as one text. The texts are exact, whatever modules and formats
  * the application's mapper has. Stored entries depend on the names and the texts.
  */
+@SuppressWarnings("JdkObsolete") // a field may hold a StringBuffer
 final class Leaves {
   /** A type of values, with the conversions to its text and back. */
   record Leaf(
