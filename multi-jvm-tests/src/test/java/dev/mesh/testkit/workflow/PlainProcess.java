@@ -33,9 +33,9 @@ import java.util.stream.Stream;
  */
 final class PlainProcess {
   /** An outcome, and the earliest time at which it can be there. */
-  private record Outcome(String text, long millis) {
-    boolean isFailure() {
-      return text.equals(NOT_COMPLETED) || text.matches("declined [0-9]+");
+  private record Outcome(String text, long millis, boolean isFailure) {
+    Outcome(String text, long millis) {
+      this(text, millis, false);
     }
   }
 
@@ -248,7 +248,8 @@ final class PlainProcess {
     boolean hasRetries =
         last.code > 0 && step.flag() != Flag.PERMANENT && works.size() <= step.retries();
     String text = last.code == 0 ? step.id() : "declined " + last.code;
-    return Optional.of(new Outcome(text, last.at.millis())).filter(any -> !hasRetries);
+    return Optional.of(new Outcome(text, last.at.millis(), last.code > 0))
+        .filter(any -> !hasRetries);
   }
 
   private Optional<Outcome> outcomeOfChild(Op child, When now) {
@@ -264,7 +265,7 @@ final class PlainProcess {
         !runs.isEmpty()
             && (runs.get(runs.size() - 1).isStopped
                 || runs.get(runs.size() - 1).hasEnded(End.FAILED, End.FAILED_FOR_GOOD));
-    return Optional.of(new Outcome(NOT_COMPLETED, 0))
+    return Optional.of(new Outcome(NOT_COMPLETED, 0, true))
         .filter(any -> hasFailed || story.cancel.isPresent());
   }
 

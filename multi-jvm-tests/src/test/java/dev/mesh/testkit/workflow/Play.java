@@ -139,6 +139,9 @@ final class Play extends KitLedger {
               .reduce((one, later) -> later);
       if (failed.isPresent() && (rollBack() || retries-- > 0)) {
         story.retries.add(now());
+        if (nowMillis() > START_MILLIS + DEADLINE.toMillis() && story.cancel.isEmpty()) {
+          story.cancel = Optional.of(now());
+        }
         kit.retry(failed.get());
       }
       signal();

@@ -29,23 +29,9 @@ class WorkflowSimulationTest {
         only == null
             ? Long.getLong("mesh.sim.seeds", SEEDS * Long.getLong("mesh.sim.factor", 1))
             : only;
-    int bad = 0;
-    Map<String, List<Long>> kinds = new TreeMap<>();
     for (long seed = only == null ? 1 : only; seed <= last; seed++) {
-      try {
-        plays(seed, true);
-      } catch (AssertionError e) {
-        if (only != null) throw e;
-        kinds
-            .computeIfAbsent(
-                e.getMessage().split("\\): ", 2)[1].split("[\\[\\n]")[0], k -> new ArrayList<>())
-            .add(seed);
-      }
+      plays(seed, true);
     }
-    kinds.forEach(
-        (k, v) ->
-            System.out.println(
-                "BAD " + v.size() + " " + k + " " + v.subList(0, Math.min(5, v.size()))));
   }
 
   /** Returns the plays of a seed, after the oracle has agreed with them. */

@@ -203,8 +203,9 @@ final class Claims {
 
   private void start(JsonNode tasks, RemoteSession session) {
     for (JsonNode json : tasks) {
-      RunInput task = input(Reply.of(json, Claiming.Run.class).value());
-      RemoteRun run = new RemoteRun(task, session, client, slots, pool);
+      Claiming.Run claimed = Reply.of(json, Claiming.Run.class).value();
+      RunInput task = input(claimed);
+      RemoteRun run = new RemoteRun(task, claimed.notes(), session, client, slots, pool);
       slots.add(run);
       if (!session.isAlive()) {
         run.stop();

@@ -47,6 +47,7 @@ final class RemoteRun implements RunHost {
   private static final int MAX_CARRIED_BYTES = 8 * 1024;
 
   private final RunInput task;
+  private final boolean takesNotes;
   private final RemoteSession session;
   private final MeshClient client;
   private final Slots slots;
@@ -69,8 +70,15 @@ final class RemoteRun implements RunHost {
   /** Whether the run was stopped, and has sent what it had. */
   private volatile boolean isStopReported;
 
-  RemoteRun(RunInput task, RemoteSession session, MeshClient client, Slots slots, Executor pool) {
+  RemoteRun(
+      RunInput task,
+      boolean takesNotes,
+      RemoteSession session,
+      MeshClient client,
+      Slots slots,
+      Executor pool) {
     this.task = task;
+    this.takesNotes = takesNotes;
     this.session = session;
     this.client = client;
     this.slots = slots;
@@ -333,7 +341,7 @@ final class RemoteRun implements RunHost {
 
   @Override
   public boolean takesNotes() {
-    return false;
+    return takesNotes;
   }
 
   @Override

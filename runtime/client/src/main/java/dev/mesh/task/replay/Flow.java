@@ -107,6 +107,11 @@ final class Flow {
     takenSignals.replace(StepNames.TAKEN + signal.entry(), SKIPPED);
   }
 
+  /** Returns whether the handler has taken a signal that the history has no mark of. */
+  boolean hasUnmarkedSignal() {
+    return !takenSignals.isEmpty();
+  }
+
   boolean wasSkipped(Awaitable signal) {
     return history
         .find(StepNames.TAKEN + signal.entry())

@@ -176,7 +176,8 @@ public final class HandlerRun extends StepCalls implements TaskContext {
 
   /** Returns whether a retry would end the same way, because the failure is stored for good. */
   private boolean isFinal(Throwable failure) throws InterruptedException {
-    return failures.comesAgain(failure) && !(host.takesNotes() && failures.undo(failure, history));
+    boolean mayUndo = host.takesNotes() && !flow.hasUnmarkedSignal();
+    return failures.comesAgain(failure) && !(mayUndo && failures.undo(failure, history));
   }
 
   private List<StepRequest> lastRequests(Outcome outcome, Bytes output)

@@ -94,7 +94,6 @@ final class StepRunner {
     }
     step.failure =
         unseenFailure(step)
-            .filter(any -> !isBeforeRetry(step.unseenEntry(step.unseen)))
             .map(it -> new StepWork.Failure(failures.read(step.name, it.value()), it.position()));
     want(step);
   }
