@@ -54,6 +54,7 @@
                 <include>dev/mesh/http/Fake*</include>
                 <include>dev/mesh/process/LeftProcess*</include>
                 <include>**/*Fuzzer*</include>
+                <include>**/WireMessagesTest*</include>
                 <include>logback-test.xml</include>
               </includes>
             </configuration>

@@ -229,7 +229,9 @@ final class Oracle {
     List<Run> cleanups =
         story.runs.stream().filter(it -> it.isCleanup && it.task.equals(Play.TASK)).toList();
     for (Work work : story.works) {
-      if (stopped.contains(work.run.part) && !work.run.isCleanup) {
+      if (stopped.contains(work.run.part)
+          && !work.run.isCleanup
+          && !work.run.task.contains(":cleanup")) {
         require(work.at.isBefore(cancel), "a step has begun after the cancel", work);
         boolean isOwnFirst = work.run.task.equals(Play.TASK) && !isOnRecord(work);
         require(

@@ -114,12 +114,24 @@ final class PlainProcess {
       case SIGNAL_WITHIN, DRAIN -> seeSignalWithin(saw);
       default -> expect(saw, take(saw.op(), saw.at()));
     }
-    // After a swap, the calls may have happened in the order of the old program.
-    boolean isSwapped =
-        plan.deploy()
-            .filter(it -> it.change() == Programs.Change.SWAP && !it.isVersioned())
-            .isPresent();
-    require(isSwapped || clock <= saw.at().millis(), "a wait has ended too early", saw.call());
+    require(clock <= saw.at().millis(), "a wait has ended too early", saw.call());
+  }
+
+  /** After a change without a version, a timer of the old code may have run at another point. */
+  private long lengthOf(Op timer) {
+    boolean isPast =
+        run.isDeployed
+            && !plan.deploy().orElseThrow().isVersioned()
+            && story.runsOf(run.part).stream()
+                .filter(it -> !it.isDeployed)
+                .flatMap(it -> it.all(Entered.class))
+                .flatMap(
+                    it ->
+                        Stream.concat(
+                            Stream.of(it.op()),
+                            it.op().op() == Type.FIRST ? it.op().body().stream() : Stream.of()))
+                .anyMatch(timer::equals);
+    return isPast ? 0 : Duration.ofMinutes(timer.minutes()).toMillis();
   }
 
   private void expect(Saw saw, Outcome outcome) {
@@ -199,7 +211,7 @@ final class PlainProcess {
       expect(saw, take(saw.op(), saw.at()));
       return;
     }
-    clock += Duration.ofMinutes(saw.op().minutes()).toMillis();
+    clock += lengthOf(saw.op());
     require(
         run.isDeployed || outcomeOf(saw.op(), saw.at()).filter(it -> it.millis() < clock).isEmpty(),
         "a wait has timed out although its signal was there",
@@ -219,11 +231,11 @@ final class PlainProcess {
   }
 
   private Optional<Outcome> outcomeOf(Op op, When now) {
-    long length = Duration.ofMinutes(op.minutes()).toMillis();
+
     return switch (op.op()) {
-      case SLEEP -> Optional.of(new Outcome(Interpreter.OVER, clock + length));
+      case SLEEP -> Optional.of(new Outcome(Interpreter.OVER, clock + lengthOf(op)));
       case TIMER ->
-          Optional.of(new Outcome(Interpreter.OVER, starts.get(op.id()).millis() + length));
+          Optional.of(new Outcome(Interpreter.OVER, starts.get(op.id()).millis() + lengthOf(op)));
       case STEP -> outcomeOfStep(op, now);
       case RUN, CHILD -> outcomeOfChild(op, now);
       default -> Optional.ofNullable(won.get(op.id())).or(() -> nextSignal(op.name(), now));

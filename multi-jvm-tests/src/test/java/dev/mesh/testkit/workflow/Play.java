@@ -28,7 +28,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -310,17 +309,20 @@ final class Play extends KitLedger {
     if (isInHandler) {
       statusOf(TASK);
     }
-    disturb(next, isInHandler);
+    disturb(next);
+    noteStops(isInHandler);
     story.disturbances.add(next + "@" + order);
     statusOf(TASK);
     Thread.interrupted(); // the step ignores its interrupt
     isDisturbing = false;
     if (next == Disturbance.CANCEL && isInHandler) {
       kit.runFor(Duration.ofSeconds(5));
+      noteStops(true);
+      Thread.interrupted();
     }
   }
 
-  private void disturb(Disturbance disturbance, boolean isInHandler) {
+  private void disturb(Disturbance disturbance) {
     switch (disturbance) {
       case NEW_LEADER -> changeLeader();
       case SIGNAL -> signal();
@@ -329,16 +331,14 @@ final class Play extends KitLedger {
         crashed.addAll(disturbance == Disturbance.STOP ? Set.of() : active);
         desk().sessionsEnded(Set.of(KitWorker.SESSION));
         commit();
-        stop(any -> true, isInHandler);
         if (disturbance == Disturbance.CRASH_AND_DEPLOY) {
           deploy();
         }
       }
       case TIME_OUT -> {
         skipTo(nowMillis() + 2 * Interpreter.TIME_OUT.toMillis());
-        stop(any -> true, isInHandler);
       }
-      case CANCEL, DEADLINE -> cancel(disturbance == Disturbance.DEADLINE, isInHandler);
+      case CANCEL, DEADLINE -> cancel(disturbance == Disturbance.DEADLINE);
     }
   }
 
@@ -346,7 +346,7 @@ final class Play extends KitLedger {
     isDeployed = plan.deploy().isPresent() && !isRolledBack;
   }
 
-  private void cancel(boolean isDeadline, boolean isInHandler) {
+  private void cancel(boolean isDeadline) {
     boolean isOpen = state().find(TASK).filter(it -> it.record().isOpen()).isPresent();
     if (story.cancel.isPresent()
         || !(isOpen
@@ -367,21 +367,16 @@ final class Play extends KitLedger {
     if (statusOf(TASK).filter(it -> it == TaskStatus.FAILED).isEmpty()) {
       story.cancel = Optional.of(now());
     }
-    stop(
-        run ->
-            byToken.entrySet().stream()
-                .noneMatch(
-                    it ->
-                        it.getValue().equals(run)
-                            && state().heldTasks().stream()
-                                .anyMatch(task -> task.accepts(it.getKey()))),
-        isInHandler);
   }
 
   /** Notes that runs were stopped. A result that has had a moment to leave is in no doubt. */
-  private void stop(Predicate<Run> isHit, boolean hasHadTime) {
+  private void noteStops(boolean hasHadTime) {
+    List<Run> held =
+        state().heldTasks().stream()
+            .map(it -> byToken.get(it.award().orElseThrow().token()))
+            .toList();
     for (Run run : List.copyOf(active)) {
-      if (isHit.test(run)) {
+      if (!held.contains(run)) {
         run.isStopped = true;
         active.remove(run);
         run.all(Work.class)

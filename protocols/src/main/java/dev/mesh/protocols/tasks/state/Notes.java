@@ -26,7 +26,7 @@ final class Notes {
     if (step.name().equals(StepNames.WORKING)) {
       return steps;
     } else if (step.name().equals(StepNames.UNDO)) {
-      return undone(steps, StepNames.FAILED + step.result().asUtf8());
+      return undone(steps, StepNames.FAILED + step.result().asUtf8(), step.at());
     }
     return StepNames.isReplacing(step.name()) ? steps.replacing(step) : steps.with(step);
   }
@@ -90,7 +90,7 @@ final class Notes {
   }
 
   /** Removes a failure that the handler has thrown after all, with the pauses that followed it. */
-  private static Steps undone(Steps steps, String failure) {
+  private static Steps undone(Steps steps, String failure, long now) {
     List<Step> kept = new ArrayList<>();
     Set<String> pauses = new HashSet<>();
     boolean isAfter = false;
@@ -103,7 +103,8 @@ final class Notes {
         kept.add(step);
       }
     }
-    return Steps.of(kept);
+    // The step has run, so a cancel must still lead to a clean-up.
+    return Steps.of(kept).with(new Step(StepNames.BEGUN, now, Bytes.EMPTY));
   }
 
   private static Optional<Stand> standOf(Steps steps) {

@@ -76,9 +76,7 @@ final class Flow {
   /** Stops the run unless it has met the whole history. Then stores what it has seen. */
   private void checkReplayed(Supplier<String> what) throws InterruptedException {
     if (!history.isReplayed()) {
-      throw end.wrongVersion(
-          "the handler %s, but has left out '%s' of an earlier run; let older tasks take their old way (see version), and retry this task"
-              .formatted(what.get(), RunTexts.plain(history.firstUnreplayed())));
+      throw end.wrongVersion(leftOut(what.get()));
     }
     failures.storeSeen(history);
     steps.storeUnseenFailures();
@@ -86,6 +84,12 @@ final class Flow {
       history.store(mark.getKey(), mark.getValue());
     }
     takenSignals.clear();
+  }
+
+  /** Says that the handler does something although it has not met the whole history. */
+  String leftOut(String what) {
+    return "the handler %s, but has left out '%s' of an earlier run; let older tasks take their old way (see version), and retry this task"
+        .formatted(what, RunTexts.plain(history.firstUnreplayed()));
   }
 
   /** Gives a signal its number. The history gets a mark of it when the handler goes on. */

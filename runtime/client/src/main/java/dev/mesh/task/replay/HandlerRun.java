@@ -128,6 +128,10 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   }
 
   private RunOutput fail(Throwable failure) {
+    if (failures.comesAgain(failure) && !history.isReplayed()) {
+      // Other code has caught this failure, and gone on.
+      return report(Outcome.WRONG_VERSION, Bytes.utf8(flow.leftOut("fails")), Optional.empty());
+    }
     boolean isFinal =
         failure instanceof PermanentFailure || failure instanceof InvalidTaskException;
     boolean isWrongVersion =
