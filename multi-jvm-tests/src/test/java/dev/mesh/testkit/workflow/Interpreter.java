@@ -76,6 +76,9 @@ final class Interpreter {
   private final Map<String, Item> started = new HashMap<>();
   private int shields;
 
+  /** The latest outcome that is not the answer of a version. */
+  private String latest = "";
+
   Interpreter(TaskContext steps, World world) {
     this.steps = steps;
     this.world = world;
@@ -141,11 +144,7 @@ final class Interpreter {
               call(op.id(), op, List.of(), () -> "" + steps.version(op.name())).equals("true")
                   ? op.body()
                   : op.other());
-      case IF ->
-          block(
-              seen.isEmpty() || seen.get(seen.size() - 1).length() % 2 == 0
-                  ? op.body()
-                  : op.other());
+      case IF -> block(latest.length() % 2 == 0 ? op.body() : op.other());
       case PUBLISH -> steps.publish(seen.size());
       case CONTINUE -> call(op.id(), op, List.of(), () -> steps.continueAsNew(op.id()));
       case FAIL -> throw new PermanentFailure("gives up");
@@ -230,6 +229,7 @@ final class Interpreter {
 
   private void see(String id, Op op, List<Op> awaited, String outcome) {
     seen.add(outcome);
+    latest = op.op() == Type.VERSION ? latest : outcome;
     world.saw(id, op, awaited, outcome);
   }
 

@@ -170,7 +170,9 @@ final class Oracle {
   private void forgetPausedFailure(Run run, Map<String, String> known) {
     List<Saw> seen = run.all(Saw.class).toList();
     int failure = seen.size() - 1;
-    while (failure >= 0 && seen.get(failure).op().op() == Type.SLEEP) {
+    while (failure >= 0
+        && (seen.get(failure).op().op() == Type.SLEEP
+            || seen.get(failure).outcome().equals("false"))) {
       failure--;
     }
     if (failure < 0

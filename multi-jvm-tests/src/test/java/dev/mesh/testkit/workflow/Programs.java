@@ -193,7 +193,9 @@ final class Programs {
       List<Op> old =
           block.subList(index, Math.min(block.size(), index + (change == Change.SWAP ? 2 : 1)));
       Optional<List<Op>> next = changed(old, change);
-      if (next.isPresent()) {
+      boolean joinsSleeps =
+          change == Change.REMOVE && old.get(0).op() == Type.SLEEP && block.size() == 1;
+      if (next.isPresent() && !joinsSleeps) {
         boolean isVersioned = random.nextInt(3) == 0;
         List<Op> edited = new ArrayList<>(block.subList(0, index));
         edited.addAll(
