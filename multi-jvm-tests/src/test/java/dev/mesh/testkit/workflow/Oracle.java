@@ -176,7 +176,7 @@ final class Oracle {
       failure--;
     }
     if (failure < 0
-        || failure == seen.size() - 1
+        || (failure == seen.size() - 1 && !run.isDeployed)
         || !seen.get(failure).outcome().startsWith("declined")) {
       return;
     } else if (run.hasEnded(End.FAILED)) {
@@ -191,7 +191,7 @@ final class Oracle {
                         Set.of(Type.START, Type.FIRST, Type.ALL, Type.FAIL).contains(it.op().op()))
             && seen.stream().filter(it -> it.outcome().startsWith("declined")).count() == 1;
     require(
-        !hasNotes || !isAlone || !run.hasEnded(End.FAILED_FOR_GOOD),
+        !hasNotes || !isAlone || run.isDeployed || !run.hasEnded(End.FAILED_FOR_GOOD),
         "a pause has ended the retries",
         run.part);
   }

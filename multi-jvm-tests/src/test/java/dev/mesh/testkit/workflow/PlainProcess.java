@@ -243,19 +243,7 @@ final class PlainProcess {
   }
 
   private Optional<Outcome> nextSignal(String name, When now) {
-    // A task that has stored nothing before its cancel passes no signals on to its clean-up.
-    Optional<When> lostUntil =
-        story.cancel.filter(
-            cancel ->
-                run.isCleanup
-                    && story.runs.stream()
-                        .noneMatch(
-                            it ->
-                                !it.isCleanup
-                                    && it.task.equals(run.task)
-                                    && it.confirmed.isPresent()));
     return story.signals.stream()
-        .filter(it -> lostUntil.filter(it.at()::isBefore).isEmpty())
         .filter(it -> it.name().equals(name) && it.at().isBefore(now))
         .skip(taken.getOrDefault(name, 0))
         .map(it -> new Outcome(it.value(), it.at().millis()))

@@ -74,7 +74,8 @@ final class Play extends KitLedger {
   /** The history with which each run has begun. */
   final Map<Run, Steps> histories = new HashMap<>();
 
-  private final Plan plan;
+  final Plan plan;
+
   private final SplittableRandom random;
   private final WorkflowKit kit;
   private final Map<Long, Run> byToken = new HashMap<>();
@@ -88,6 +89,7 @@ final class Play extends KitLedger {
   private boolean isDisturbing;
   private long order;
   private int points;
+  private int sent;
 
   Play(Plan plan) {
     super(START_MILLIS, plan.isForgetful() ? 2_000 : Duration.ofDays(365_000).toMillis());
@@ -170,7 +172,7 @@ final class Play extends KitLedger {
 
   private void signal() {
     String name = Programs.SIGNALS.get(random.nextInt(3) / 2);
-    String value = "s" + story.signals.size();
+    String value = "s" + sent++;
     // At level 1, a clean-up takes signals only under its own id.
     String id = story.cancel.isPresent() && plan.level() == 1 ? TASK + ":cleanup" : TASK;
     try {
@@ -200,13 +202,16 @@ final class Play extends KitLedger {
     histories.put(run, held.steps());
     active.remove(byToken.put(task.token(), run));
     active.add(run);
-    List<Op> program = plan.program();
-    if (run.isDeployed
-        || (!part.equals(Interpreter.ROOT)
-            && Op.all(program).noneMatch(it -> it.id().equals(part)))) {
-      program = plan.deploy().orElseThrow().program();
-    }
-    return new Interpreter(task, new Witness(run)).run(program);
+    return new Interpreter(task, new Witness(run)).run(programOf(run));
+  }
+
+  /** A child that a deploy has added is only in the new program. */
+  List<Op> programOf(Run run) {
+    boolean isOld =
+        run.part.equals(Interpreter.ROOT)
+            ? !run.isDeployed
+            : Op.all(plan.program()).anyMatch(it -> it.id().equals(run.part));
+    return isOld ? plan.program() : plan.deploy().orElseThrow().program();
   }
 
   private final class Witness implements Interpreter.World {
@@ -366,6 +371,10 @@ final class Play extends KitLedger {
     }
     if (statusOf(TASK).filter(it -> it == TaskStatus.FAILED).isEmpty()) {
       story.cancel = Optional.of(now());
+    }
+    if (statusOf(TASK + ":cleanup").isEmpty()
+        && story.runs.stream().noneMatch(it -> it.confirmed.isPresent())) {
+      story.signals.clear(); // they have ended with a task that had not begun
     }
   }
 

@@ -160,7 +160,7 @@ final class LedgerRules implements Changes {
     TaskRecord record =
         entry.isStamped
             ? state.workflows.ended(
-                how == Status.FAILED ? state.shared.withCopies(task) : withTimeOut(task), end)
+                how == Status.FAILED ? state.shared.withCopies(task) : withTimeOut(task, how), end)
             : OldHistories.unmarked(task.record()).ended(end, state.bounds);
     // In data format 4, only a failed task kept its payload, and pages were closed accordingly.
     record = entry.isStamped || how == Status.FAILED ? record : record.withoutPayload();
@@ -223,9 +223,11 @@ final class LedgerRules implements Changes {
     return again.isPresent();
   }
 
-  private TaskRow withTimeOut(TaskRow task) {
+  private TaskRow withTimeOut(TaskRow task, Status how) {
     Steps steps = task.record().steps();
-    return steps.has(StepNames.NOTE) ? task.with(Notes.withTimeOut(steps, entry.wall())) : task;
+    return how == Status.COMPLETED && steps.has(StepNames.NOTE)
+        ? task.with(Notes.withTimeOut(steps, entry.wall()))
+        : task;
   }
 
   private void countEnd(TaskRow task, Status how, boolean byAttempt) {

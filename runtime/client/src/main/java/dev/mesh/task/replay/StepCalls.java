@@ -238,7 +238,13 @@ abstract class StepCalls implements DurableSteps {
           String timer = next(StepNames.TIMER + name + ":");
           boolean isBehind = history.isBehind(StepNames.START + timer);
           List<Awaitable> both = List.of(signal, startTimer(timer, timeout));
-          if (flow.first(next(StepNames.FIRST + name + ":"), both) == 0) {
+          String first = next(StepNames.FIRST + name + ":");
+          if (isBehind && history.has(timer) && !history.has(first)) {
+            // The decision would cross the border, and a wrong version must store nothing.
+            history.replayWait(both);
+            flow.checkPlace(timer, true);
+          }
+          if (flow.first(first, both) == 0) {
             return Optional.of(flow.get(signal).toArray());
           }
           flow.checkPlace(timer, isBehind);

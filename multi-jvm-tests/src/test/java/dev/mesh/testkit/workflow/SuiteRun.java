@@ -1,0 +1,193 @@
+package dev.mesh.testkit.workflow;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.mesh.json.MeshJson;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.failure.FailureEntries;
+import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.HistoryPage;
+import dev.mesh.task.replay.RunHost;
+import dev.mesh.task.replay.RunInput;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.StepRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A run in a file of the suite, which histories.md defines. */
+@JsonInclude(JsonInclude.Include.NON_DEFAULT)
+record SuiteRun(
+    String program,
+    String part,
+    boolean notes,
+    boolean sticky,
+    Map<String, Integer> fails,
+    List<String> history,
+    List<String> trace,
+    String end) {
+  SuiteRun {
+    fails = fails == null ? Map.of() : fails;
+    history = history == null ? List.of() : history;
+    trace = trace == null ? List.of() : trace;
+  }
+
+  /** Returns this run with the trace and the end that the Java library has for it. */
+  SuiteRun carriedOut(List<Op> ops) {
+    Host host = new Host();
+    RunInput input =
+        new RunInput(
+            Play.TASK,
+            Interpreter.KIND,
+            Bytes.wrap(MeshJson.write(part)),
+            1,
+            1,
+            Optional.empty(),
+            TaskMetadata.NONE,
+            host.read(0),
+            Steps.MAX_VALUE_BYTES);
+    RunOutput output =
+        new HandlerRun(input, host)
+            .run(
+                task -> {
+                  if (sticky) {
+                    task.stickyCancel();
+                  }
+                  return new Interpreter(task, host).run(ops);
+                });
+    host.store(output.requests());
+    return new SuiteRun(program, part, notes, sticky, fails, history, host.trace, endOf(output));
+  }
+
+  private static String endOf(RunOutput end) {
+    return switch (end.outcome()) {
+      case SUCCESS -> "result " + end.output().asUtf8();
+      case FAILURE -> "error";
+      case PERMANENT_FAILURE -> "permanent";
+      case WRONG_VERSION -> "wrongVersion";
+      case SUSPENDED -> "waitFor " + Wait.fromBytes(end.output()).step();
+      case CONTINUED -> {
+        Continuation next = Continuation.fromBytes(end.output());
+        yield Stream.concat(
+                Stream.of("continueAsNew", next.payload().asUtf8()),
+                next.lastTaken().stream().sorted())
+            .collect(Collectors.joining(" "));
+      }
+      case STEP -> throw new AssertionError("nothing stops a run of the suite");
+    };
+  }
+
+  private static boolean isFailure(String name, Bytes value) {
+    return (name.startsWith("failed:") || name.startsWith("unseen:")) && !value.isEmpty();
+  }
+
+  /** Returns an entry as the files have it. */
+  static String textOf(String name, Bytes value) {
+    if (!isFailure(name, value)) {
+      return name + "=" + value.asUtf8();
+    }
+    Throwable failure = FailureEntries.read(value, SuiteRun.class.getClassLoader());
+    String text = Interpreter.textOfFailure(failure).orElseThrow();
+    return name
+        + "="
+        + (failure instanceof PermanentFailure ? text.replace("declined", "permanent") : text);
+  }
+
+  private static Step entryOf(String text) {
+    String[] parts = text.split("=", 2);
+    Bytes value = Bytes.utf8(parts[1]);
+    return new Step(
+        parts[0],
+        0,
+        isFailure(parts[0], value) ? FailureEntries.write(failureOf(parts[1]), it -> it) : value);
+  }
+
+  private static Exception failureOf(String text) {
+    String[] words = text.split(" ", 2);
+    return switch (words[0]) {
+      case "declined" -> new Interpreter.Declined(Integer.parseInt(words[1]));
+      case "permanent" -> new PermanentFailure("declined " + words[1]);
+      default -> new TasksException(TasksException.Code.NOT_COMPLETED, text);
+    };
+  }
+
+  /** A mesh in memory, in which nothing else happens. */
+  private final class Host implements RunHost, Interpreter.World {
+    private final List<Step> entries = history.stream().map(SuiteRun::entryOf).toList();
+    private final List<String> trace = new ArrayList<>();
+
+    @Override
+    public int work(Op step) {
+      trace.add("work " + step.id());
+      return fails.getOrDefault(step.id(), 0);
+    }
+
+    @Override
+    public void store(List<StepRequest> requests) {
+      requests.stream()
+          .filter(it -> !it.entry().equals(StepNames.TYPES))
+          .map(this::describeRequest)
+          .forEach(trace::add);
+    }
+
+    private String describeRequest(StepRequest request) {
+      if (request instanceof StepRequest.Child it) {
+        return "child %s %s %s %s"
+            .formatted(
+                it.name(),
+                it.task().kind(),
+                it.task().payload().asUtf8(),
+                it.isDetached() ? "detached" : "attached");
+      }
+      StepCommand command = ((StepRequest.Plain) request).command();
+      return command instanceof StepCommand.StartTimer it
+          ? "timer %s %d".formatted(it.name(), it.millis())
+          : textOf(command.name(), ((StepCommand.Store) command).value());
+    }
+
+    @Override
+    public HistoryPage read(int from) {
+      return new HistoryPage(entries.subList(from, entries.size()), false);
+    }
+
+    @Override
+    public void execute(Runnable work) {
+      work.run();
+    }
+
+    @Override
+    public void later(long millis, Runnable action) {}
+
+    @Override
+    public boolean takesNotes() {
+      return notes;
+    }
+
+    @Override
+    public String describe(Throwable failure) {
+      return failure.toString();
+    }
+
+    @Override
+    public void warn(String message) {
+      throw new AssertionError(message);
+    }
+
+    @Override
+    public void progress(String note) {}
+
+    @Override
+    public void print(String text) {}
+  }
+}
