@@ -72,15 +72,27 @@ class ChangedCodeTest extends KitFixture {
   }
 
   @Test
-  void anUnnamedChildIsCheckedByItsKindAndPayload() {
+  void anUnnamedChildKeepsItsKindButMayGetAnotherPayload() {
     handle("pay", steps -> effect(steps, "pay"));
     beginWith(steps -> steps.run(Task.of("pay", 10)).length + text(steps.signal("packed")));
     deploy(steps -> steps.run(Task.of("check", 10)));
     assertContains("has started task 't:1' there, with the kind 'pay'", error("t"));
-    deploy(steps -> steps.run(Task.of("pay", 20)));
+    deploy(steps -> text(steps.run(Task.of("pay", 20))) + text(steps.signal("packed")));
     kit.retry("t");
-    assertContains("with another payload", error("t"));
+    assertEquals("pay", result("t"));
     assertEffects("pay");
+  }
+
+  @Test
+  void aChildThatFitsAnotherCallIsNotTakenForThisOne() {
+    handle("pay", steps -> text(steps.payload()));
+    beginWith(
+        steps ->
+            text(steps.run(Task.of("pay", 10)))
+                + text(steps.run(Task.of("pay", 20)))
+                + text(steps.signal("packed")));
+    deploy(steps -> text(steps.run(Task.of("pay", 20))) + text(steps.run(Task.of("pay", 30))));
+    assertContains("with another payload", error("t"));
   }
 
   @Test
@@ -111,6 +123,56 @@ class ChangedCodeTest extends KitFixture {
             text(steps.run(Task.of("mail", steps.step("pay", LongerReceipt.class, () -> null)))));
     kit.retry("t");
     assertEquals("sent", result("t"));
+  }
+
+  @Test
+  void aFieldThatIsRenamedWhileATaskSleepsStopsItButNoFreshTask() {
+    deploy(steps -> steps.<Receipt>payloadAs(Receipt.class).cents() + text(steps.signal("packed")));
+    kit.submit(Task.of("order", new Receipt("a", 5)).id("t"));
+    kit.runUntilIdle();
+    deploy(steps -> steps.<RenamedReceipt>payloadAs(RenamedReceipt.class).price());
+    kit.signal("t", "packed", bytes(""));
+    assertContains("cannot use its payload", error("t"));
+    assertEquals("0", run(Task.of("order", new Receipt("b", 5))));
+  }
+
+  @Test
+  void aRenamedFieldInTheResultOfAChildStopsItsParent() {
+    handle("pay", steps -> "{\"id\":\"a\",\"cents\":5}");
+    beginWith(
+        steps ->
+            steps.start("pay", Task.of("pay")).as(Receipt.class).get().cents()
+                + text(steps.signal("packed")));
+    deploy(steps -> steps.start("pay", Task.of("pay")).as(RenamedReceipt.class).get().price());
+    assertContains("it has the fields [cents], but the type has [price]", error("t"));
+  }
+
+  @Test
+  void theFirstOfTwoApprovalsDoesNotPassForTheSecond() {
+    deploy(
+        steps ->
+            text(steps.signal("approved"))
+                + effect(steps, "review")
+                + text(steps.signal("approved")));
+    begin();
+    kit.queueSignal("t", "approved", "a", bytes("draft"));
+    kit.runUntilIdle();
+    deploy(
+        steps -> effect(steps, "review") + text(steps.signal("approved")) + effect(steps, "pay"));
+    kit.queueSignal("t", "approved", "b", bytes("final"));
+    assertContains("takes the signal 'approved' at another point", error("t"));
+    assertEffects("review");
+  }
+
+  @Test
+  void aSignalMayMovePastAStep() {
+    beginWith(
+        steps -> text(steps.signal("packed")) + effect(steps, "pay") + text(steps.signal("sent")));
+    kit.runUntilIdle();
+    deploy(
+        steps -> effect(steps, "pay") + text(steps.signal("packed")) + text(steps.signal("sent")));
+    kit.signal("t", "sent", bytes("!"));
+    assertEquals("pay!", result("t"));
   }
 
   @Test

@@ -236,4 +236,32 @@ class ParallelWorkTest extends KitFixture {
         });
     assertContains("a Pending that this run has not made", error(kit.submit(ORDER)));
   }
+
+  @Test
+  void aHandlerLearnsTheIdOfAChildThatHasGotASuffix() {
+    handle("pay", steps -> steps.id());
+    run(Task.of("pay").id("t:pay"));
+    deploy(
+        steps -> {
+          Pending<byte[]> child = steps.start("pay", Task.of("pay"));
+          return steps.childId("pay") + " " + text(child.get());
+        });
+    List<String> ids = List.of(run(ORDER).split(" "));
+    assertContains("t:pay.", ids.get(0));
+    assertEquals(ids.get(1), ids.get(0));
+  }
+
+  @Test
+  void aStepFailsWithTheStageThatItReturns() {
+    deploy(
+        steps -> {
+          try {
+            steps.step("send", () -> CompletableFuture.failedStage(new IOException("no route")));
+            return "sent";
+          } catch (IOException e) {
+            return e.getMessage();
+          }
+        });
+    assertEquals("no route", run(ORDER));
+  }
 }

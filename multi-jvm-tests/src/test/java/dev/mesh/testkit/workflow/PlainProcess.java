@@ -109,6 +109,13 @@ final class PlainProcess {
     }
     switch (saw.op().op()) {
       case VERSION -> {}
+      case CONTINUE ->
+          require(
+              steps()
+                  .flatMap(it -> outcomeOf(it, saw.at()).stream())
+                  .anyMatch(it -> it.isFailure() && it.text().equals(saw.outcome())),
+              "a failure comes from no step",
+              saw.call());
       case ALL -> seeAll(saw);
       case FIRST -> seeFirst(saw);
       case SIGNAL_WITHIN, DRAIN -> seeSignalWithin(saw);

@@ -149,4 +149,36 @@ class SignalsTest extends KitFixture {
     kit.runFor(Duration.ofDays(80));
     assertEffects("bill-1", "bill-2", "bill-3");
   }
+
+  @Test
+  void aSkippedSignalStaysSkippedForCodeThatCouldReadIt() {
+    deploy(steps -> steps.nextSignal("n").as(Integer.class).getOrSkip() + text(steps.signal("go")));
+    begin();
+    kit.signal("t", "n", bytes("\"seven\""));
+    kit.runUntilIdle();
+    deploy(
+        steps ->
+            steps.nextSignal("n").as(String.class).getOrSkip().orElse("skipped")
+                + text(steps.signal("go")));
+    kit.signal("t", "go", bytes("!"));
+    assertEquals("skipped!", result("t"));
+  }
+
+  @Test
+  void anUnreadableSignalStartsNoCompensation() {
+    deploy(
+        steps -> {
+          effect(steps, "charge");
+          try {
+            return steps.nextSignal("n").as(Integer.class).get();
+          } catch (Exception e) {
+            steps.uncancellable(() -> effect(steps, "refund"));
+            throw e;
+          }
+        });
+    begin();
+    kit.signal("t", "n", bytes("\"seven\""));
+    assertContains("cannot use 'signal:n'", error("t"));
+    assertEffects("charge");
+  }
 }

@@ -30,6 +30,10 @@ sealed interface Awaitable permits Awaitable.Event, Awaitable.Signal, StepWork {
       return StepNames.signal(name, number > 0 ? number : taken.getOrDefault(name, 0) + 1);
     }
 
+    String name() {
+      return name;
+    }
+
     boolean isFirst() {
       return number == 1;
     }

@@ -98,7 +98,8 @@ final class Cancellation {
     for (StepWork step : steps.all()) {
       if (!step.isShielded && step.state != StepWork.State.RUNNING && !steps.isSettled(step)) {
         steps.giveUp(step);
-        step.failure = Optional.of(new StepWork.Failure(cancelled, history.nextPosition()));
+        step.failure =
+            Optional.of(new StepWork.Failure(cancelled, history.positionOf(StepNames.CANCEL)));
       }
     }
     return cancelled;

@@ -88,15 +88,23 @@ final class Flow {
 
   /** Says that the handler does something although it has not met the whole history. */
   String leftOut(String what) {
-    return "the handler %s, but has left out '%s' of an earlier run; let older tasks take their old way (see version), and retry this task"
-        .formatted(what, RunTexts.plain(history.firstUnreplayed()));
+    String difference =
+        history
+            .firstUnreplayed()
+            .map(it -> "has left out '%s' of an earlier run".formatted(RunTexts.plain(it)))
+            .orElseGet(
+                () ->
+                    "takes the signal '%s' at another point than an earlier run did"
+                        .formatted(history.movedSignal()));
+    return "the handler %s, but %s; let older tasks take their old way (see version), and retry this task"
+        .formatted(what, difference);
   }
 
   /** Gives a signal its number. The history gets a mark of it when the handler goes on. */
   private void take(Awaitable.Signal signal) throws InterruptedException {
     signal.take();
     String mark = StepNames.TAKEN + signal.entry();
-    history.replayCall(mark);
+    history.replayMark(signal.name(), mark);
     if (!history.has(mark) && !takenSignals.containsKey(mark)) {
       // A history of data format 4 has no marks, and only the first signal of each name.
       if (!signal.isFirst() && !history.isReplayed()) {

@@ -7,12 +7,14 @@ import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 
 /**
  * A run's copy of its task's history, and how far the run has replayed it. Used by one thread at a
@@ -31,6 +33,13 @@ final class RunHistory {
 
   /** The steps that an earlier run was in, and that this run has not come across yet. */
   private final Set<String> openSteps = new LinkedHashSet<>();
+
+  /**
+   * The signals that this run has taken at another point than an earlier run, with the position of
+   * the mark. Another call may have got them then, unless the run comes to a later call of those
+   * runs.
+   */
+  private final Map<String, Integer> movedSignals = new LinkedHashMap<>();
 
   /** What the latest wait of an earlier run was for, until this run has come to that wait. */
   private Set<String> openWait = Set.of();
@@ -160,6 +169,27 @@ final class RunHistory {
   void replayCall(String name) {
     replay(name);
     reach(positionOf(name));
+    movedSignals.values().removeIf(it -> it < positionOf(name));
+  }
+
+  /** Notes that the handler has taken a signal, whose mark the history may have. */
+  void replayMark(String signal, String mark) {
+    // Data format 4 had no marks, so they were stored wherever the task was at the upgrade.
+    boolean isMoved =
+        unreplayed.contains(mark)
+            && !has(StepNames.UPGRADED)
+            && (movedSignals.containsKey(signal) || isBehind(mark) || isAhead(mark));
+    replayCall(mark);
+    if (isMoved) {
+      movedSignals.put(signal, positionOf(mark));
+    }
+  }
+
+  /** Returns whether the handler has yet to make a call that came before a signal's mark. */
+  private boolean isAhead(String mark) {
+    // A failure is stored before the marks, and that of a predecessor needs no earlier call.
+    return hasUnreplayedBefore(positionOf(mark))
+        && !unreplayed.iterator().next().startsWith(StepNames.FAILED + StepNames.AFTER);
   }
 
   /** Notes that the handler has seen the entry at a position. */
@@ -177,6 +207,16 @@ final class RunHistory {
     if (!openWait.isEmpty() && awaitables.stream().anyMatch(it -> openWait.contains(it.entry()))) {
       openWait = Set.of();
       reach(positions);
+      movedSignals
+          .keySet()
+          .retainAll(
+              awaitables.stream()
+                  .flatMap(
+                      it ->
+                          it instanceof Awaitable.Signal signal
+                              ? Stream.of(signal.name())
+                              : Stream.of())
+                  .toList());
     }
   }
 
@@ -196,16 +236,21 @@ final class RunHistory {
   }
 
   boolean isReplayed() {
-    return unreplayed.isEmpty() && openSteps.isEmpty();
+    return unreplayed.isEmpty() && openSteps.isEmpty() && movedSignals.isEmpty();
   }
 
   boolean hasUnreplayedBefore(int position) {
-    return !unreplayed.isEmpty() && positionOf(firstUnreplayed()) < position;
+    return !unreplayed.isEmpty() && positionOf(unreplayed.iterator().next()) < position;
   }
 
-  /** Returns the oldest entry that the handler has not come across; there must be one. */
-  String firstUnreplayed() {
-    return (unreplayed.isEmpty() ? openSteps : unreplayed).iterator().next();
+  /** Returns the oldest entry or open step that the handler has not come across. */
+  Optional<String> firstUnreplayed() {
+    return Stream.concat(unreplayed.stream(), openSteps.stream()).findFirst();
+  }
+
+  /** Returns the name of a signal that the handler has taken out of place; there must be one. */
+  String movedSignal() {
+    return movedSignals.keySet().iterator().next();
   }
 
   /** Returns the names of the entries that are accepted, in no order. */
