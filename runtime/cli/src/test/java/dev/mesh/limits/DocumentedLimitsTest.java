@@ -31,7 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dmesh.limits.row=REGEX} tries only the rows whose first cell has a match.
  */
 class DocumentedLimitsTest {
-  private static final List<String> MODULES = List.of("protocols", "runtime/peer", "runtime/cli");
+  private static final List<String> MODULES =
+      List.of("protocols", "runtime/client", "runtime/peer", "runtime/cli");
 
   private final List<Row> rows = Row.readAll();
 
