@@ -30,7 +30,7 @@ import java.util.TreeSet;
  *   <li><b>Removal</b> ({@code membersToRemove}): the core of the majority side removes a cluster
  *       member that was lost for {@code removeAfterMillis}, if nobody on that side hears the member
  *       or nothing has changed for {@code agreementMillis}. A removed peer must replace its actor
- *       system, so a peer that has only just returned to the majority side removes nobody.
+ *       system, so a peer removes nobody just after a pause or its return to the majority side.
  *       Minorities and equal halves remove nobody, so two sides can never remove each other.
  * </ul>
  *
@@ -53,6 +53,12 @@ public final class PartitionJudge {
    * silence.
    */
   static final long RETURN_GRACE_MILLIS = 4_000;
+
+  /**
+   * A longer time between two inputs of an unsettled judge counts as a pause. The judge may wake
+   * before the heartbeats do, and then gets their findings from before the pause.
+   */
+  static final long PAUSE_MILLIS = 1_000;
 
   /**
    * All that the judge knows at one moment.
@@ -240,6 +246,9 @@ public final class PartitionJudge {
   private void observe(Input input) {
     if (isOnMajoritySide()) {
       onMajoritySideAtMillis = input.nowMillis(); // on the majority side until this input
+    }
+    if (!isSettled() && input.nowMillis() - latest.nowMillis() > PAUSE_MILLIS) {
+      noRemovalUntilMillis = input.nowMillis() + RETURN_GRACE_MILLIS;
     }
     boolean registryChanged = !input.registry().equals(latest.registry());
     boolean changed = registryChanged || !input.cluster().equals(latest.cluster());

@@ -313,24 +313,30 @@ class MajorityTest {
   @ParameterizedTest
   @CsvSource({"DEFAULT,3", "DEFAULT,5", "FAST,3", "FAST,4", "FAST,5"})
   void aMajorityKeepsWritingThroughRandomFaults(Times times, int count) {
-    Seeds.run(
-        4 * SEEDS,
-        seed -> {
-          MajoritySimulation mesh = new MajoritySimulation(seed, times.profile(), count, 0);
-          SeededRandom draws = new SeededRandom(seed + 1_000);
-          mesh.setFaults(draws.below(10), draws.below(3));
-          mesh.startAll(10_000);
-          for (int fault = 0; fault < 12; fault++) {
-            injectFault(mesh, draws, count, times.profile().timeoutMillis());
-            mesh.run(draws.between(0, 4 * times.profile().timeoutMillis()));
-          }
-          mesh.setFaults(0, 0);
-          mesh.mend();
-          peers(0, count).forEach(mesh::start);
-          mesh.run(2 * SETTLED + 3 * times.profile().timeoutMillis());
-          mesh.assertOnlyWritable(peers(0, count));
-          return mesh.trace();
-        });
+    Seeds.run(4 * SEEDS, seed -> runRandomFaults(seed, times.profile(), count));
+  }
+
+  /** In these seeds, a peer's pause ends after the removal of a member that is back was due. */
+  @Test
+  void aPeerThatWakesUpRemovesNobodyForOldReports() {
+    Seeds.run(List.of(29L, 417L, 479L), seed -> runRandomFaults(seed, Profile.FAST, 3));
+  }
+
+  private static long runRandomFaults(long seed, Profile profile, int count) {
+    MajoritySimulation mesh = new MajoritySimulation(seed, profile, count, 0);
+    SeededRandom draws = new SeededRandom(seed + 1_000);
+    mesh.setFaults(draws.below(10), draws.below(3));
+    mesh.startAll(10_000);
+    for (int fault = 0; fault < 12; fault++) {
+      injectFault(mesh, draws, count, profile.timeoutMillis());
+      mesh.run(draws.between(0, 4 * profile.timeoutMillis()));
+    }
+    mesh.setFaults(0, 0);
+    mesh.mend();
+    peers(0, count).forEach(mesh::start);
+    mesh.run(2 * SETTLED + 3 * profile.timeoutMillis());
+    mesh.assertOnlyWritable(peers(0, count));
+    return mesh.trace();
   }
 
   private static void injectFault(

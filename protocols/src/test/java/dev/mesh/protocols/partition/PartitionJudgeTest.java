@@ -81,13 +81,41 @@ class PartitionJudgeTest {
     assertEquals(List.of(new Effect.RemoveMembers(peers("c"))), at(1010));
   }
 
+  /** Runs the judge at its usual interval, and checks that it first removes "c" at the end. */
+  private void assertRemovalComesAfter(long fromMillis, long waitMillis) {
+    long end = fromMillis + waitMillis;
+    for (long now = fromMillis; now < end; now += PartitionJudge.INTERVAL_MILLIS) {
+      assertEquals(List.of(), at(now));
+    }
+    assertEquals(List.of(), at(end - 1));
+    assertEquals(List.of(new Effect.RemoveMembers(peers("c"))), at(end));
+  }
+
   @Test
   void waitsForAgreementAgainAfterItsOwnPause() {
+    judge = new PartitionJudge(new PeerId("a"), READ_ONLY_AFTER_MILLIS, 7_500, 0);
     at(1);
     unheard("a", "c");
     at(10);
-    assertEquals(List.of(), at(5000));
-    assertEquals(List.of(new Effect.RemoveMembers(peers("c"))), at(6000));
+    assertRemovalComesAfter(20_000, 7_500);
+  }
+
+  @Test
+  void removesNobodyJustAfterAPauseThatTheHeartbeatsHaveNotReported() {
+    judge = new PartitionJudge(new PeerId("a"), READ_ONLY_AFTER_MILLIS, AGREEMENT_MILLIS, 800);
+    at(1);
+    unheard("a", "c");
+    unheard("b", "c");
+    at(10);
+    assertRemovalComesAfter(11 + PartitionJudge.PAUSE_MILLIS, PartitionJudge.RETURN_GRACE_MILLIS);
+  }
+
+  @Test
+  void takesTheRareInputsOfASettledJudgeForNoPause() {
+    at(1);
+    unheard("a", "c");
+    unheard("b", "c");
+    assertEquals(List.of(new Effect.RemoveMembers(peers("c"))), at(3001));
   }
 
   @Test
@@ -134,9 +162,7 @@ class PartitionJudgeTest {
     at(0);
     unheard("a", "c");
     assertEquals(List.of(new Effect.VerdictChanged(Verdict.WRITABLE)), at(1));
-    assertEquals(List.of(), at(PartitionJudge.RETURN_GRACE_MILLIS - 1));
-    assertEquals(
-        List.of(new Effect.RemoveMembers(peers("c"))), at(PartitionJudge.RETURN_GRACE_MILLIS));
+    assertRemovalComesAfter(1, PartitionJudge.RETURN_GRACE_MILLIS - 1);
   }
 
   @Test
