@@ -122,10 +122,28 @@ final class HistoryChecks {
 
   private void checkChild(String entry, ModelTask child) {
     if (child == null) {
-      require(!history.containsKey(entry) && !failureOf(entry).isEmpty(), entry, "was not refused");
+      boolean isRefused = !history.containsKey(entry) && !failureOf(entry).isEmpty();
+      require(isRefused || showsNamesake(entry), entry, "was not refused");
     } else if (history.containsKey(entry) || !failureOf(entry).isEmpty()) {
       checkOutcome(entry, child.endings, true);
     }
+  }
+
+  /**
+   * Returns whether a refused child shows the result or the retry of an earlier generation's child
+   * with the same id. Release 0.3 has this fault, so a refusal at level 1 must have it, too.
+   */
+  private boolean showsNamesake(String entry) {
+    ModelTask namesake = award.generation.namesakes.get(entry);
+    if (namesake == null) {
+      return false;
+    }
+    return namesake.endings.stream()
+        .anyMatch(
+            it ->
+                history.containsKey(entry)
+                    ? it.status == Status.COMPLETED && it.output.equals(history.get(entry))
+                    : it.status == Status.FAILED && it.until < Long.MAX_VALUE);
   }
 
   private void checkPredecessor(String id, String asked) {

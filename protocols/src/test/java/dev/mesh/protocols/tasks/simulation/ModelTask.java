@@ -48,6 +48,9 @@ final class ModelTask {
 
     final Map<String, ModelTask> children = new HashMap<>();
 
+    /** The children of earlier generations whose ids level 1 has given to refused children. */
+    final Map<String, ModelTask> namesakes = new HashMap<>();
+
     /** At least the size of the handler's entries. */
     int bytes;
 

@@ -160,6 +160,11 @@ final class WorkflowChecks {
         history.timers.put(it.name(), ledger.checks.stamp.steady() + it.millis());
       } else if (command instanceof StepCommand.StartChild it) {
         start(task, it);
+      } else if (command instanceof StepCommand.RefuseChild it && !ledger.isAtLevel2()) {
+        model
+            .find(plainId(task, it))
+            .filter(earlier -> task.equals(earlier.parent))
+            .ifPresent(earlier -> history.namesakes.put(it.name(), earlier));
       }
     }
   }
@@ -176,7 +181,7 @@ final class WorkflowChecks {
     }
     ModelTask child = tasks.accept(found.get().id(), withSiblings(parent, command, found.get()));
     child.askedFor = command.content().readSpec().after().tasks();
-    String wanted = parent.id + command.name().substring(command.name().indexOf(':'));
+    String wanted = plainId(parent, command);
     assertTrue(child.id.startsWith(wanted), () -> child + " is no child of " + parent);
     world.coverage.addIf(!child.id.equals(wanted), Coverage.Situation.CHILD_WITH_SUFFIX);
     child.parent = parent;
@@ -189,6 +194,11 @@ final class WorkflowChecks {
       notification.ifPresent(it -> tasks.accept(id, it.content()));
       assertTrue(model.find(id).isPresent(), () -> child + " has no notification");
     }
+  }
+
+  /** Returns the id that a child has if no other task has that id. */
+  private static String plainId(ModelTask parent, StepCommand command) {
+    return parent.id + command.name().substring(command.name().indexOf(':'));
   }
 
   private static boolean isRefusedSibling(ModelTask parent, String id) {

@@ -126,6 +126,20 @@ class ChildrenTest {
     assertEquals(List.of(), abandoned());
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, false", "1, true", "2, false", "2, true"})
+  void onlyLevel1GivesARefusedChildTheResultOfAnEarlierChild(int level, boolean isDetached) {
+    ledger.level = level;
+    long token = ledger.start("p");
+    ledger.record("p", token, child("a", isDetached));
+    continueAsNew(token);
+    ledger.record("p", ledger.award("p"), new StepCommand.RefuseChild("child:a", "work", "no"));
+
+    ledger.end("p:a", ledger.award("p:a"), Status.COMPLETED);
+
+    assertEquals(level == 1, ledger.row("p").record().steps().has("child:a"));
+  }
+
   @Test
   void aChildHasItsNotificationOrIsRefusedWithAReason() {
     long token = ledger.start("p");
