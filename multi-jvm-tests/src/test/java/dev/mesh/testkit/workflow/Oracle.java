@@ -86,7 +86,14 @@ final class Oracle {
       boolean hasFailed = run.hasEnded(End.FAILED, End.FAILED_FOR_GOOD);
       // A failure has no effect, so it may come from changed code that is not stopped yet.
       List<Event> events = hasFailed && !run.isDeployed ? run.events : actedOn(run);
-      PlainProcess process = new PlainProcess(story, plan, run, signalsTakenBefore(part));
+      PlainProcess process =
+          new PlainProcess(
+              story,
+              plan,
+              run,
+              run.isCleanup && lacksEarlySignals()
+                  ? signalsBeforeCancel()
+                  : signalsTakenBefore(part));
       events.forEach(process::follow);
       if (hasNotes && (hasFailed || run.hasEnded(End.COMPLETED)) && events.equals(run.events)) {
         process.checkNoSignalIsDropped(known.keySet());
@@ -109,6 +116,30 @@ final class Oracle {
       }
     }
     return Map.of();
+  }
+
+  /** A clean-up may lack the signals of a task that was cancelled before it had done anything. */
+  private boolean lacksEarlySignals() {
+    When cancel = story.cancel.orElseThrow();
+    Set<String> early =
+        story.signals.stream()
+            .filter(it -> it.at().isBefore(cancel))
+            .map(it -> it.value())
+            .collect(Collectors.toSet());
+    return story.runs.stream()
+            .allMatch(
+                run ->
+                    run.isCleanup
+                        ? run.all(Saw.class).noneMatch(it -> early.contains(it.outcome()))
+                        : run.confirmed.filter(it -> it.isBefore(cancel)).isEmpty())
+        && story.works.stream()
+            .allMatch(it -> it.run.isCleanup || !it.end.orElseThrow().isBefore(cancel));
+  }
+
+  private Map<String, Integer> signalsBeforeCancel() {
+    return story.signals.stream()
+        .filter(it -> it.at().isBefore(story.cancel.orElseThrow()))
+        .collect(Collectors.toMap(it -> it.name(), any -> 1, Integer::sum));
   }
 
   /** What a run has acted on, every later run that acts sees too. */

@@ -170,7 +170,7 @@ public final class ReportChecks {
   private static void checkName(String name, boolean isOfKind, String kind) {
     require(
         isOfKind && ENTRY.matcher(name).matches(),
-        "'%s' is not the name of %s; see the entries in the manual's histories.md",
+        "'%s' is not the name of %s; see the entries in runtime/docs/histories.md",
         RunTexts.shortenProgress(name),
         kind);
   }
