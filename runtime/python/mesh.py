@@ -2,7 +2,7 @@
 
     worker = mesh.Worker(mesh.Client("http://127.0.0.1:7070"))
 
-    @worker.handle("order")
+    @worker.handle("order", sticky_cancel=True)
     def order(task: mesh.Task) -> str:
         receipt = task.step("charge", charge, task.payload)
         task.signal("approved")
@@ -13,9 +13,9 @@
 Whatever a handler has seen and acted on is stored with its task, and every later run sees the same.
 
 Begin with Client, Worker and Task. _Flow has the rules of a replay, _Steps runs and retries steps,
-and _History talks to the ledger. They write the same entries as the Java package
-dev.mesh.task.replay, so a change of the rules belongs in both. _Freezer and _Thawer copy failures,
-and _LeaseKeeper starts this file as a process that renews leases.
+_Cancellation delivers a cancel, and _Outbox sends what _History adds. They follow docs/histories.md,
+like the Java package dev.mesh.task.replay. _Freezer and _Thawer copy failures, and _LeaseKeeper
+starts this file as a process that renews leases.
 """
 
 from __future__ import annotations
@@ -25,12 +25,14 @@ import ast
 import base64
 import builtins
 import collections
+import concurrent.futures
 import contextlib
 import dataclasses
 import datetime
 import decimal
 import enum
 import fractions
+import functools
 import http.client
 import importlib
 import inspect
@@ -58,7 +60,7 @@ import weakref
 import zoneinfo
 from collections import Counter
 from datetime import timedelta
-from typing import Any, Callable, Generic, Iterable, Iterator, NamedTuple, NoReturn, TypeVar, Union
+from typing import Any, Callable, Coroutine, Generic, Iterable, Iterator, NamedTuple, NoReturn, TypeVar, Union
 
 __all__ = ["Cancelled", "Client", "MeshError", "NotCompleted", "Pending", "PermanentFailure",
            "Task", "Worker", "WrongVersion"]
@@ -67,6 +69,7 @@ T = TypeVar("T")
 Json = dict[str, Any]
 Seconds = Union[float, timedelta]
 Handler = Callable[["Task"], Any]
+Work = Callable[..., Union["concurrent.futures.Future[T]", Coroutine[Any, Any, T], T]]
 
 _log = logging.getLogger("mesh")
 _this_thread = threading.local()
@@ -838,11 +841,12 @@ class Worker:
     lease: 1 second to 1 hour; so long after the worker has died, others get its tasks
     grace: how long stop() waits for running handlers
     lease_process: whether a child process renews the leases while a call holds the interpreter's lock
+    sticky_cancel: the default for all handlers, see handle()
     """
 
     def __init__(self, client: Client | None = None, *, name: str | None = None,
                  concurrency: int = 8, capabilities: Iterable[str] = (), lease: Seconds = 15,
-                 grace: Seconds = 30, lease_process: bool = True) -> None:
+                 grace: Seconds = 30, lease_process: bool = True, sticky_cancel: bool = False) -> None:
         if concurrency < 1:
             raise ValueError(f"the concurrency is {concurrency}; choose 1 or more")
         self.client = client or Client()
@@ -852,7 +856,9 @@ class Worker:
         self._concurrency = concurrency
         self._lease = _seconds(lease)
         self._grace = _seconds(grace)
+        self._sticky_cancel = sticky_cancel
         self._handlers: dict[str, Handler] = {}
+        self._is_sticky: dict[str, bool] = {}
         self._reset()
         _workers.add(self)
 
@@ -866,12 +872,16 @@ class Worker:
         self._stopped = threading.Event()
         self._refusal: MeshError | None = None
 
-    def handle(self, kind: str) -> Callable[[Handler], Handler]:
-        """Registers the decorated function for a kind of tasks. What it returns is the result."""
+    def handle(self, kind: str, *, sticky_cancel: bool | None = None) -> Callable[[Handler], Handler]:
+        """Registers the decorated function for a kind of tasks. What it returns is the result.
+
+        sticky_cancel: whether each new call outside uncancellable() raises Cancelled, and not only the first
+        """
         def register(handler: Handler) -> Handler:
             if self._slots or kind in self._handlers:
                 raise ValueError(f"register one handler for kind '{kind}', before the worker starts")
             self._handlers[kind] = handler
+            self._is_sticky[kind] = self._sticky_cancel if sticky_cancel is None else sticky_cancel
             return handler
         return register
 
@@ -897,7 +907,7 @@ class Worker:
         return self
 
     def stop(self) -> None:
-        """Claims nothing more, and waits for the running handlers and their reports."""
+        """Claims nothing more, waits for the running handlers, and gives back what outlasts the grace."""
         self._stopping.set()
         end = time.monotonic() + self._grace
         for thread in self._slots - {threading.current_thread()}:
@@ -909,10 +919,14 @@ class Worker:
                 thread.join(0.05)
         self._stopped.set()
         self._keeper.stop("the worker has stopped")
-        for thread, run in list(self._runs.items()):
-            if thread is not threading.current_thread() and not run.is_lost:
-                _log.warning("task '%s' still runs; others get it when its lease ends", run.id)
-                run.is_lost = True
+        unfinished = [run for thread, run in list(self._runs.items())
+                      if thread is not threading.current_thread() and not run.is_lost]
+        for run in unfinished:
+            _log.warning("task '%s' still runs, and is left to other workers", run.id)
+            run.is_lost = True
+        for run in unfinished:
+            if not run.give_back():
+                break  # the leases of the others end, too
         if self._refusal:
             raise self._refusal
 
@@ -961,23 +975,27 @@ class Worker:
 
     def _work_on(self, run: _Run) -> list[_Run]:
         """Runs a task and reports its end. Returns the task that the same request has claimed."""
-        runs, keeper, process = self._runs, self._keeper, os.getpid()
+        runs, keeper, kind = self._runs, self._keeper, run.claimed["kind"]
         runs[threading.current_thread()] = run
         try:
             keeper.hold(run)
-            if time.monotonic() - run.renewed_at > self._lease / 2:
+            if self._stopped.is_set() and run.takes_notes:
+                run.is_lost = True  # nothing would renew its lease
+            elif time.monotonic() - run.renewed_at > self._lease / 2:
                 run.renew()  # the answer may have lain unread for longer than its lease
-            end = None if run.is_lost else _Flow(run).execute(self._handlers[run.claimed["kind"]])
+            end = None if run.is_lost else _Flow(run, self._is_sticky[kind]).execute(self._handlers[kind])
             run.has_returned = True
-            return self._report(run, end) if end and os.getpid() == process else []
+            return self._report(run, end) if end else []
         except MeshError as error:
             level = logging.INFO if error.status == 409 else logging.WARNING
             _log.log(level, "the run of task '%s' is dropped: %s", run.id, error)
             if error.status == 409:
                 keeper.explain_loss(run)
+                run.is_lost = True
             return []
         finally:
             keeper.release(run)
+            run.let_go()
             del runs[threading.current_thread()]
 
     def _report(self, run: _Run, end: Json) -> list[_Run]:
@@ -1262,11 +1280,21 @@ class Task:
         cancel = flow.history.entries.get("cancel:")
         self.id: str = cancel.value.decode() if cancel else claimed["id"]
         self.kind: str = claimed["kind"]
-        self.attempt: int = claimed["attempt"]
+        self._attempt: int = claimed["attempt"]
         self.token: int = claimed["token"]  # the fencing token: a later run has a greater one
         self.traceparent: str | None = claimed.get("traceparent")
         self.raw_payload = _bytes_of(claimed, "payload")
         self.payload: Any = _decode(self.raw_payload)
+
+    @property
+    def attempt(self) -> int:
+        """The number of this attempt, from 1."""
+        self._flow.knows_attempt = True
+        return self._attempt
+
+    @attempt.setter
+    def attempt(self, attempt: int) -> None:
+        self._attempt = attempt
 
     @property
     def is_lost(self) -> bool:
@@ -1277,16 +1305,17 @@ class Task:
         """Shows a note with the task. Steps may call this, too."""
         self._flow.run.renew(note)
 
-    def step(self, name: str, work: Callable[..., T], *args: Any, retries: int = 0,
+    def step(self, name: str, work: Work[T], *args: Any, retries: int = 0,
              backoff: tuple[Seconds, Seconds] = (0.2, 30)) -> T:
         """Returns work(*args) as JSON keeps it. A step that has finished does not run again.
 
+        work: may return a concurrent.futures.Future or a coroutine, which the step waits for
         retries: how often the work is repeated after a failure, without using the task's retries
         backoff: the pause before the first retry, and the longest one; each retry doubles it
         """
         return self.start(name, work, *args, retries=retries, backoff=backoff).get()
 
-    def start(self, name: str, work: Callable[..., T], *args: Any, retries: int = 0,
+    def start(self, name: str, work: Work[T], *args: Any, retries: int = 0,
               backoff: tuple[Seconds, Seconds] = (0.2, 30)) -> Pending[T]:
         """Starts a step, which runs beside others from the handler's next wait on."""
         with self._flow.call() as flow:
@@ -1296,6 +1325,7 @@ class Task:
             if not (0 <= retries <= 1000 and 0 <= first <= longest):
                 raise flow.run.refuse(f"step '{name}' has {retries} retries and the back-off"
                                       f" {backoff}; choose 0 to 1,000, and the shorter pause first")
+            flow.cancels.check_may_start()
             step = _Step(flow, flow.unique("", name), lambda: work(*args), retries, (first, longest))
             flow.steps.add(step)
             return step
@@ -1313,10 +1343,15 @@ class Task:
             task = {**fields, "kind": kind, **_field("payload", data)}
             return flow.start_child(entry, task, detached, len(data))
 
+    def child_id(self, name: str) -> str:
+        """Returns the id of a child that was started. It is ID:name, unless another task has that id."""
+        with self._flow.call() as flow:
+            return flow.child_id(name)
+
     def sleep(self, span: Seconds) -> None:
         """Waits without a thread or a slot. Sleeps are known by their order."""
         with self._flow.call() as flow:
-            flow.get(flow.start_timer(flow.next("sleep:"), span))
+            flow.sleep(span)
 
     def timer(self, name: str, span: Seconds) -> Pending[None]:
         """Starts a timer, for example as a time-out in first()."""
@@ -1325,12 +1360,10 @@ class Task:
 
     def signal(self, name: str, timeout: Seconds | None = None) -> Any:
         """Waits for the next signal of a name. After a TimeoutError, a late one is left for later."""
-        pending = self.next_signal(name)
         with self._flow.call() as flow:
-            if timeout is not None:
-                timer = flow.start_timer(flow.next(f"timer:{name}:"), timeout)
-                if flow.first(flow.next(f"first:{name}:"), [pending, timer]) is timer:
-                    raise TimeoutError(f"the signal '{name}' has not come in time")
+            pending = _Signal(flow, flow.checked(name))
+            if timeout is not None and not flow.comes_in_time(pending, timeout):
+                raise TimeoutError(f"the signal '{name}' has not come in time")
             return flow.get(pending)
 
     def next_signal(self, name: str) -> Pending[Any]:
@@ -1345,7 +1378,7 @@ class Task:
             if entry not in flow.history and "ended:" + entry not in flow.history:
                 raise flow.run.refuse(f"the handler asks for the result of task '{task_id}', which"
                                       " its task has not waited for; name it in 'after'")
-            flow.history.replay(entry)
+            flow.history.meet(entry)
             return flow.get(Pending(flow, entry))
 
     def all(self, pending: Iterable[Pending[T]]) -> list[T]:
@@ -1366,11 +1399,14 @@ class Task:
     @contextlib.contextmanager
     def uncancellable(self) -> Iterator[None]:
         """Holds Cancelled back until after the `with` block. Children started in it are detached."""
-        self._flow.shields += 1
+        flow = self._flow
+        if flow.unhandled and flow.history.is_replayed():  # other code may succeed, so nothing is compensated
+            raise flow.run.wrong_version(_text_of(flow.unhandled))
+        flow.cancels.shields += 1
         try:
             yield
         finally:
-            self._flow.shields -= 1
+            flow.cancels.shields -= 1
 
     def publish(self, state: Any) -> None:
         """Sets the "state" that readers of the task see from the next step or wait on."""
@@ -1380,7 +1416,7 @@ class Task:
     def version(self, name: str) -> bool:
         """Returns False for a task that older code has taken beyond this point, and else True."""
         with self._flow.call() as flow:
-            return flow.version(flow.unique("version:", name))
+            return flow.version("version:" + flow.checked(name))
 
     def continue_as_new(self, payload: Any = None) -> NoReturn:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
@@ -1402,12 +1438,19 @@ class _Run:
         self.claimed = claimed
         self.id: str = claimed["id"]
         self.token: int = claimed["token"]
+        self.takes_notes = bool(claimed.get("notes"))
         self.end: Json | None = None
         self.has_returned = False
+        self.has_run_step = False
+        self.is_begun_stored = False  # whether the mesh knows that the handler uses steps
         self.renewed_at = asked_at  # the lease has begun no earlier
         self.renewal_error: MeshError | None = None
         self._keeper = keeper
         self._is_lost = False
+        self._process = os.getpid()
+        self._lock = threading.Lock()
+        self._users = 1  # the handler, and each parallel step that works
+        self._is_given_back = False
 
     @property
     def is_lost(self) -> bool:
@@ -1420,6 +1463,13 @@ class _Run:
             self._keeper.release(self)
             if not self.has_returned:  # or else its own report may have ended the run
                 self._keeper.explain_loss(self)
+
+    def is_forked(self) -> bool:
+        return os.getpid() != self._process
+
+    def has_unknown_step(self) -> bool:
+        """Returns whether a step may have had an effect that the mesh knows nothing about."""
+        return self.has_run_step and not self.is_begun_stored
 
     def renew(self, note: str | None = None) -> None:
         asked_at = time.monotonic()
@@ -1435,6 +1485,68 @@ class _Run:
         else:
             self.renewed_at, self.renewal_error = asked_at, None
             self._keeper.note_renewal(self)
+
+    def ask(self, method: str, query: str = "", body: Json | None = None) -> Any:
+        """Writes or reads the history. Raises MeshError only for an invalid request."""
+        try:
+            return self.client.request(method, _path(self.id, "steps") + query, body)
+        except MeshError as error:
+            if error.status in (400, 413):
+                raise
+            if error.status != 409:
+                _log.warning("the run of task '%s' is dropped: %s", self.id, error)
+            self.is_lost = True
+            raise _Left() from error
+
+    # -- threads
+
+    def spawn(self, work: Callable[[], None]) -> None:
+        """Does the work of a step on another thread. Raises RuntimeError if there is none."""
+        def use() -> None:
+            try:
+                work()
+            finally:
+                self.let_go()
+
+        with self._lock:
+            threading.Thread(target=use, name="mesh-step", daemon=True).start()
+            self._users += 1
+
+    def later(self, seconds: float, action: Callable[[], None]) -> None:
+        timer = threading.Timer(seconds, action)
+        timer.daemon = True
+        with contextlib.suppress(RuntimeError):  # without a thread, the handler's next call does the same
+            timer.start()
+
+    def let_go(self) -> None:
+        """Notes that the handler or a parallel step has ended. The last one gives a lost run back."""
+        if self.is_forked():
+            return
+        with self._lock:
+            self._users -= 1
+            is_last = self._users == 0
+        if is_last and self.is_lost:
+            self.give_back()
+
+    def give_back(self) -> bool:
+        """Lets the task go to another worker, or clean up. Returns False if no peer has answered."""
+        with self._lock:
+            was_given_back, self._is_given_back = self._is_given_back, True
+        reports: dict[str, Json] = {}
+        if self.has_unknown_step():  # even a refused report tells a cancelled task to clean up
+            reports["steps"] = {"steps": [_BEGUN.body]}
+        if self.takes_notes:
+            reports["return"] = {}
+        for route, body in () if was_given_back else reports.items():
+            try:
+                self.client.request("POST", _path(self.id, route), {"token": self.token, **body}, timeout=2, patience=0)
+            except MeshError as error:
+                _log.debug("task '%s' goes back when its lease ends: %s", self.id, error)
+                if error.is_passing:
+                    return False
+        return True
+
+    # -- the end
 
     def check_goes_on(self) -> None:
         if self.is_lost or self.end:
@@ -1455,40 +1567,200 @@ class _Run:
         return _Left()
 
 
+class _Request(NamedTuple):
+    entry: str
+    body: Json
+    size: int
+
+
+def _request(entry: str, body: Json, value_bytes: int = 0) -> _Request:
+    return _Request(entry, body, value_bytes + 800)  # the most that the mesh adds to the size of a value
+
+
+def _storing(name: str, value: bytes = b"") -> _Request:
+    return _request(name, {"name": name, **_field("value", value)}, len(value))
+
+
+def _shows_steps(entry: str) -> bool:
+    """Returns whether an entry tells the mesh that the handler uses steps."""
+    return entry == "begun:" or bool(_BY_HANDLER.match(entry))
+
+
+_BY_HANDLER = re.compile(r"[^:]+$|(failed|unseen|taken|first|version|cancelled|start):")
+_OF_A_CALL = re.compile(r"(taken|first|version|cancelled):|start:(?!retry:)")
+_TIMERS = ("sleep:", "timer:", "retry:")
+_BEGUN = _storing("begun:")
+
+
+class _Outbox:
+    """The requests of a run that the mesh does not have yet. Thread-safe.
+
+    Requests wait for the handler's next wait or step, and keep their order. Results of steps overtake
+    them and leave by themselves, because the handler may compute for long before its next call.
+    """
+
+    BATCH_BYTES = 128 * 1024
+    RESULT_LINGER = 0.001  # a quick next call shares the commit of a result
+    START_LINGER = 0.01  # a first step that ends sooner needs no report of its start
+
+    def __init__(self, run: _Run) -> None:
+        self._run = run
+        self._lock = threading.Lock()
+        self._sending = threading.Lock()  # one report is under way at a time
+        self._results: list[_Request] = []
+        self._others: list[_Request] = []
+        self._start: list[_Request] = []  # says that the very first steps have begun
+        self._bytes = 0
+        self._batches = 0
+        self._is_closed = False
+
+    def add(self, request: _Request) -> None:
+        if self._bytes + request.size > self.BATCH_BYTES:
+            self.flush()
+        with self._lock:
+            self._others.append(request)
+            self._bytes += request.size
+
+    def add_result(self, step: str, value: bytes) -> None:
+        request = _storing(step, value)
+        with self._lock:
+            if self._is_closed:
+                return
+            self._results.append(request)
+            self._bytes += request.size
+            batches, is_first = self._batches, len(self._results) == 1
+        if is_first:  # later results leave with this one, or right after it
+            self._linger(self.RESULT_LINGER, lambda: self._batches == batches)
+
+    def add_start(self, requests: list[_Request]) -> None:
+        self._start = requests
+        self._linger(self.START_LINGER, lambda: bool(self._start))
+
+    def withdraw(self, entry: str) -> bool:
+        """Takes a request back, and returns False if it has left already."""
+        with self._lock:
+            found = next((it for it in self._others if it.entry == entry), None)
+            if found:
+                self._others.remove(found)
+                self._bytes -= found.size
+            return found is not None
+
+    def flush(self) -> None:
+        """Returns when the mesh has all requests."""
+        with self._sending:
+            try:
+                self._send(is_flush=True)
+            except MeshError as error:
+                with self._lock:
+                    self._others = list(itertools.takewhile(lambda it: "task" not in it.body, self._others))
+                    self._bytes = 0
+                raise self._run.refuse(str(error)) from error
+
+    def _linger(self, seconds: float, is_due: Callable[[], bool]) -> None:
+        def send() -> None:
+            if is_due():
+                # After a failure the requests stay here, so the handler's next call meets it, too.
+                with self._sending, contextlib.suppress(MeshError, _Left):
+                    if is_due() and not self._is_closed:
+                        self._send(is_flush=False)
+
+        self._run.later(seconds, send)
+
+    def _send(self, is_flush: bool) -> None:
+        run = self._run
+        while batch := self._next_batch(is_flush):
+            if run.is_lost:
+                raise _Left()
+            run.ask("POST", body={"token": run.token, "steps": [it.body for it in batch]})
+            run.is_begun_stored = run.is_begun_stored or any(_shows_steps(it.entry) for it in batch)
+            sent = {id(it) for it in batch}
+            with self._lock:
+                if run.is_begun_stored or run.takes_notes:
+                    self._start = []
+                self._results = [it for it in self._results if id(it) not in sent]
+                self._others = [it for it in self._others if id(it) not in sent]
+                self._bytes = sum(it.size for it in self._results + self._others)
+
+    def _next_batch(self, is_flush: bool) -> list[_Request]:
+        with self._lock:
+            batch: list[_Request] = []
+            size = 0
+            for request in self._results + (self._others if is_flush else []):
+                size += request.size
+                if batch and size > self.BATCH_BYTES:
+                    break
+                batch.append(request)
+            takes_notes = self._run.takes_notes
+            if not is_flush or (takes_notes and batch and all(it.entry != "note:" for it in batch)):
+                batch = self._start + batch
+            if batch and not is_flush and takes_notes and not self._start:
+                batch.append(_storing("note:working"))
+            self._batches += bool(batch)
+            return batch
+
+    def close(self) -> None:
+        """Lets nothing leave by itself any more, and waits for the report that is under way."""
+        with self._sending, self._lock:
+            self._is_closed = True
+
+    def make_room_for(self, end: Json) -> None:
+        """Sends the requests unless they fit into one report with the end of the run."""
+        if self._bytes + len(json.dumps(end)) > 2 * self.BATCH_BYTES:
+            self.flush()
+
+    def rest(self) -> list[Json]:
+        """Returns the requests that go with the end of the run."""
+        rest = self._results + self._others
+        if self._run.has_unknown_step() and not any(_shows_steps(it.entry) for it in rest):
+            rest.insert(0, _BEGUN)
+        return [it.body for it in rest]
+
+
 class _Entry(NamedTuple):
     position: int
     value: bytes
 
 
 class _History:
-    """A run's copy of its task's history, with the requests that the ledger does not have yet."""
-
-    BATCH_BYTES = 128 * 1024
-    REQUEST_BYTES = 800  # the most that the mesh adds to the size of a request's value
-    BY_HANDLER = re.compile(r"[^:]+$|(failed|unseen|taken|first|version|cancelled|begun|start):")
-    BY_LEDGER_FOR_HANDLER = ("sleep:", "timer:", "retry:", "run:", "child:")
+    """A run's copy of its task's history, and how far the run has replayed it."""
 
     def __init__(self, run: _Run) -> None:
         self.run = run
+        self.outbox = _Outbox(run)
         self.entries: dict[str, _Entry] = {}
-        self.unreplayed: dict[str, None] = {}  # what this run has yet to come across, oldest first
         self.positions = itertools.count()
-        self.has_begun = False
+        self.unreplayed: dict[str, None] = {}  # what this run has yet to meet, oldest first
+        self.open_steps: dict[str, None] = {}  # the same for the steps that an earlier run was in
+        self.wait_ahead: set[str] = set()
+        self.awaited: list[str] = []  # by the latest wait, unless the history shows a later call
+        self.last_call = ""
         self.state: bytes | None = None
-        self.unsent: list[Json] = []
-        self._unsent_bytes = 0
+        self._reached = -1
         self._read = 0
 
     def __contains__(self, name: str) -> bool:
         return name in self.entries
 
+    def position(self, name: str) -> int:
+        """Returns the position of an entry; -1 if there is none."""
+        return self.entries[name].position if name in self.entries else -1
+
+    def text(self, name: str) -> str:
+        return self.entries[name].value.decode(errors="replace") if name in self.entries else ""
+
+    # -- reading
+
     def load(self) -> None:
         self._read_on(self.run.claimed)
         for name in self.entries:
-            if self.BY_HANDLER.match(name) or name.startswith(self.BY_LEDGER_FOR_HANDLER):
-                self.has_begun = True
+            if _BY_HANDLER.match(name) or name.startswith((*_TIMERS, "run:", "child:")):
                 self.unreplayed[name] = None
-        self.replay("begun:")
+        self.run.is_begun_stored = any(map(_shows_steps, self.entries))
+        for word in self.text("note:").split():
+            if word.startswith("start:"):
+                self.open_steps[word.removeprefix("start:")] = None
+            elif not word.startswith("first:"):
+                self.wait_ahead.add(word)
 
     def refresh(self) -> None:
         """Reads the events that have happened during this run."""
@@ -1497,66 +1769,83 @@ class _History:
     def _read_on(self, page: Json) -> None:
         while True:
             for step in page.get("steps", ()):
-                if step["name"] not in self or step["name"].startswith("ended:"):
-                    self.entries[step["name"]] = _Entry(next(self.positions), _bytes_of(step, "value"))
+                name = step["name"]
+                if name not in self or name.startswith("ended:") or name == "retried:":
+                    self.entries[name] = _Entry(next(self.positions), _bytes_of(step, "value"))
+                elif name.startswith("start:"):
+                    self.entries[name] = _Entry(self.position(name), _bytes_of(step, "value"))
                 self._read += 1
             if not page.get("moreSteps"):
                 return
-            page = self._ask("GET", f"?token={self.run.token}&from={self._read}")
-
-    def _ask(self, method: str, query: str = "", body: Json | None = None) -> Any:
-        try:
-            return self.run.client.request(method, _path(self.run.id, "steps") + query, body)
-        except MeshError as error:
-            if error.status in (400, 413):
-                self.unsent, self._unsent_bytes, self.state = _before_children(self.unsent), 0, None
+            try:
+                page = self.run.ask("GET", f"?token={self.run.token}&from={self._read}")
+            except MeshError as error:
                 raise self.run.refuse(str(error)) from error
-            if error.status != 409:
-                _log.warning("the run of task '%s' is dropped: %s", self.run.id, error)
-            self.run.is_lost = True
-            raise _Left() from error
 
-    def replay(self, name: str) -> None:
+    # -- replaying
+
+    def is_replayed(self) -> bool:
+        return not self.unreplayed and not self.open_steps
+
+    def left_out(self, what: str) -> str:
+        """Says that the handler does something although the history is not replayed."""
+        missing = next(iter(self.unreplayed or self.open_steps)).removeprefix("start:")
+        return f"the handler {what}, but has left out '{missing}' of an earlier run; {_OLD_WAY}"
+
+    def meet(self, name: str) -> None:
         """Notes that the handler has come across the entries of a step, a timer or a child."""
         for entry in (name, "start:" + name, "failed:" + name):
             self.unreplayed.pop(entry, None)
+        self.open_steps.pop(name, None)
+
+    def meet_call(self, name: str) -> None:
+        self.meet(name)
+        self.reach(self.position(name))
+
+    def meet_wait(self, awaited: list[Pending[Any]]) -> None:
+        if self.wait_ahead and any(it._entry() in self.wait_ahead for it in awaited):
+            self.wait_ahead.clear()
+            self.reach(next(self.positions))
+
+    def reach(self, position: int) -> None:
+        self._reached = max(self._reached, position)
+
+    def is_behind(self, name: str) -> bool:
+        """Returns whether the handler has seen something that happened after an entry was stored."""
+        return name in self and self.position(name) < self._reached
+
+    # -- writing
 
     def store(self, name: str, value: bytes = b"") -> None:
-        self._add(name, value, {"name": name, **_field("value", value)}, len(value))
+        self._add(_storing(name, value), value)
 
-    def start(self, name: str, request: Json, size: int = 0) -> None:
+    def start(self, name: str, fields: Json, size: int = 0) -> None:
         """Starts a timer or a child."""
-        self._add("start:" + name, b"", {"name": name, **request}, size)
+        self._add(_request("start:" + name, {"name": name, **fields}, size), b"")
 
-    def _add(self, entry: str, value: bytes, request: Json, size: int) -> None:
-        if self._unsent_bytes + size + self.REQUEST_BYTES > self.BATCH_BYTES:
-            self._send()
-        self.entries[entry] = _Entry(next(self.positions), value)
-        self.has_begun = self.has_begun or entry != "state:"
-        self.unsent.append(request)
-        self._unsent_bytes += size + self.REQUEST_BYTES
+    def _add(self, request: _Request, value: bytes) -> None:
+        self.outbox.add(request)
+        self.entries[request.entry] = _Entry(next(self.positions), value)
+        if _OF_A_CALL.match(request.entry):
+            self.last_call, self.awaited = request.entry, []
+
+    def note_of(self, working: Iterable[_Step]) -> _Request:
+        words = [*("start:" + it.name for it in working), *self.awaited]
+        return _storing("note:", " ".join(words).encode())
+
+    def note(self, working: Iterable[_Step]) -> None:
+        if self.run.takes_notes:
+            self.outbox.add(self.note_of(working))
 
     def flush(self) -> None:
-        """Returns when the ledger has all requests."""
-        self._add_state()
-        self._send()
+        """Returns when the mesh has all requests."""
+        self.add_state()
+        self.outbox.flush()
 
-    def make_room_for(self, end: Json) -> None:
-        """Sends the requests unless they fit into one report with the end of the run."""
-        self._add_state()
-        if self._unsent_bytes + len(json.dumps(end)) > 2 * self.BATCH_BYTES:
-            self._send()
-
-    def _add_state(self) -> None:
+    def add_state(self) -> None:
         """Adds the latest state, but none that a replay has only passed through."""
-        stored = self.entries.get("state:")
-        if self.state and not self.unreplayed and (not stored or stored.value != self.state):
+        if self.state and self.is_replayed() and self.text("state:").encode() != self.state:
             self.store("state:", self.state)
-
-    def _send(self) -> None:
-        if self.unsent:
-            self._ask("POST", body={"token": self.run.token, "steps": self.unsent})
-            self.unsent, self._unsent_bytes = [], 0
 
 
 class _Failure(NamedTuple):
@@ -1575,10 +1864,11 @@ class _Step(Pending[Any]):
         self.work = work
         self.retries = retries
         self.backoff = backoff
-        self.is_shielded = flow.shields > 0
-        self.is_wanted = True  # false once it has lost in first(), until it is awaited again
+        self.is_shielded = flow.cancels.shields > 0
+        self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
         self.is_seen = False
         self.retried = 0
+        self.forgiven = 0  # the retries before the latest manual retry, which no longer count
         self.unseen = 0  # the number of its entries "unseen:"
         self.failure: _Failure | None = None
 
@@ -1589,8 +1879,25 @@ class _Step(Pending[Any]):
         return f"unseen:{self.name}:{self.unseen + later}"
 
 
+def _value_of(returned: Any) -> Any:
+    """Returns what the work of a step has returned, or the value of that future or coroutine."""
+    if isinstance(returned, concurrent.futures.Future):
+        return _value_of(returned.result())
+    if not inspect.iscoroutine(returned):
+        return returned
+    import asyncio  # slow to import, and most workers never need it
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        pass
+    else:  # the handler's own loop stands still during a step
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            return pool.submit(_value_of, returned).result()
+    return _value_of(asyncio.run(returned))
+
+
 class _Steps:
-    """Runs and retries the steps of one run. Other threads only do work; they write no entries."""
+    """Runs and retries the steps of one run. Other threads only do work, and hand in its results."""
 
     MAX_PARALLEL = 32
 
@@ -1598,20 +1905,23 @@ class _Steps:
         self.run = run
         self.history = history
         self.all: list[_Step] = []
-        self.waiting: dict[_Step, None] = {}  # for a thread, or for the timer of a retry
-        self.running: set[_Step] = set()
-        self._done: queue.SimpleQueue[tuple[_Step, bytes | BaseException, bool]] = queue.SimpleQueue()
+        self.running: dict[_Step, None] = {}
+        self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
+        self._queued: dict[_Step, None] = {}
+        self._failed: list[_Step] = []  # whose failure is in no entry
+        self._done: queue.SimpleQueue[tuple[_Step, bytes | BaseException]] = queue.SimpleQueue()
 
     def add(self, step: _Step) -> None:
         history = self.history
         self.all.append(step)
-        history.replay(step.name)
-        while "start:" + step.retry_timer(1) in history:
+        history.meet(step.name)
+        while (start := "start:" + step.retry_timer(1)) in history:
             step.retried += 1
-            history.replay(step.retry_timer())
+            step.forgiven += history.position(start) < history.position("retried:")
+            history.meet(step.retry_timer())
         while step.unseen_entry(1) in history:
             step.unseen += 1
-            history.replay(step.unseen_entry())
+            history.meet(step.unseen_entry())
         if unseen := self._unseen_failure(step):
             step.failure = _Failure(unseen.position, self.thaw(step.name, unseen.value), unseen.value)
         self.want(step)
@@ -1632,6 +1942,14 @@ class _Steps:
         entry = self.history.entries.get(step.unseen_entry())
         return entry if entry and entry.value and not self.is_settled(step) else None
 
+    def store_unseen_failures(self) -> None:
+        """Stores the failures that the handler has not got, so that no wait lets their steps run again."""
+        for step in self._failed:
+            if not step.is_seen and step.failure and not isinstance(step.failure.error, Cancelled):
+                step.unseen += 1
+                self.history.store(step.unseen_entry(), step.failure.frozen)
+        self._failed.clear()
+
     def drop_unseen_failures(self) -> None:
         """Lets the next attempt run each step again whose failure the handler has not acted on."""
         for step in self.all:
@@ -1641,53 +1959,55 @@ class _Steps:
 
     def want(self, step: _Step) -> None:
         step.is_wanted = True
-        if step not in self.running and not step.failure and not self.is_settled(step):
-            self.waiting[step] = None
+        self._enqueue(step)
+
+    def _enqueue(self, step: _Step) -> None:
+        if not (step in self.running or step in self.paused or step.failure or self.is_settled(step)):
+            is_due = step.retried == 0 or step.retry_timer() in self.history
+            (self._queued if is_due else self.paused)[step] = None
 
     def give_up(self, step: _Step) -> None:
-        """Keeps a step from starting again. If it runs now, it goes on."""
+        """Keeps a step that does not work now from starting."""
         step.is_wanted = False
-        self.waiting.pop(step, None)
+        self._queued.pop(step, None)
+        self.paused.pop(step, None)
 
-    def _is_paused(self, step: _Step) -> bool:
-        return step.retried > 0 and step.retry_timer() not in self.history
-
-    def retry_timers(self) -> list[str]:
-        return [it.retry_timer() for it in self.waiting if self._is_paused(it)]
-
-    def start_due(self, may_start: Callable[[_Step], bool], awaited: list[Pending[Any]]) -> None:
-        ready = (it for it in self.waiting if not self._is_paused(it) and may_start(it))
-        due = list(itertools.islice(ready, self.MAX_PARALLEL - len(self.running)))
-        if not due:
-            return
-        if not self.history.has_begun:
-            self.history.store("begun:")  # from now on, a cancel starts a clean-up
-        self.history.flush()
-        self.run.check_goes_on()
+    def take_due(self, may_start: Callable[[_Step], bool]) -> list[_Step]:
+        for step in [it for it in self.paused if it.retry_timer() in self.history]:
+            del self.paused[step]
+            self._enqueue(step)
+        due = list(itertools.islice(filter(may_start, self._queued), self.MAX_PARALLEL - len(self.running)))
         for step in due:
-            del self.waiting[step]
-            self.running.add(step)
-        if len(self.running) == 1 and awaited == due and not self.retry_timers():
-            self._attempt(due[0], False)
+            del self._queued[step]
+            self.running[step] = None
+        return due
+
+    def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
+        self.history.flush()
+        self.run.has_run_step = True
+        self.run.check_goes_on()
+        if len(self.running) == 1 and not self.paused and awaited == due:
+            self._attempt(due[0])
             return
         for step in due:
             try:
-                threading.Thread(target=self._attempt, args=(step, True), daemon=True).start()
+                self.run.spawn(functools.partial(self._attempt, step))
             except RuntimeError as error:  # no failure of the step, so the handler must not catch it
                 raise self.run.leave({"error": f"step '{step.name}' has no thread: {error}"}) from None
 
-    def _attempt(self, step: _Step, is_parallel: bool) -> None:
+    def _attempt(self, step: _Step) -> None:
         outcome: bytes | BaseException
         try:
-            result = step.work()
+            result = _value_of(step.work())
             try:
-                what = f"step '{step.name}' has run, but its result"
-                outcome = _checked(what, result, _dump, _MAX_VALUE_BYTES)
+                outcome = _checked(f"step '{step.name}' has run, but its result", result, _dump, _MAX_VALUE_BYTES)
             except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
                 outcome = self.run.refuse(str(error))
+            else:
+                self.history.outbox.add_result(step.name, outcome)
         except BaseException as error:
             outcome = error
-        self._done.put((step, outcome, is_parallel))
+        self._done.put((step, outcome))
 
     def await_work(self, poll: float | None) -> None:
         """Records the ends of steps. With `poll`, waits only so long, and reads events first."""
@@ -1699,39 +2019,34 @@ class _Steps:
             end = None
         if poll:
             self.history.refresh()  # events during a step come before that step's end
-        while end:
+        if end:
             self._record(*end)
-            end = None if self._done.empty() else self._done.get()
+        while not self._done.empty():
+            self._record(*self._done.get())
 
     def drain(self) -> None:
         """Records the ends of all wanted steps that work now, so that a retry finds them."""
         while any(it.is_wanted for it in self.running):
             self.await_work(None)
 
-    def _record(self, step: _Step, outcome: bytes | BaseException, is_parallel: bool) -> None:
-        self.running.remove(step)
+    def _record(self, step: _Step, outcome: bytes | BaseException) -> None:
+        del self.running[step]
+        history, used = self.history, step.retried - step.forgiven
         if isinstance(outcome, bytes):
-            self.history.store(step.name, outcome)
+            history.entries.setdefault(step.name, _Entry(next(history.positions), outcome))
         elif not isinstance(outcome, Exception):
             raise self.run.leave({"error": _describe(outcome)})
-        elif step.retried < step.retries and not isinstance(outcome, (PermanentFailure, WrongVersion)):
-            pause = min(step.backoff[0] * 2 ** min(step.retried, 31), step.backoff[1])
+        elif used < step.retries and not isinstance(outcome, (PermanentFailure, WrongVersion)):
+            pause = min(step.backoff[0] * 2 ** min(used, 31), step.backoff[1])
             note = ascii(f"{step.name}: {_describe(outcome)}")[1:-1][:200]
             step.retried += 1
-            self.history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
-            if step.is_wanted:
-                self.want(step)
-        else:
-            self._fail(step, outcome, is_parallel)
-
-    def _fail(self, step: _Step, error: Exception, is_parallel: bool) -> None:
-        # The first run gets a copy, too, so that it cannot act on more than later runs see.
-        frozen = _freeze(error)
-        copy = _thaw(frozen).with_traceback(error.__traceback__)
-        step.failure = _Failure(next(self.history.positions), copy, frozen)
-        if is_parallel:  # the handler may first wait for others, and must not repeat the step
-            step.unseen += 1
-            self.history.store(step.unseen_entry(), frozen)
+            history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
+            self._enqueue(step)
+        else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
+            frozen = _freeze(outcome)
+            copy = _thaw(frozen).with_traceback(outcome.__traceback__)
+            step.failure = _Failure(next(history.positions), copy, frozen)
+            self._failed.append(step)
 
 
 def _checked(what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: int) -> bytes:
@@ -1746,6 +2061,70 @@ def _checked(what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: i
     return data
 
 
+class _Cancellation:
+    """Decides which calls of a clean-up raise Cancelled.
+
+    The first new call outside uncancellable() does. If the cancel is sticky, so does each later one.
+    The history keeps both decisions.
+    """
+
+    MESSAGE = "the task was cancelled, or has expired"
+
+    def __init__(self, history: _History, steps: _Steps, wants_sticky: bool) -> None:
+        self.shields = 0  # the depth of the blocks that a cancel must not skip
+        self.known: set[Pending[Any]] = set()  # the outcomes that the handler has got
+        self._history = history
+        self._steps = steps
+        self._wants_sticky = wants_sticky
+        self._is_seen = False
+
+    def is_pending(self) -> bool:
+        return not self._is_seen and "cancel:" in self._history
+
+    def is_due(self) -> bool:
+        return self.shields == 0 and self.is_pending()
+
+    def is_sticking(self) -> bool:
+        return self._is_seen and "cancelled:sticky" in self._history
+
+    def deliver(self, call: str) -> None:
+        """Raises the cancel from a new call, if it is due."""
+        if self.is_due():
+            self._history.store("cancelled:", call.encode())
+            if self._wants_sticky:
+                self._history.store("cancelled:sticky")
+            raise self.cancel()
+
+    def replay(self, call: str) -> None:
+        """Raises the cancel if an earlier run has got it from this call."""
+        if self.is_due() and self._history.text("cancelled:") == call:
+            self._history.meet_call("cancelled:")
+            self._history.meet_call("cancelled:sticky")
+            raise self.cancel()
+
+    def cancel(self) -> Cancelled:
+        """Ends the steps that were started before the cancel, and returns the exception."""
+        self._is_seen = True
+        cancelled = Cancelled(self.MESSAGE)
+        for step in self._steps.all:
+            if not (step.is_shielded or step in self._steps.running or self._steps.is_settled(step)):
+                self._steps.give_up(step)
+                step.failure = _Failure(next(self._history.positions), cancelled, b"")
+        return cancelled
+
+    def check_may_start(self) -> None:
+        if self.shields == 0 and self.is_sticking():
+            raise Cancelled(self.MESSAGE)
+
+    def check_may_await(self, pending: Pending[Any]) -> None:
+        """Lets a sticky clean-up ask only for outcomes from before the cancel, such as a booking."""
+        if self.is_sticking() and pending not in self.known:
+            position = self._history.position
+            if isinstance(pending, _Signal) or not any(
+                    0 <= position(it + pending._entry()) < position("cancel:") for it in ("", "failed:", "ended:")):
+                self.check_may_start()
+
+
 class _Flow:
     """The law of a history: a handler sees what it has seen before, and does something new only when
     it has come across everything that it has done before.
@@ -1754,37 +2133,47 @@ class _Flow:
     outcome is there, or ends the run for a wait. A `call` names a call in the same way in every run.
     """
 
-    def __init__(self, run: _Run) -> None:
+    MAX_KEPT_PAYLOAD = 1024  # a cancelled task keeps no larger one for a late report of its first step
+
+    def __init__(self, run: _Run, sticky_cancel: bool) -> None:
         self.run = run
         self.history = _History(run)
         self.steps = _Steps(run, self.history)
+        self.cancels = _Cancellation(self.history, self.steps, sticky_cancel)
         self.signals_taken: Counter[str] = Counter()
-        self.shields = 0
+        self.knows_attempt = False
+        self.unhandled: WrongVersion | None = None  # raised by the latest wait
         self._thread = threading.current_thread()
         self._is_in_call = False
-        self._has_seen_cancel = False
         self._names: set[str] = set()
         self._counts: Counter[str] = Counter()
+        self._versions: dict[str, bool] = {}
         self._caught: dict[str, _Failure] = {}  # stored as soon as the handler goes on
-        self._marks: list[str] = []  # of taken signals; the same
+        self._marks: dict[str, None] = {}  # of taken signals; the same
         self._stored: dict[str, Exception] = {}  # the failures that every later run gets, too
+        self._lapsed: list[str] = []  # the note of the latest wait for signals that has timed out
+        self._noted = ""  # the call of the latest note
+        self._has_undone = False
 
     # -- the end of the run
 
     def execute(self, handler: Handler) -> Json | None:
         """Calls the handler, and returns the report of its end; None if the run is lost."""
+        run, outbox, is_own_end = self.run, self.history.outbox, False
         with contextlib.suppress(_Left):
             self.history.load()
-            end = self._call_handler(handler)
-            self.run.check_goes_on()
-            self.steps.drain()
-            if "error" in end and "wrongVersion" not in end:
-                self.steps.drop_unseen_failures()
-            self.run.leave(end)
+            run.leave(self._call_handler(handler))
+            is_own_end = True
+        if run.is_forked():
+            return None
         with contextlib.suppress(_Left):
-            if self.run.end and not self.run.is_lost:
-                self.history.make_room_for(self.run.end)
-        return None if self.run.is_lost else {**(self.run.end or {}), "steps": self.history.unsent}
+            if run.end and not run.is_lost:
+                self._add_last_requests(run.end, is_own_end)
+        outbox.close()
+        with contextlib.suppress(_Left):
+            if run.end and not run.is_lost:
+                outbox.make_room_for(run.end)
+        return None if run.is_lost else {**(run.end or {}), "steps": outbox.rest()}
 
     def _call_handler(self, handler: Handler) -> Json:
         try:
@@ -1801,29 +2190,68 @@ class _Flow:
             return _field("result", result)
         except BaseException as error:
             self.run.check_goes_on()
-            return self._failed(error)
+            _log.warning("task '%s' has failed", self.run.id, exc_info=error)
+            if self.run.is_forked():
+                raise _Left() from error
+            self.steps.drain()
+            end = self._failed(error)
+            self.steps.drop_unseen_failures()
+            self.run.check_goes_on()
+            return end
 
     def _failed(self, error: BaseException) -> Json:
-        _log.warning("task '%s' has failed", self.run.id, exc_info=error)
-        if isinstance(error, WrongVersion):
+        chain = list(_with_causes(error))
+        again = [name for name, stored in self._stored.items() if any(it is stored for it in chain)]
+        if again and not self.history.is_replayed():  # other code has caught this failure, and gone on
+            return {"error": self.history.left_out("fails"), "wrongVersion": True}
+        if isinstance(error, WrongVersion) or any(it is self.unhandled for it in chain):
             return {"error": _text_of(error), "wrongVersion": True}
         if isinstance(error, PermanentFailure):
             return {"error": _text_of(error), "permanent": True}
-        comes_again = any(it is stored for it in _with_causes(error) for stored in self._stored.values())
-        return {"error": _describe(error), "permanent": comes_again}
+        return {"error": _describe(error), "permanent": bool(again) and not self._undo(again)}
+
+    def _undo(self, names: list[str]) -> bool:
+        """Removes stored failures that end the attempt, if the handler has done nothing since but pause."""
+        history = self.history
+        step = min(names, key=lambda it: history.position("failed:" + it))
+        since = [name for name, entry in history.entries.items()
+                 if entry.position >= history.position("failed:" + step) and _BY_HANDLER.match(name)
+                 and not name.startswith(("start:sleep:", "start:timer:"))]
+        if self.run.takes_notes and not self._marks and all(re.fullmatch("failed:[^:]*", it) for it in since):
+            for name in since:
+                del history.entries[name]
+            history.outbox.add(_storing("note:undo", step.encode()))
+            history.awaited, self._has_undone = [step], True
+        return self._has_undone
+
+    def _add_last_requests(self, end: Json, is_own_end: bool) -> None:
+        history, lapsed = self.history, self._lapsed
+        # If the last call has timed out, the mesh decides whether a signal has come after all.
+        is_withdrawn = (is_own_end and "wrongVersion" not in end and self.run.takes_notes
+                        and lapsed[:1] == [history.last_call] and history.outbox.withdraw(lapsed[0]))
+        history.add_state()
+        if is_withdrawn:
+            history.outbox.add(_storing("note:", " ".join(lapsed).encode()))
+        elif "error" in end and (self.run.has_run_step or self._has_undone):
+            history.note(self.steps.running)  # a failed step is no longer open, so that a fix may replace it
 
     def prepare_continuation(self) -> None:
         """Returns when the task may start afresh. A cancelled task may not."""
-        self._replay_cancel("continueAsNew:")
+        self.cancels.replay("continueAsNew:")
         self._await_started()
         self.begin_new("continueAsNew:")
         if "cancel:" in self.history:
-            raise self._cancel()
+            raise self.cancels.cancel()
 
     def _await_started(self) -> None:
-        for step in self.steps.all:
-            if step.is_wanted and not step.is_seen:
-                self.get(step)
+        shield = int(self.cancels.is_sticking())  # after a sticky cancel, these are steps of the clean-up
+        self.cancels.shields += shield
+        try:
+            for step in self.steps.all:
+                if step.is_wanted and not step.is_seen:
+                    self.get(step)
+        finally:
+            self.cancels.shields -= shield
 
     # -- the calls of the handler
 
@@ -1836,6 +2264,8 @@ class _Flow:
         if not all(isinstance(it, Pending) and it._flow is self for it in pending):
             raise self.run.refuse("the handler waits for something that is no Pending of this run;"
                                   " use start(), child(), timer() or next_signal() in each run")
+        if self.knows_attempt:  # the handler may take another way in each attempt
+            self.history.open_steps.clear()
         self._is_in_call = True
         try:
             yield self
@@ -1866,6 +2296,32 @@ class _Flow:
         except PermanentFailure as error:
             raise self.run.refuse(str(error)) from None
 
+    def sleep(self, span: Seconds) -> None:
+        timer = self.next("sleep:")
+        was_behind = self.history.is_behind("start:" + timer)
+        self.get(self.start_timer(timer, span))
+        self._check_place(timer, was_behind)
+
+    def comes_in_time(self, pending: _Signal, span: Seconds) -> bool:
+        """Waits for a signal, and returns False if the time is over first."""
+        timer, first = self.next(f"timer:{pending._name}:"), self.next(f"first:{pending._name}:")
+        was_behind = self.history.is_behind("start:" + timer)
+        both: list[Pending[Any]] = [pending, self.start_timer(timer, span)]
+        if was_behind and timer in self.history and first not in self.history:
+            self.history.meet_wait(both)  # the decision would cross the border, and a wrong version stores nothing
+            self._check_place(timer, True)
+        if self.first(first, both) is pending:
+            return True
+        self._check_place(timer, was_behind)
+        return False
+
+    def _check_place(self, timer: str, was_behind: bool) -> None:
+        """Stops the run if a timer without a name has taken the place of one that the code has lost."""
+        if was_behind and self.history.is_replayed() and not self.history.wait_ahead:
+            raise self.run.wrong_version(
+                f"the handler asks for '{timer}' at a later point than an earlier run did; keep each sleep"
+                " and time-out for older tasks (see version), and retry this task")
+
     def start_timer(self, entry: str, span: Seconds) -> Pending[None]:
         if self._is_new(entry):
             self.history.start(entry, {"timerMillis": _millis(span)})
@@ -1874,84 +2330,76 @@ class _Flow:
     def start_child(self, entry: str, task: Json, is_detached: bool, size: int) -> Pending[Any]:
         kind = task["kind"]
         if self._is_new(entry):
-            request = {"task": task, "check": kind, "detached": is_detached or self.shields > 0}
-            self.history.start(entry, request, size)
+            fields = {"task": task, "check": kind, "detached": is_detached or self.cancels.shields > 0}
+            self.history.start(entry, fields, size)
         else:
-            child, check, _ = self.history.entries["start:" + entry].value.decode().split(" ")
+            child, check, _ = self.history.text("start:" + entry).split(" ")
             if check != kind:
                 raise self.run.wrong_version(
                     f"the handler asks for a task of kind '{kind}' as '{entry}', but an earlier run"
                     f" has started task '{child}' there, with the kind '{check}'; {_OLD_WAY}")
         return Pending(self, entry)
 
+    def child_id(self, name: str) -> str:
+        start = f"start:child:{name}"
+        if f"child:{name}" not in self._names or start not in self.history:
+            raise self.run.refuse(f"the handler asks for the id of child '{name}'; start that child first")
+        if not self.history.text(start):
+            self.history.flush()
+            self.history.refresh()
+        return self.history.text(start).partition(" ")[0]
+
     def _is_new(self, entry: str) -> bool:
         """Returns whether no earlier run has started a timer or a child, so that this run must."""
-        self._replay_cancel("start:" + entry)
-        self.history.replay(entry)
-        if "start:" + entry in self.history or entry in self.history:
+        start = "start:" + entry
+        self.cancels.check_may_start()
+        self.cancels.replay(start)
+        self.history.meet(entry)
+        self.history.meet_call(start)
+        if start in self.history or entry in self.history:
             return False
-        self.begin_new("start:" + entry)
+        self.begin_new(start)
         return True
 
     def version(self, mark: str) -> bool:
-        self._replay_cancel(mark)
-        self.history.replay(mark)
-        if mark not in self.history and not self.history.unreplayed:
-            self.begin_new(mark)
-            self.history.store(mark)
-        return mark in self.history
+        history = self.history
+        if mark not in self._versions:
+            self.cancels.replay(mark)
+            history.meet_call(mark)
+            if mark not in history and history.is_replayed() and not history.wait_ahead:
+                self.begin_new(mark)
+                history.store(mark)
+            self._versions[mark] = mark in history
+        return self._versions[mark]
 
     # -- the border between the replay and new work
 
     def begin_new(self, call: str) -> None:
         self._check_replayed(f"asks for '{call.removeprefix('start:')}'")
-        if self._is_cancel_due():
-            self.history.store("cancelled:", call.encode())
-            raise self._cancel()
+        self.history.wait_ahead.clear()
+        self.cancels.deliver(call)
 
     def _check_replayed(self, what: str) -> None:
         """Stops the run unless it has met the whole history. Then stores what it has seen."""
-        if left_out := next(iter(self.history.unreplayed), "").removeprefix("start:"):
-            raise self.run.wrong_version(
-                f"the handler {what}, but has left out '{left_out}' of an earlier run; {_OLD_WAY}")
+        if not self.history.is_replayed():
+            raise self.run.wrong_version(self.history.left_out(what))
         for name, failure in self._caught.items():
             self.history.store("failed:" + name, failure.frozen)
             self._stored[name] = failure.error
         self._caught.clear()
-        while self._marks:
-            self.history.store(self._marks.pop(0))
+        self.steps.store_unseen_failures()
+        for mark in self._marks:
+            self.history.store(mark)
+        self._marks.clear()
 
     def mark_taken(self, signal: str) -> None:
         """Notes that the handler has got a signal. The history gets the mark when it goes on."""
         mark = "taken:" + signal
-        self.history.replay(mark)
+        self.history.meet_call(mark)
         if mark not in self.history:
-            if self.history.unreplayed:
-                self._check_replayed(f"asks for '{signal}'")
-            self._marks.append(mark)
-
-    def _is_cancel_pending(self) -> bool:
-        return not self._has_seen_cancel and "cancel:" in self.history
-
-    def _is_cancel_due(self) -> bool:
-        return self.shields == 0 and self._is_cancel_pending()
-
-    def _replay_cancel(self, call: str) -> None:
-        """Raises the cancel if an earlier run has got it from this call."""
-        seen = self.history.entries.get("cancelled:")
-        if seen and seen.value == call.encode() and self._is_cancel_due():
-            self.history.replay("cancelled:")
-            raise self._cancel()
-
-    def _cancel(self) -> Cancelled:
-        """Ends the steps that were started before the cancel, and returns the exception."""
-        self._has_seen_cancel = True
-        cancelled = Cancelled("the task was cancelled, or has expired")
-        for step in self.steps.all:
-            if not (step.is_shielded or step in self.steps.running or self.steps.is_settled(step)):
-                self.steps.give_up(step)
-                step.failure = _Failure(next(self.history.positions), cancelled, b"")
-        return cancelled
+            if not self.history.is_replayed():
+                raise self.run.wrong_version(self.history.left_out(f"asks for '{signal}'"))
+            self._marks[mark] = None
 
     # -- waiting
 
@@ -1961,73 +2409,100 @@ class _Flow:
         if "failed:" + name in entries:
             return entries["failed:" + name].position
         found: _Entry | _Failure | None = entries.get(name)
-        if not self._is_cancel_due():
-            found = found or self._new_failure(pending)
-        elif found and not isinstance(pending, _Step) and found.position > entries["cancel:"].position:
-            found = None  # the cancel came first, and has caused the ends of the children
+        if self.cancels.is_due():
+            if found and not isinstance(pending, _Step) and found.position > entries["cancel:"].position:
+                found = None  # the cancel came first, and has caused the ends of the children
+        elif isinstance(pending, _Step):
+            found = found or pending.failure
+        elif not found and self.history.text("ended:" + name):
+            found = entries["ended:" + name]
         return found.position if found else None
 
-    def _new_failure(self, pending: Pending[Any]) -> _Failure | None:
-        if isinstance(pending, _Step):
-            return pending.failure
-        ended = self.history.entries.get("ended:" + pending._entry())
-        if not ended or not ended.value:
-            return None
-        frozen = _freeze(NotCompleted(ended.value.decode(errors="replace")))
-        return _Failure(ended.position, _thaw(frozen), frozen)
-
     def _await_any(self, call: str, awaited: list[Pending[Any]]) -> Pending[Any]:
-        self._replay_cancel(call)
+        self.unhandled = None
+        self.cancels.replay(call)
+        self.history.meet_wait(awaited)
         poll = 0.02
         while True:
             ended = [(at, i) for i, it in enumerate(awaited) if (at := self._position(it)) is not None]
             if ended:
-                return awaited[min(ended)[1]]
+                position, index = min(ended)
+                self.history.reach(position)
+                return awaited[index]
             self.begin_new(call)
-            self._advance(awaited, poll)
+            self._advance(call, awaited, poll)
             self.run.check_goes_on()
             poll = min(2 * poll, 0.5)
 
-    def _advance(self, awaited: list[Pending[Any]], poll: float) -> None:
-        steps = [it for it in awaited if isinstance(it, _Step)]
+    def _advance(self, call: str, awaited: list[Pending[Any]], poll: float) -> None:
+        """Returns when something may have changed, or ends the run for a wait."""
+        steps = self.steps
+        own = [it for it in awaited if isinstance(it, _Step)]
         events = [it._entry() for it in awaited if not isinstance(it, _Step)]
-        for step in steps:
-            self.steps.want(step)
-        self.steps.start_due(
-            lambda it: not self._is_cancel_pending() or it.is_shielded or it in steps, awaited)
-        retries = self.steps.retry_timers()
-        if not self.steps.running:
-            entries = dict.fromkeys(events + [it.retry_timer() for it in steps] + retries)
+        for step in own:
+            steps.want(step)
+        due = steps.take_due(lambda it: not self.cancels.is_pending() or it.is_shielded or it in own)
+        if not steps.running:
+            entries = dict.fromkeys(events + [it.retry_timer() for it in (*own, *steps.paused)])
             raise self.run.leave({"waitFor": list(entries)[:_MAX_AWAITED]})
-        self.steps.await_work(poll if events or retries else None)
+        if due or call != self._noted:
+            self._noted, self.history.awaited = call, [it._entry() for it in awaited]
+            self._note()
+        if due:
+            steps.start(due, awaited)
+        steps.await_work(poll if events or steps.paused else None)
+
+    def _note(self) -> None:
+        """Notes where the handler stands. The very first steps do not wait for that, which saves a commit."""
+        run, history = self.run, self.history
+        if run.has_run_step or history.entries or len(_bytes_of(run.claimed, "payload")) > self.MAX_KEPT_PAYLOAD:
+            if not run.has_run_step and not run.is_begun_stored:
+                history.store("begun:")  # from now on, a cancel starts a clean-up
+            history.note(self.steps.running)
+        else:
+            history.outbox.add_start([_BEGUN, history.note_of(self.steps.running)] if run.takes_notes else [_BEGUN])
 
     # -- outcomes
 
     def _failure_of(self, pending: Pending[Any]) -> Exception | None:
         """Returns the failure of an outcome, and notes that the handler sees it."""
-        name = pending._entry()
+        history, name = self.history, pending._entry()
+        self.cancels.known.add(pending)
         if isinstance(pending, _Step):
             pending.is_seen = True
-        if stored := self.history.entries.get("failed:" + name):
+        if stored := history.entries.get("failed:" + name):
             if name not in self._stored:
                 self._stored[name] = self.steps.thaw(name, stored.value)
             return self._stored[name]
-        failure = None if name in self.history else self._new_failure(pending)
-        if failure and not isinstance(failure.error, Cancelled):
-            failure = self._caught.setdefault(name, failure)
-        return failure.error if failure else None
+        if name in history:
+            return None
+        if "unkept:" + name in history:  # that task has succeeded, so the handler must not compensate
+            raise self.run.refuse(history.text("ended:" + name))
+        if isinstance(pending, _Step) and pending.failure:
+            if isinstance(pending.failure.error, Cancelled):
+                return pending.failure.error
+            self._caught[name] = pending.failure
+        elif name not in self._caught:
+            frozen = _freeze(NotCompleted(history.text("ended:" + name)))
+            self._caught[name] = _Failure(history.position("ended:" + name), _thaw(frozen), frozen)
+        return self._caught[name].error
 
     def _result_of(self, pending: Pending[Any]) -> Any:
-        if (error := self._failure_of(pending)) is not None:
-            raise error
-        return _decode(self.history.entries[pending._entry()].value)
+        if (error := self._failure_of(pending)) is None:
+            return _decode(self.history.entries[pending._entry()].value)
+        if isinstance(error, WrongVersion):
+            self.unhandled = error
+        raise error
 
     def get(self, pending: Pending[Any]) -> Any:
+        self.cancels.check_may_await(pending)
         self._await_any(pending._entry(), [pending])
         pending._take()
         return self._result_of(pending)
 
     def get_all(self, call: str, awaited: list[Pending[Any]]) -> list[Any]:
+        for pending in awaited:
+            self.cancels.check_may_await(pending)
         for pending in awaited:
             pending._take()
             if isinstance(pending, _Step):
@@ -2039,12 +2514,11 @@ class _Flow:
         return [self._result_of(it) for it in awaited]
 
     def first(self, entry: str, awaited: list[Pending[Any]]) -> Pending[Any]:
-        self.history.replay(entry)
+        self.cancels.check_may_start()
+        self.history.meet_call(entry)
         if entry not in self.history:
-            self._replay_cancel(entry)
-            self.begin_new(entry)
-            self.history.store(entry, self._await_any(entry, awaited)._entry().encode())
-        stored = self.history.entries[entry].value.decode()
+            self._decide(entry, awaited)
+        stored = self.history.text(entry)
         winner = next((it for it in awaited if it._entry() == stored), None)
         if winner is None:
             raise self.run.wrong_version(f"in an earlier run, '{stored}' came first at '{entry}',"
@@ -2052,8 +2526,19 @@ class _Flow:
         winner._take()
         for step in awaited:
             if isinstance(step, _Step):
-                (self.steps.want if step is winner else self.steps.give_up)(step)
+                step.is_wanted = step is winner
+        self.cancels.known.add(winner)
         return winner
+
+    def _decide(self, entry: str, awaited: list[Pending[Any]]) -> None:
+        self.cancels.replay(entry)
+        self.history.meet_wait(awaited)
+        self.begin_new(entry)
+        winner = self._await_any(entry, awaited)._entry()
+        self.history.store(entry, winner.encode())
+        signals = [it._entry() for it in awaited if isinstance(it, _Signal)]
+        if winner.startswith(_TIMERS) and signals:
+            self._lapsed = [entry, winner, *signals]
 
 
 if __name__ == "__main__" and sys.argv[1:] == ["keep-leases"]:

@@ -21,6 +21,11 @@ class PythonIT {
   }
 
   @Test
+  void pythonPassesTheSuiteOfHistories() throws Exception {
+    assertPasses("test_histories.py", "");
+  }
+
+  @Test
   void pythonCopiesFailures() throws Exception {
     assertPasses("test_failures.py", "");
   }
