@@ -16,7 +16,7 @@ def charge(cents: int) -> str:
     return f"paid {cents} cents"
 
 
-@worker.handle("order")
+@worker.handle("order", sticky_cancel=True)
 def order(task: mesh.Task) -> str:
     item = task.payload["item"]
     try:

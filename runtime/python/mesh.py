@@ -1257,7 +1257,7 @@ class _Signal(Pending[Any]):
         if not self._number:
             self._flow.signals_taken[self._name] += 1
             self._number = self._flow.signals_taken[self._name]
-            self._flow.mark_taken(self._entry())
+            self._flow.mark_taken(self._name, self._number)
 
 
 def _signal_entry(name: str, number: int) -> str:
@@ -1732,6 +1732,8 @@ class _History:
         self.unreplayed: dict[str, None] = {}  # what this run has yet to meet, oldest first
         self.open_steps: dict[str, None] = {}  # the same for the steps that an earlier run was in
         self.wait_ahead: set[str] = set()
+        # The signals that an earlier run has taken at another point, with the position of the last mark.
+        self._moved: dict[str, int] = {}
         self.awaited: list[str] = []  # by the latest wait, unless the history shows a later call
         self.last_call = ""
         self.state: bytes | None = None
@@ -1785,12 +1787,14 @@ class _History:
     # -- replaying
 
     def is_replayed(self) -> bool:
-        return not self.unreplayed and not self.open_steps
+        return not (self.unreplayed or self.open_steps or self._moved)
 
     def left_out(self, what: str) -> str:
         """Says that the handler does something although the history is not replayed."""
-        missing = next(iter(self.unreplayed or self.open_steps)).removeprefix("start:")
-        return f"the handler {what}, but has left out '{missing}' of an earlier run; {_OLD_WAY}"
+        if missing := next(iter(self.unreplayed or self.open_steps), "").removeprefix("start:"):
+            return f"the handler {what}, but has left out '{missing}' of an earlier run; {_OLD_WAY}"
+        return (f"the handler {what}, but takes the signal '{next(iter(self._moved))}' at another point than"
+                f" an earlier run did; {_OLD_WAY}")
 
     def meet(self, name: str) -> None:
         """Notes that the handler has come across the entries of a step, a timer or a child."""
@@ -1801,11 +1805,25 @@ class _History:
     def meet_call(self, name: str) -> None:
         self.meet(name)
         self.reach(self.position(name))
+        self._moved = {signal: at for signal, at in self._moved.items() if at >= self.position(name)}
+
+    def meet_mark(self, signal: str, mark: str) -> None:
+        """Notes that the handler has taken a signal, whose mark the history may have."""
+        oldest = next(iter(self.unreplayed), mark)
+        # A failure is stored before the marks, and that of a predecessor needs no earlier call.
+        is_ahead = self.position(oldest) < self.position(mark) and not oldest.startswith("failed:after:")
+        is_moved = (mark in self.unreplayed and "upgraded:" not in self
+                    and (signal in self._moved or self.is_behind(mark) or is_ahead))
+        self.meet_call(mark)
+        if is_moved:
+            self._moved[signal] = self.position(mark)
 
     def meet_wait(self, awaited: list[Pending[Any]]) -> None:
         if self.wait_ahead and any(it._entry() in self.wait_ahead for it in awaited):
             self.wait_ahead.clear()
             self.reach(next(self.positions))
+            signals = {it._name for it in awaited if isinstance(it, _Signal)}
+            self._moved = {signal: at for signal, at in self._moved.items() if signal in signals}
 
     def reach(self, position: int) -> None:
         self._reached = max(self._reached, position)
@@ -2109,7 +2127,7 @@ class _Cancellation:
         for step in self._steps.all:
             if not (step.is_shielded or step in self._steps.running or self._steps.is_settled(step)):
                 self._steps.give_up(step)
-                step.failure = _Failure(next(self._history.positions), cancelled, b"")
+                step.failure = _Failure(self._history.position("cancel:"), cancelled, b"")
         return cancelled
 
     def check_may_start(self) -> None:
@@ -2392,12 +2410,13 @@ class _Flow:
             self.history.store(mark)
         self._marks.clear()
 
-    def mark_taken(self, signal: str) -> None:
+    def mark_taken(self, name: str, number: int) -> None:
         """Notes that the handler has got a signal. The history gets the mark when it goes on."""
+        signal = _signal_entry(name, number)
         mark = "taken:" + signal
-        self.history.meet_call(mark)
+        self.history.meet_mark(name, mark)
         if mark not in self.history:
-            if not self.history.is_replayed():
+            if number > 1 and not self.history.is_replayed():  # release 0.2 had no marks, and only first signals
                 raise self.run.wrong_version(self.history.left_out(f"asks for '{signal}'"))
             self._marks[mark] = None
 

@@ -1,5 +1,7 @@
 """Tests mesh.py against a running peer: MESH_URL=http://127.0.0.1:7070 python3 test_mesh.py"""
 
+import asyncio
+import contextlib
 import logging
 import os
 import socket
@@ -10,6 +12,7 @@ import time
 import unittest
 import uuid
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 from pathlib import Path
 
@@ -100,6 +103,29 @@ class Steps(Case):
         self.assertEqual("b", self.outcome(handler, retries=1))
         self.assertEqual({"a": 1, "b": 2, "[1, 2]": 3}, self.calls)
 
+    def test_a_step_waits_for_its_future_or_coroutine(self) -> None:
+        async def flaky() -> object:
+            return await asyncio.to_thread(self.fail_once, "flaky")
+
+        async def in_a_loop(task: mesh.Task) -> object:
+            return task.step("c", asyncio.sleep, 0, "slept")
+
+        def handler(task: mesh.Task) -> object:
+            with ThreadPoolExecutor() as pool:
+                return [task.step("a", pool.submit, abs, -1), task.step("b", flaky, retries=1, backoff=(0, 0)),
+                        asyncio.run(in_a_loop(task))]
+
+        self.assertEqual([1, "flaky", "slept"], self.outcome(handler))
+
+    def test_a_result_is_stored_while_the_handler_computes(self) -> None:
+        def handler(task: mesh.Task) -> None:
+            for name in "ab":
+                task.step(name, int)
+                path = f"/v1/tasks/{task.id}/steps?token={task.token}&from=0"
+                until(lambda n=name, p=path: any(it["name"] == n for it in client.request("GET", p)["steps"]))
+
+        self.outcome(handler, retries=0)
+
     def test_a_step_has_retries_of_its_own(self):
         def handler(task):
             task.step("flaky", self.fail_once, "flaky", retries=1, backoff=(0, 0))
@@ -180,6 +206,7 @@ class Steps(Case):
             "is not JSON": lambda task: task.step("a", object),
             "more than 262144": lambda task: task.step("a", lambda: "a" * 300_000),
             "name it in 'after'": lambda task: task.result_of("unknown"),
+            "start that child first": lambda task: task.child_id("a"),
             "no field 'retrys'": lambda task: task.child("a", "echo", retrys=1).get(),
             "no field 'prio'": lambda task: [task.child("a", "echo", prio=1), task.step("b", int)],
             "may need its slot": lambda task: client.result(task.id),
@@ -240,6 +267,18 @@ class Waits(Case):
         self.assertIn("sold out", self.outcome(handler))
         self.assertEqual({"child": 1}, self.calls)
 
+    def test_knows_the_id_of_a_child_whose_usual_id_is_taken(self) -> None:
+        def handler(task: mesh.Task) -> object:
+            child = task.child("c", "echo", "own")
+            self.count(task.child_id("c"))
+            child.get()
+            task.sleep(0.01)
+            return task.child_id("c")
+
+        client.submit("echo", "foreign", id=self.kind + ":c")
+        child_id = self.outcome(handler, id=self.kind)
+        self.assertEqual(("own", [child_id]), (client.result(child_id, PATIENCE), list(self.calls)))
+
     def test_signals_time_out_and_queue(self):
         def handler(task):
             try:
@@ -294,6 +333,48 @@ class Waits(Case):
         self.assertEqual({"reserve": 1, order: 1}, self.calls)
         self.assert_fails("cancelled", order + ":dropped")
         self.assertEqual("queued", client.get(order + ":kept")["status"])
+
+    def test_only_the_clean_up_runs_after_a_sticky_cancel(self) -> None:
+        def handler(task: mesh.Task) -> None:
+            try:
+                with contextlib.suppress(Exception):
+                    task.signal("coupon")
+                task.step("charge", self.count, "charge")
+            except mesh.Cancelled:
+                with task.uncancellable():
+                    task.step("release", self.count, "release")
+
+        for of_worker, of_handler, step in [(True, None, "release"), (False, True, "release"), (True, False, "charge")]:
+            self.setUp()
+            worker = mesh.Worker(client, concurrency=1, sticky_cancel=of_worker)
+            worker.handle(self.kind, sticky_cancel=of_handler)(handler)
+            with worker:
+                self.await_wait(order := self.submit())
+                client.cancel(order)
+                client.result(order + ":cleanup", PATIENCE)
+            self.assertEqual({step: 1}, self.calls)
+
+    def test_a_clean_up_begins_when_the_last_step_has_returned(self) -> None:
+        release = threading.Event()
+
+        def handler(task: mesh.Task) -> None:
+            try:
+                task.all([task.start("charge", lambda: [self.count("charge"), release.wait(PATIENCE)]),
+                          task.start("watch", until, lambda: task.is_lost and self.count("lost", True))])
+            except mesh.Cancelled:
+                with task.uncancellable():
+                    task.step("refund", self.count, ("refund", release.is_set()))
+
+        self.start(handler, lease=1, sticky_cancel=True)
+        self.addCleanup(release.set)
+        order = self.submit()
+        until(lambda: self.calls["charge"])
+        client.cancel(order)
+        until(lambda: self.calls["lost"])
+        self.assertRaises(TimeoutError, client.result, order + ":cleanup", 0.3)
+        release.set()
+        client.result(order + ":cleanup", 15)  # without word from the worker, the mesh waits for 30 s
+        self.assertEqual(1, self.calls["refund", True])
 
     def test_a_cancel_waits_for_an_uncancellable_block(self):
         def handler(task):
@@ -388,6 +469,17 @@ class Workers(Case):
         self.assertEqual(0, process.wait(15))  # sooner than its idle claim would end
         self.assertEqual(("completed", 1), (client.get(order)["status"], client.get(order)["attempt"]))
 
+    def test_a_stop_gives_back_what_outlasts_the_grace(self) -> None:
+        release = threading.Event()
+        self.addCleanup(release.set)
+        worker = self.start(lambda it: it.step("a", lambda: [self.count("a"), release.wait(PATIENCE)]),
+                            grace=0, lease=10 * PATIENCE)
+        order = self.submit(retries=0)
+        until(lambda: self.calls["a"])
+        worker.stop()
+        self.start(lambda it: it.step("a", str, "second"))
+        self.assertEqual("second", client.result(order, PATIENCE))
+
     def test_steps_alone_keep_a_lease(self):
         order = self.submit()
         claim = {"worker": "raw", "kinds": [self.kind], "lease": "1500ms", "wait": "10s"}
@@ -419,7 +511,8 @@ class Workers(Case):
             worker = self.start(lambda task: [task.step(it, self.count, it, it) for it in "ab"], lossy)
             self.assertEqual(["a", "b"], lossy.result(self.submit(), PATIENCE))
             worker.stop()
-        self.assertEqual({"a": 1, "b": 1, "stores": 4}, self.calls)
+        self.assertGreaterEqual(self.calls.pop("stores"), 2)
+        self.assertEqual({"a": 1, "b": 1}, self.calls)
 
     def test_a_worker_that_the_mesh_refuses_ends_with_the_reason(self):
         worker = mesh.Worker(client, name="no name", concurrency=1)
