@@ -4,9 +4,11 @@ import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Type;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /** Draws programs, and the changes that a deploy makes to them. */
 final class Programs {
@@ -85,7 +87,11 @@ final class Programs {
   private List<Op> statements(int depth, boolean isRoot) {
     return switch (random.nextInt(depth == 0 ? 6 : 18)) {
       case 0, 1, 2 -> List.of(step());
-      case 3 -> apart(op(Type.SLEEP).lasting(minutes()), isRoot);
+      case 3 ->
+          Stream.generate(() -> apart(op(Type.SLEEP).lasting(minutes()), isRoot))
+              .limit(1 + random.nextInt(2))
+              .flatMap(List::stream)
+              .toList();
       case 4 -> List.of(isRoot ? signal(Type.SIGNAL) : step());
       case 5 ->
           isRoot
@@ -184,12 +190,17 @@ final class Programs {
 
   /** Changes one statement of the first task. */
   Deploy change(List<Op> program) {
-    while (true) {
+    // Calls without a name are the hardest to tell apart, so many deploys look for one to remove.
+    for (int looks = random.nextInt(3) == 0 ? 20 : 0; ; looks--) {
       List<List<Op>> blocks = new ArrayList<>();
       addBlocks(program, blocks);
       List<Op> block = blocks.get(random.nextInt(blocks.size()));
       int index = random.nextInt(block.size());
-      Change change = Change.values()[random.nextInt(Change.values().length)];
+      Change change =
+          looks > 0 ? Change.REMOVE : Change.values()[random.nextInt(Change.values().length)];
+      if (looks > 0 && !hasTwin(block.get(index), blocks)) {
+        continue;
+      }
       List<Op> old =
           block.subList(index, Math.min(block.size(), index + (change == Change.SWAP ? 2 : 1)));
       Optional<List<Op>> next = changed(old, change);
@@ -225,6 +236,16 @@ final class Programs {
                   ? List.of(first.with(Flag.RENAMED))
                   : null;
         });
+  }
+
+  /** Returns whether a call has no name of its own, and the program has another of its kind. */
+  private static boolean hasTwin(Op call, List<List<Op>> blocks) {
+    return Set.of(Type.SLEEP, Type.SIGNAL, Type.SIGNAL_WITHIN, Type.RUN).contains(call.op())
+        && blocks.stream()
+                .flatMap(List::stream)
+                .filter(it -> it.op() == call.op() && Objects.equals(it.name(), call.name()))
+                .count()
+            > 1;
   }
 
   private static boolean isCall(Op op) {
