@@ -1691,9 +1691,10 @@ class _Outbox:
                     break
                 batch.append(request)
             takes_notes = self._run.takes_notes
-            if not is_flush or (takes_notes and batch and all(it.entry != "note:" for it in batch)):
+            lacks_note = takes_notes and batch and all(it.entry != "note:" for it in batch)
+            if not is_flush or lacks_note:
                 batch = self._start + batch
-            if batch and not is_flush and takes_notes and not self._start:
+            if lacks_note and not self._start:
                 batch.append(_storing("note:working"))
             self._batches += bool(batch)
             return batch
@@ -1734,6 +1735,7 @@ class _History:
         self.wait_ahead: set[str] = set()
         # The signals that an earlier run has taken at another point, with the position of the last mark.
         self._moved: dict[str, int] = {}
+        self._late: dict[str, int] = {}  # the reached position at the last late timer, by the timer's prefix
         self.awaited: list[str] = []  # by the latest wait, unless the history shows a later call
         self.last_call = ""
         self.state: bytes | None = None
@@ -1805,7 +1807,8 @@ class _History:
     def meet_call(self, name: str) -> None:
         self.meet(name)
         self.reach(self.position(name))
-        self._moved = {signal: at for signal, at in self._moved.items() if at >= self.position(name)}
+        self._moved = {signal: at for signal, at in self._moved.items()
+                       if at >= self.position(name) or name.startswith((f"start:timer:{signal}:", f"first:{signal}:"))}
 
     def meet_mark(self, signal: str, mark: str) -> None:
         """Notes that the handler has taken a signal, whose mark the history may have."""
@@ -1813,9 +1816,11 @@ class _History:
         # A failure is stored before the marks, and that of a predecessor needs no earlier call.
         is_ahead = self.position(oldest) < self.position(mark) and not oldest.startswith("failed:after:")
         is_moved = (mark in self.unreplayed and "upgraded:" not in self
-                    and (signal in self._moved or self.is_behind(mark) or is_ahead))
+                    and (signal in self._moved or self._is_behind(mark) or is_ahead))
+        reached = self._reached
         self.meet_call(mark)
         if is_moved:
+            self._reached = reached  # the calls before the mark are still in their places
             self._moved[signal] = self.position(mark)
 
     def meet_wait(self, awaited: list[Pending[Any]]) -> None:
@@ -1828,9 +1833,17 @@ class _History:
     def reach(self, position: int) -> None:
         self._reached = max(self._reached, position)
 
-    def is_behind(self, name: str) -> bool:
+    def _is_behind(self, name: str) -> bool:
         """Returns whether the handler has seen something that happened after an entry was stored."""
         return name in self and self.position(name) < self._reached
+
+    def is_late_timer(self, timer: str) -> bool:
+        """Returns whether an earlier run has started this timer, or the like one just before, at an earlier point."""
+        start, series = "start:" + timer, timer.rpartition(":")[0]
+        is_late = self._is_behind(start) or (start in self and self._late.get(series) == self._reached)
+        if is_late:
+            self._late[series] = self._reached
+        return is_late
 
     # -- writing
 
@@ -2316,26 +2329,26 @@ class _Flow:
 
     def sleep(self, span: Seconds) -> None:
         timer = self.next("sleep:")
-        was_behind = self.history.is_behind("start:" + timer)
+        is_late = self.history.is_late_timer(timer)
         self.get(self.start_timer(timer, span))
-        self._check_place(timer, was_behind)
+        self._check_place(timer, is_late)
 
     def comes_in_time(self, pending: _Signal, span: Seconds) -> bool:
         """Waits for a signal, and returns False if the time is over first."""
         timer, first = self.next(f"timer:{pending._name}:"), self.next(f"first:{pending._name}:")
-        was_behind = self.history.is_behind("start:" + timer)
+        is_late = self.history.is_late_timer(timer)
         both: list[Pending[Any]] = [pending, self.start_timer(timer, span)]
-        if was_behind and timer in self.history and first not in self.history:
+        if is_late and timer in self.history and first not in self.history:
             self.history.meet_wait(both)  # the decision would cross the border, and a wrong version stores nothing
             self._check_place(timer, True)
         if self.first(first, both) is pending:
             return True
-        self._check_place(timer, was_behind)
+        self._check_place(timer, is_late)
         return False
 
-    def _check_place(self, timer: str, was_behind: bool) -> None:
+    def _check_place(self, timer: str, is_late: bool) -> None:
         """Stops the run if a timer without a name has taken the place of one that the code has lost."""
-        if was_behind and self.history.is_replayed() and not self.history.wait_ahead:
+        if is_late and self.history.is_replayed() and not self.history.wait_ahead:
             raise self.run.wrong_version(
                 f"the handler asks for '{timer}' at a later point than an earlier run did; keep each sleep"
                 " and time-out for older tasks (see version), and retry this task")

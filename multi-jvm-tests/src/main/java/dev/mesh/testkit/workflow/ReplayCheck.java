@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Decides when a handler runs again from its top, and checks that it then makes the same move. A
@@ -93,7 +94,9 @@ final class ReplayCheck {
   /** Returns whether only the requests of this end may be reported, before the next run. */
   boolean replaysBefore(RunOutput end) {
     stores(end.requests());
-    Move move = new Move(describe(end), end.output());
+    // The order in which a run lists what it waits for means nothing.
+    Move move =
+        new Move(describe(end), end.outcome() == Outcome.SUSPENDED ? Bytes.EMPTY : end.output());
     if (end.outcome().isFailure() || end.outcome() == Outcome.WRONG_VERSION) {
       compare(move);
       return false;
@@ -111,7 +114,7 @@ final class ReplayCheck {
   private static String describe(RunOutput end) {
     return switch (end.outcome()) {
       case SUCCESS -> "returned '%s'".formatted(shown(end.output()));
-      case SUSPENDED -> "waited for " + Steps.Wait.fromBytes(end.output()).entries();
+      case SUSPENDED -> "waited for " + new TreeSet<>(Steps.Wait.fromBytes(end.output()).entries());
       case CONTINUED ->
           "continued with '%s'".formatted(shown(Continuation.fromBytes(end.output()).payload()));
       default -> "failed (%s)".formatted(end.output().asUtf8());

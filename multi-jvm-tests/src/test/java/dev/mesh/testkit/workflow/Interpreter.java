@@ -9,7 +9,7 @@ import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.testkit.workflow.Op.Flag;
-import dev.mesh.testkit.workflow.Op.Type;
+import dev.mesh.testkit.workflow.Op.Verb;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -94,7 +94,7 @@ final class Interpreter {
 
   /** Each child without a name has a kind of its own, by which a later run knows it. */
   static String kindOf(Op child) {
-    return child.op() == Type.RUN ? "k" + child.id() : KIND;
+    return child.op() == Verb.RUN ? "k" + child.id() : KIND;
   }
 
   CompletionStage<byte[]> run(List<Op> program) throws Exception {
@@ -152,7 +152,7 @@ final class Interpreter {
   }
 
   private Item item(Op op) throws Exception {
-    if (op.op() == Type.GET) {
+    if (op.op() == Verb.GET) {
       return started.get(op.name());
     }
     try {
@@ -229,7 +229,7 @@ final class Interpreter {
 
   private void see(String id, Op op, List<Op> awaited, String outcome) {
     seen.add(outcome);
-    latest = op.op() == Type.VERSION ? latest : outcome;
+    latest = op.op() == Verb.VERSION ? latest : outcome;
     world.saw(id, op, awaited, outcome);
   }
 

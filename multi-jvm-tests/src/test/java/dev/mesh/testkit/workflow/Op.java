@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  */
 @JsonInclude(JsonInclude.Include.NON_DEFAULT)
 record Op(
-    Type op,
+    Verb op,
     String id,
     String name,
     long minutes,
@@ -26,7 +26,7 @@ record Op(
     Flag flag,
     List<Op> body,
     List<Op> other) {
-  enum Type {
+  enum Verb {
     STEP,
     SLEEP,
     TIMER,
@@ -63,7 +63,7 @@ record Op(
     other = other == null ? List.of() : List.copyOf(other);
   }
 
-  static Op of(Type op, String id) {
+  static Op of(Verb op, String id) {
     return new Op(op, id, null, 0, 0, 0, null, List.of(), List.of());
   }
 
@@ -93,7 +93,7 @@ record Op(
 
   /** Returns whether the body is the program of another task, or of a fresh start. */
   boolean hasOwnPart() {
-    return op == Type.RUN || op == Type.CHILD || op == Type.CONTINUE;
+    return op == Verb.RUN || op == Verb.CHILD || op == Verb.CONTINUE;
   }
 
   /** Returns these statements and all statements inside them. */

@@ -3,7 +3,7 @@ package dev.mesh.testkit.workflow;
 import static dev.mesh.testkit.workflow.Interpreter.CANCELLED;
 
 import dev.mesh.testkit.workflow.Op.Flag;
-import dev.mesh.testkit.workflow.Op.Type;
+import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.testkit.workflow.Story.End;
 import dev.mesh.testkit.workflow.Story.Entered;
 import dev.mesh.testkit.workflow.Story.Event;
@@ -133,7 +133,8 @@ final class Oracle {
                         ? run.all(Saw.class).noneMatch(it -> early.contains(it.outcome()))
                         : run.confirmed.filter(it -> it.isBefore(cancel)).isEmpty())
         && story.works.stream()
-            .allMatch(it -> it.run.isCleanup || !it.end.orElseThrow().isBefore(cancel));
+            .allMatch(
+                it -> it.run.isCleanup || it.isInDoubt || !it.end.orElseThrow().isBefore(cancel));
   }
 
   private Map<String, Integer> signalsBeforeCancel() {
@@ -148,12 +149,12 @@ final class Oracle {
       if (event instanceof Saw it) {
         String before = known.putIfAbsent(it.call(), it.outcome());
         require(
-            before == null || before.equals(it.outcome()),
+            before == null || before.equals(it.outcome()) || mayPassForAnother(run, it.op()),
             "a run sees another outcome than an earlier one has acted on",
             it.call(),
             before,
             it.outcome());
-        if (it.op().op() == Type.VERSION && !it.outcome().equals(CANCELLED) && before == null) {
+        if (it.op().op() == Verb.VERSION && !it.outcome().equals(CANCELLED) && before == null) {
           checkVersion(it);
         }
       }
@@ -177,7 +178,7 @@ final class Oracle {
                 .takeWhile(it -> !it.equals(work.run))
                 .anyMatch(Oracle::hasStored)
             || hasStored(work.run)
-        : !work.isInDoubt;
+        : work.code == 0 && !work.isInDoubt;
   }
 
   private static boolean hasStored(Run run) {
@@ -202,7 +203,7 @@ final class Oracle {
     List<Saw> seen = run.all(Saw.class).toList();
     int failure = seen.size() - 1;
     while (failure >= 0
-        && (seen.get(failure).op().op() == Type.SLEEP
+        && (seen.get(failure).op().op() == Verb.SLEEP
             || seen.get(failure).outcome().equals("false"))) {
       failure--;
     }
@@ -215,11 +216,11 @@ final class Oracle {
     }
     boolean isAlone =
         run.all(Started.class)
-                .allMatch(it -> it.op().op() == Type.STEP && it.op().flag() != Flag.PERMANENT)
+                .allMatch(it -> it.op().op() == Verb.STEP && it.op().flag() != Flag.PERMANENT)
             && run.all(Entered.class)
                 .noneMatch(
                     it ->
-                        Set.of(Type.START, Type.FIRST, Type.ALL, Type.FAIL).contains(it.op().op()))
+                        Set.of(Verb.START, Verb.FIRST, Verb.ALL, Verb.FAIL).contains(it.op().op()))
             && seen.stream().filter(it -> it.outcome().startsWith("declined")).count() == 1;
     require(
         !hasNotes || !isAlone || run.isDeployed || !run.hasEnded(End.FAILED_FOR_GOOD),
@@ -296,7 +297,7 @@ final class Oracle {
       Op op =
           event instanceof Started it
               ? it.op()
-              : event instanceof Entered it && it.op().op() == Type.RUN ? it.op() : null;
+              : event instanceof Entered it && it.op().op() == Verb.RUN ? it.op() : null;
       if (op != null && op.hasOwnPart() && op.flag() != Flag.DETACHED && !isShielded) {
         children.add(op.id());
       }
@@ -316,6 +317,24 @@ final class Oracle {
           .forEach(it -> arrivals.put(run, it.at()));
     }
     return arrivals;
+  }
+
+  /** Of two waits for one signal with no call between them, each can pass for the other. */
+  private boolean mayPassForAnother(Run run, Op wait) {
+    return run.isDeployed
+        && !plan.deploy().orElseThrow().isVersioned()
+        && wait.op() == Verb.SIGNAL
+        && story.runsOf(run.part).stream().anyMatch(it -> hasLikeNeighbour(it, wait));
+  }
+
+  private static boolean hasLikeNeighbour(Run run, Op wait) {
+    List<Op> calls = run.all(Saw.class).map(Saw::op).filter(it -> it.op() != Verb.VERSION).toList();
+    int at = calls.indexOf(wait);
+    return at >= 0
+        && calls.subList(Math.max(0, at - 1), Math.min(calls.size(), at + 2)).stream()
+                .filter(it -> it.op() == Verb.SIGNAL && it.name().equals(wait.name()))
+                .count()
+            > 1;
   }
 
   private void checkWrongVersion(Run run) {

@@ -6,7 +6,7 @@ import static dev.mesh.testkit.workflow.Interpreter.TIMED_OUT;
 import static dev.mesh.testkit.workflow.Oracle.require;
 
 import dev.mesh.testkit.workflow.Op.Flag;
-import dev.mesh.testkit.workflow.Op.Type;
+import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.testkit.workflow.Story.End;
 import dev.mesh.testkit.workflow.Story.Entered;
 import dev.mesh.testkit.workflow.Story.Event;
@@ -124,21 +124,23 @@ final class PlainProcess {
     require(clock <= saw.at().millis(), "a wait has ended too early", saw.call());
   }
 
-  /** After a change without a version, a timer of the old code may have run at another point. */
   private long lengthOf(Op timer) {
-    boolean isPast =
-        run.isDeployed
-            && !plan.deploy().orElseThrow().isVersioned()
-            && story.runsOf(run.part).stream()
-                .filter(it -> !it.isDeployed)
-                .flatMap(it -> it.all(Entered.class))
-                .flatMap(
-                    it ->
-                        Stream.concat(
-                            Stream.of(it.op()),
-                            it.op().op() == Type.FIRST ? it.op().body().stream() : Stream.of()))
-                .anyMatch(timer::equals);
-    return isPast ? 0 : Duration.ofMinutes(timer.minutes()).toMillis();
+    return isPast(timer) ? 0 : Duration.ofMinutes(timer.minutes()).toMillis();
+  }
+
+  /** After a change without a version, a timer of the old code may have run at another point. */
+  private boolean isPast(Op timer) {
+    return run.isDeployed
+        && !plan.deploy().orElseThrow().isVersioned()
+        && story.runsOf(run.part).stream()
+            .filter(it -> !it.isDeployed)
+            .flatMap(it -> it.all(Entered.class))
+            .flatMap(
+                it ->
+                    Stream.concat(
+                        Stream.of(it.op()),
+                        it.op().op() == Verb.FIRST ? it.op().body().stream() : Stream.of()))
+            .anyMatch(timer::equals);
   }
 
   private void expect(Saw saw, Outcome outcome) {
@@ -157,14 +159,14 @@ final class PlainProcess {
         saw.call());
     boolean isOfEarlierStep =
         saw.awaited().stream()
-            .anyMatch(it -> it.op() == Type.STEP && !starts.get(it.id()).isAfterCancel());
+            .anyMatch(it -> it.op() == Verb.STEP && !starts.get(it.id()).isAfterCancel());
     boolean mayComeAgain =
-        (plan.isSticky() && !isShielded) || isOfEarlierStep || saw.op().op() == Type.CONTINUE;
+        (plan.isSticky() && !isShielded) || isOfEarlierStep || saw.op().op() == Verb.CONTINUE;
     require(
         hasSeenCancel ? mayComeAgain : !isShielded,
         "the cancel comes from the wrong call",
         saw.call());
-    if (saw.op().op() == Type.STEP && !saw.awaited().isEmpty()) {
+    if (saw.op().op() == Verb.STEP && !saw.awaited().isEmpty()) {
       require(
           story.worksOf(run.part, saw.op()).stream()
               .noneMatch(it -> it.code == 0 && !it.isInDoubt && !it.run.isCleanup),
@@ -179,7 +181,7 @@ final class PlainProcess {
         saw.awaited().stream()
             .map(
                 it ->
-                    hasSeenCancel && it.op() == Type.STEP && outcomeOf(it, saw.at()).isEmpty()
+                    hasSeenCancel && it.op() == Verb.STEP && outcomeOf(it, saw.at()).isEmpty()
                         ? new Outcome(CANCELLED, 0)
                         : take(it, saw.at()))
             .toList();
@@ -192,14 +194,15 @@ final class PlainProcess {
   private void seeFirst(Saw saw) {
     Op winner = saw.awaited().get(Integer.parseInt(saw.outcome()));
     saw.awaited().stream().filter(it -> !it.equals(winner)).forEach(it -> losers.add(it.id()));
-    if (winner.op() == Type.TIMER) {
+    if (winner.op() == Verb.TIMER) {
       long due = outcomeOf(winner, saw.at()).orElseThrow().millis();
       for (Op other : saw.awaited()) {
         boolean isSure =
-            other.op() != Type.STEP
+            other.op() != Verb.STEP
                 || story.worksOf(run.part, other).stream().noneMatch(it -> it.isInDoubt);
         require(
             !isSure
+                || isPast(winner)
                 || outcomeOf(other, saw.at())
                     .filter(it -> !it.isFailure() && it.millis() < due)
                     .isEmpty(),
@@ -208,7 +211,7 @@ final class PlainProcess {
             other.id());
       }
       timeOut = Optional.of(saw);
-    } else if (winner.op() == Type.SIGNAL) {
+    } else if (winner.op() == Verb.SIGNAL) {
       won.put(winner.id(), take(winner, saw.at()));
     }
   }
@@ -267,7 +270,7 @@ final class PlainProcess {
     boolean hasRetries =
         last.code > 0 && step.flag() != Flag.PERMANENT && works.size() <= step.retries();
     String text = last.code == 0 ? step.id() : "declined " + last.code;
-    return Optional.of(new Outcome(text, last.at.millis(), last.code > 0))
+    return Optional.of(new Outcome(text, last.end.orElseThrow().millis(), last.code > 0))
         .filter(any -> !hasRetries);
   }
 
@@ -325,6 +328,6 @@ final class PlainProcess {
   }
 
   private Stream<Op> steps() {
-    return starts.values().stream().map(Start::op).filter(it -> it.op() == Type.STEP);
+    return starts.values().stream().map(Start::op).filter(it -> it.op() == Verb.STEP);
   }
 }

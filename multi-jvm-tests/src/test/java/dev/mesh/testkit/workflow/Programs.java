@@ -1,7 +1,7 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.testkit.workflow.Op.Flag;
-import dev.mesh.testkit.workflow.Op.Type;
+import dev.mesh.testkit.workflow.Op.Verb;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -48,8 +48,8 @@ final class Programs {
   List<Op> program() {
     List<Op> ops = new ArrayList<>(part(DEPTH, true));
     switch (random.nextInt(8)) {
-      case 0 -> ops.add(op(Type.CONTINUE).with(part(1, true), List.of()));
-      case 1, 2 -> ops.add(signal(Type.DRAIN).lasting(random.nextInt(2) * minutes()));
+      case 0 -> ops.add(op(Verb.CONTINUE).with(part(1, true), List.of()));
+      case 1, 2 -> ops.add(signal(Verb.DRAIN).lasting(random.nextInt(2) * minutes()));
       default -> {}
     }
     return ops;
@@ -63,12 +63,12 @@ final class Programs {
     }
     List<Op> cleanup = block(0, isRoot, 1);
     Op handler =
-        op(Type.TRY)
+        op(Verb.TRY)
             .with(
                 body,
                 random.nextBoolean()
                     ? cleanup
-                    : List.of(op(Type.UNCANCELLABLE).with(cleanup, List.of())));
+                    : List.of(op(Verb.UNCANCELLABLE).with(cleanup, List.of())));
     return List.of(handler.with(random.nextBoolean() ? Flag.RETHROWS : null));
   }
 
@@ -88,52 +88,52 @@ final class Programs {
     return switch (random.nextInt(depth == 0 ? 6 : 18)) {
       case 0, 1, 2 -> List.of(step());
       case 3 ->
-          Stream.generate(() -> apart(op(Type.SLEEP).lasting(minutes()), isRoot))
+          Stream.generate(() -> apart(op(Verb.SLEEP).lasting(minutes()), isRoot))
               .limit(1 + random.nextInt(2))
               .flatMap(List::stream)
               .toList();
-      case 4 -> List.of(isRoot ? signal(Type.SIGNAL) : step());
+      case 4 -> List.of(isRoot ? signal(Verb.SIGNAL) : step());
       case 5 ->
           isRoot
-              ? apart(signal(Type.SIGNAL_WITHIN).lasting(minutes()), true)
-              : List.of(op(Type.PUBLISH));
-      case 6 -> List.of(child(isForJava ? Type.RUN : Type.CHILD, depth));
-      case 7 -> List.of(child(Type.CHILD, depth));
+              ? apart(signal(Verb.SIGNAL_WITHIN).lasting(minutes()), true)
+              : List.of(op(Verb.PUBLISH));
+      case 6 -> List.of(child(isForJava ? Verb.RUN : Verb.CHILD, depth));
+      case 7 -> List.of(child(Verb.CHILD, depth));
       case 8, 9 ->
-          List.of(op(Type.ALL).with(List.of(work(depth), work(depth), work(depth)), List.of()));
+          List.of(op(Verb.ALL).with(List.of(work(depth), work(depth), work(depth)), List.of()));
       case 10 -> List.of(race(work(depth), depth, isRoot));
       case 11 -> startedEarly(depth, isRoot);
-      case 12 -> List.of(op(Type.UNCANCELLABLE).with(inner(depth, isRoot), List.of()));
-      case 13, 14 -> List.of(op(Type.TRY).with(inner(depth, isRoot), inner(depth, isRoot)));
+      case 12 -> List.of(op(Verb.UNCANCELLABLE).with(inner(depth, isRoot), List.of()));
+      case 13, 14 -> List.of(op(Verb.TRY).with(inner(depth, isRoot), inner(depth, isRoot)));
       case 15 ->
           List.of(
-              op(Type.TRY)
+              op(Verb.TRY)
                   .with(
                       List.of(step().failing(1 + random.nextInt(2), 0)),
-                      List.of(op(Type.SLEEP).lasting(minutes())))
+                      List.of(op(Verb.SLEEP).lasting(minutes())))
                   .with(Flag.RETHROWS),
               step());
       case 16 ->
           List.of(
-              op(Type.VERSION)
+              op(Verb.VERSION)
                   .named("v" + random.nextInt(2))
-                  .with(inner(depth, isRoot), List.of(op(Type.FAIL))));
+                  .with(inner(depth, isRoot), List.of(op(Verb.FAIL))));
       default ->
-          List.of(op(Type.IF).with(inner(depth, isRoot), inner(depth, isRoot)), op(Type.PUBLISH));
+          List.of(op(Verb.IF).with(inner(depth, isRoot), inner(depth, isRoot)), op(Verb.PUBLISH));
     };
   }
 
   /** Of two timers without a name and with nothing between them, each can pass for the other. */
   private List<Op> apart(Op timer, boolean isRoot) {
     return List.of(
-        timer, isRoot && random.nextBoolean() ? signal(Type.SIGNAL) : step().failing(0, 0));
+        timer, isRoot && random.nextBoolean() ? signal(Verb.SIGNAL) : step().failing(0, 0));
   }
 
   private List<Op> startedEarly(int depth, boolean isRoot) {
     Op early = work(depth);
-    List<Op> ops = new ArrayList<>(List.of(op(Type.START).with(List.of(early), List.of())));
+    List<Op> ops = new ArrayList<>(List.of(op(Verb.START).with(List.of(early), List.of())));
     ops.addAll(inner(depth, isRoot));
-    Op get = op(Type.GET).named(early.id());
+    Op get = op(Verb.GET).named(early.id());
     switch (random.nextInt(4)) {
       case 0 -> ops.add(race(get, depth, isRoot));
       case 1, 2 -> ops.add(get);
@@ -143,28 +143,28 @@ final class Programs {
   }
 
   private Op race(Op one, int depth, boolean isRoot) {
-    List<Op> items = new ArrayList<>(List.of(one, op(Type.TIMER).lasting(minutes())));
+    List<Op> items = new ArrayList<>(List.of(one, op(Verb.TIMER).lasting(minutes())));
     items.add(
-        random.nextInt(3), isRoot && random.nextBoolean() ? signal(Type.SIGNAL) : work(depth));
-    return op(Type.FIRST).with(items, List.of());
+        random.nextInt(3), isRoot && random.nextBoolean() ? signal(Verb.SIGNAL) : work(depth));
+    return op(Verb.FIRST).with(items, List.of());
   }
 
   private Op work(int depth) {
     return random.nextBoolean()
         ? step()
-        : child(Type.CHILD, depth).with(random.nextInt(4) == 0 ? Flag.DETACHED : null);
+        : child(Verb.CHILD, depth).with(random.nextInt(4) == 0 ? Flag.DETACHED : null);
   }
 
-  private Op child(Type type, int depth) {
+  private Op child(Verb type, int depth) {
     List<Op> body = new ArrayList<>(part(random.nextInt(4) == 0 ? depth - 1 : 0, false));
     if (random.nextInt(8) == 0) {
-      body.add(op(Type.FAIL));
+      body.add(op(Verb.FAIL));
     }
     return op(type).with(body, List.of());
   }
 
   private Op step() {
-    Op step = op(Type.STEP);
+    Op step = op(Verb.STEP);
     return switch (random.nextInt(12)) {
       case 0 -> step.failing(1, 0);
       case 1 -> step.failing(random.nextInt(4), 2).lasting(minutes());
@@ -174,15 +174,15 @@ final class Programs {
     };
   }
 
-  private Op signal(Type type) {
+  private Op signal(Verb type) {
     return op(type).named(SIGNALS.get(random.nextInt(4) / 3));
   }
 
   private long minutes() {
-    return 1 + random.nextInt(random.nextBoolean() ? 100 : MAX_MINUTES);
+    return 1L + random.nextInt(random.nextBoolean() ? 100 : MAX_MINUTES);
   }
 
-  private Op op(Type type) {
+  private Op op(Verb type) {
     return Op.of(type, "n" + ++ids);
   }
 
@@ -205,13 +205,13 @@ final class Programs {
           block.subList(index, Math.min(block.size(), index + (change == Change.SWAP ? 2 : 1)));
       Optional<List<Op>> next = changed(old, change);
       boolean joinsSleeps =
-          change == Change.REMOVE && old.get(0).op() == Type.SLEEP && block.size() == 1;
+          change == Change.REMOVE && old.get(0).op() == Verb.SLEEP && block.size() == 1;
       if (next.isPresent() && !joinsSleeps) {
         boolean isVersioned = random.nextInt(3) == 0;
         List<Op> edited = new ArrayList<>(block.subList(0, index));
         edited.addAll(
             isVersioned
-                ? List.of(op(Type.VERSION).named(NEW_VERSION).with(next.get(), old))
+                ? List.of(op(Verb.VERSION).named(NEW_VERSION).with(next.get(), old))
                 : next.get());
         edited.addAll(block.subList(index + old.size(), block.size()));
         return new Deploy(replace(program, block, edited), change, old.get(0), isVersioned);
@@ -224,15 +224,16 @@ final class Programs {
     boolean isMovable = old.stream().allMatch(Programs::isCall);
     return Optional.ofNullable(
         switch (change) {
-          case ADD -> List.of(random.nextInt(4) == 0 ? signal(Type.SIGNAL) : step(), first);
+          case ADD -> List.of(random.nextInt(4) == 0 ? signal(Verb.SIGNAL) : step(), first);
           case REMOVE -> isMovable ? List.of() : null;
           case SWAP -> isMovable && old.size() == 2 ? List.of(old.get(1), first) : null;
+
           case RENAME ->
-              first.op() == Type.STEP || first.op() == Type.CHILD
+              first.op() == Verb.STEP || first.op() == Verb.CHILD
                   ? List.of(first.withId("n" + ++ids))
                   : null;
           case RENAME_FIELD ->
-              isForJava && first.op() == Type.STEP && first.flag() == null
+              isForJava && first.op() == Verb.STEP && first.flag() == null
                   ? List.of(first.with(Flag.RENAMED))
                   : null;
         });
@@ -240,7 +241,7 @@ final class Programs {
 
   /** Returns whether a call has no name of its own, and the program has another of its kind. */
   private static boolean hasTwin(Op call, List<List<Op>> blocks) {
-    return Set.of(Type.SLEEP, Type.SIGNAL, Type.SIGNAL_WITHIN, Type.RUN).contains(call.op())
+    return Set.of(Verb.SLEEP, Verb.SIGNAL, Verb.SIGNAL_WITHIN, Verb.RUN).contains(call.op())
         && blocks.stream()
                 .flatMap(List::stream)
                 .filter(it -> it.op() == call.op() && Objects.equals(it.name(), call.name()))
@@ -250,7 +251,7 @@ final class Programs {
 
   private static boolean isCall(Op op) {
     return Set.of(
-            Type.STEP, Type.SLEEP, Type.SIGNAL, Type.SIGNAL_WITHIN, Type.RUN, Type.CHILD, Type.ALL)
+            Verb.STEP, Verb.SLEEP, Verb.SIGNAL, Verb.SIGNAL_WITHIN, Verb.RUN, Verb.CHILD, Verb.ALL)
         .contains(op.op());
   }
 
@@ -259,9 +260,9 @@ final class Programs {
       blocks.add(block);
     }
     for (Op op : block) {
-      if (Set.of(Type.TRY, Type.UNCANCELLABLE, Type.IF, Type.VERSION).contains(op.op())) {
+      if (Set.of(Verb.TRY, Verb.UNCANCELLABLE, Verb.IF, Verb.VERSION).contains(op.op())) {
         addBlocks(op.body(), blocks);
-        addBlocks(op.op() == Type.VERSION ? List.of() : op.other(), blocks);
+        addBlocks(op.op() == Verb.VERSION ? List.of() : op.other(), blocks);
       }
     }
   }

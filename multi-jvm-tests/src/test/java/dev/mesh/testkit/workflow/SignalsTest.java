@@ -51,6 +51,22 @@ class SignalsTest extends KitFixture {
   }
 
   @Test
+  void aSignalThatComesAsTheRunFailsGivesNoStepAnotherTry() {
+    deploy(
+        steps -> {
+          steps.start(failing("charge", 1));
+          String answer = within(HOUR, steps);
+          if (answer.equals("none")) {
+            kit.signal("t", "answer", bytes("yes"));
+          }
+          return answer;
+        });
+    kit.submit(ORDER.retries(0));
+    assertContains("charge is down", error("t"));
+    assertEffects("charge");
+  }
+
+  @Test
   void theNameOfASignalDoesNotChangeTheIdsOfChildren() {
     handle("child", TaskContext::id);
     deploy(

@@ -122,7 +122,7 @@ final class ApiWalk {
           faulty.add(name);
         }
       }
-      if (next.isPresent() && next.get() != Mesh.class) {
+      if (next.isPresent() && next.get() != Mesh.class && next.get() != type) {
         visit(next.get(), valueOf(result));
       }
     }

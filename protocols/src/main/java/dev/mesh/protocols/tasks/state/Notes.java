@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The rules for the notes of a history. A {@link Stand} lets changed code see how far an earlier
@@ -70,7 +71,16 @@ final class Notes {
                     .flatMap(it -> steps.find(it).stream())
                     .filter(Step::isSignal)
                     .min(Comparator.comparingLong(Step::at))
-                    .map(signal -> decided(steps, stand, signal.name(), now)));
+                    .map(
+                        signal ->
+                            decided(withUnseenFailures(steps, now), stand, signal.name(), now)));
+  }
+
+  /** Takes back the marks with which a failing run has given its failed steps another try. */
+  private static Steps withUnseenFailures(Steps steps, long now) {
+    Predicate<Step> isMark =
+        it -> it.name().startsWith(StepNames.UNSEEN) && it.at() == now && it.result().isEmpty();
+    return Steps.of(steps.finished().stream().filter(isMark.negate()).toList());
   }
 
   /** Returns the history with the time-out that the last run has ended on, if it has one. */

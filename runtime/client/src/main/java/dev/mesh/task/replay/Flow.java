@@ -135,8 +135,8 @@ final class Flow {
    * Stops the run if a timer without a name has ended only because it has taken the place of an
    * earlier one, which the code no longer has.
    */
-  void checkPlace(String timer, boolean wasBehind) {
-    if (wasBehind && history.isReplayed() && !history.hasWaitAhead()) {
+  void checkPlace(String timer, boolean isLate) {
+    if (isLate && history.isReplayed() && !history.hasWaitAhead()) {
       throw end.wrongVersion(
           "the handler asks for '%s' at a later point than an earlier run did; keep each sleep and time-out for older tasks (see version), and retry this task"
               .formatted(timer));

@@ -197,7 +197,8 @@ final class Outbox {
     }
     batches++;
     rider.ifPresent(batch::add);
-    if (!withOthers && start.isEmpty() && host.takesNotes()) {
+    // Without a note, a refused report would pass for the last one, and let a clean-up begin.
+    if (!hasNote && start.isEmpty() && host.takesNotes()) {
       batch.add(store(StepNames.WORKING, Bytes.EMPTY));
     }
     return batch;

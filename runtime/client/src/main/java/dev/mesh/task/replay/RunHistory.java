@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
@@ -40,6 +41,9 @@ final class RunHistory {
    * runs.
    */
   private final Map<String, Integer> movedSignals = new LinkedHashMap<>();
+
+  /** The position that the run had reached at its last late timer, by the prefix of the timer. */
+  private final Map<String, Integer> lateTimers = new HashMap<>();
 
   /** What the latest wait of an earlier run was for, until this run has come to that wait. */
   private Set<String> openWait = Set.of();
@@ -169,7 +173,15 @@ final class RunHistory {
   void replayCall(String name) {
     replay(name);
     reach(positionOf(name));
-    movedSignals.values().removeIf(it -> it < positionOf(name));
+    movedSignals
+        .entrySet()
+        .removeIf(it -> it.getValue() < positionOf(name) && !isOfWaitFor(it.getKey(), name));
+  }
+
+  /** Returns whether an entry belongs to a wait for this signal that has a time-out. */
+  private static boolean isOfWaitFor(String signal, String entry) {
+    return entry.startsWith(StepNames.START + StepNames.TIMER + signal + ":")
+        || entry.startsWith(StepNames.FIRST + signal + ":");
   }
 
   /** Notes that the handler has taken a signal, whose mark the history may have. */
@@ -179,8 +191,10 @@ final class RunHistory {
         unreplayed.contains(mark)
             && !has(StepNames.UPGRADED)
             && (movedSignals.containsKey(signal) || isBehind(mark) || isAhead(mark));
+    int before = reached;
     replayCall(mark);
     if (isMoved) {
+      reached = before; // the calls before the mark are still in their places
       movedSignals.put(signal, positionOf(mark));
     }
   }
@@ -200,6 +214,21 @@ final class RunHistory {
   /** Returns whether the handler has seen something that happened after this entry was stored. */
   boolean isBehind(String name) {
     return has(name) && positionOf(name) < reached;
+  }
+
+  /**
+   * Notes that the handler asks for a timer without a name, and returns whether an earlier run has
+   * started it at an earlier point. If so, the same holds for a like timer that follows at once.
+   */
+  boolean isLateTimer(String timer) {
+    String series = timer.substring(0, timer.lastIndexOf(':'));
+    String start = StepNames.START + timer;
+    boolean isLate =
+        isBehind(start) || (has(start) && Objects.equals(lateTimers.get(series), reached));
+    if (isLate) {
+      lateTimers.put(series, reached);
+    }
+    return isLate;
   }
 
   /** Notes that the handler waits for these, and has no stored decision among them. */

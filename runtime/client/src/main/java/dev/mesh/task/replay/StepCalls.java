@@ -187,9 +187,9 @@ abstract class StepCalls implements DurableSteps {
     quietCall(
         () -> {
           String timer = next(StepNames.SLEEP);
-          boolean isBehind = history.isBehind(StepNames.START + timer);
+          boolean isLate = history.isLateTimer(timer);
           flow.get(startTimer(timer, duration));
-          flow.checkPlace(timer, isBehind);
+          flow.checkPlace(timer, isLate);
           return timer;
         });
   }
@@ -236,10 +236,10 @@ abstract class StepCalls implements DurableSteps {
         () -> {
           Awaitable signal = awaitableSignal(name);
           String timer = next(StepNames.TIMER + name + ":");
-          boolean isBehind = history.isBehind(StepNames.START + timer);
+          boolean isLate = history.isLateTimer(timer);
           List<Awaitable> both = List.of(signal, startTimer(timer, timeout));
           String first = next(StepNames.FIRST + name + ":");
-          if (isBehind && history.has(timer) && !history.has(first)) {
+          if (isLate && history.has(timer) && !history.has(first)) {
             // The decision would cross the border, and a wrong version must store nothing.
             history.replayWait(both);
             flow.checkPlace(timer, true);
@@ -247,7 +247,7 @@ abstract class StepCalls implements DurableSteps {
           if (flow.first(first, both) == 0) {
             return Optional.of(flow.get(signal).toArray());
           }
-          flow.checkPlace(timer, isBehind);
+          flow.checkPlace(timer, isLate);
           return Optional.empty();
         });
   }
