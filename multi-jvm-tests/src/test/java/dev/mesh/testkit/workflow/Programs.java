@@ -178,6 +178,10 @@ final class Programs {
     return op(type).named(SIGNALS.get(random.nextInt(4) / 3));
   }
 
+  static <T> T oneOf(T[] values, SplittableRandom random) {
+    return values[random.nextInt(values.length)];
+  }
+
   private long minutes() {
     return 1L + random.nextInt(random.nextBoolean() ? 100 : MAX_MINUTES);
   }
@@ -196,8 +200,7 @@ final class Programs {
       addBlocks(program, blocks);
       List<Op> block = blocks.get(random.nextInt(blocks.size()));
       int index = random.nextInt(block.size());
-      Change change =
-          looks > 0 ? Change.REMOVE : Change.values()[random.nextInt(Change.values().length)];
+      Change change = looks > 0 ? Change.REMOVE : oneOf(Change.values(), random);
       if (looks > 0 && !hasTwin(block.get(index), blocks)) {
         continue;
       }

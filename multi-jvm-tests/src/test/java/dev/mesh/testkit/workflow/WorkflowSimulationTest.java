@@ -56,7 +56,7 @@ class WorkflowSimulationTest {
             random.nextInt(3) == 0
                 ? point + 1 + random.nextInt(6)
                 : random.nextInt(plays.get(0).points());
-        disturbances.put(point, Disturbance.values()[random.nextInt(Disturbance.values().length)]);
+        disturbances.put(point, Programs.oneOf(Disturbance.values(), random));
       }
       deploy.ifPresent(
           any ->

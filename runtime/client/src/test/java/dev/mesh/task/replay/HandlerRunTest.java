@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,6 +24,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -38,6 +40,8 @@ class HandlerRunTest {
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<Steps.Step> history = new CopyOnWriteArrayList<>();
+  private final BlockingQueue<List<String>> reports = new LinkedBlockingQueue<>();
+  private volatile boolean takesNotes;
   private final Semaphore hanging = new Semaphore(0);
   private final Semaphore interrupted = new Semaphore(0);
   private final HandlerRun run =
@@ -58,7 +62,7 @@ class HandlerRunTest {
   private final class Host implements RunHost {
     @Override
     public boolean takesNotes() {
-      return false;
+      return takesNotes;
     }
 
     @Override
@@ -66,6 +70,7 @@ class HandlerRunTest {
 
     @Override
     public void store(List<StepRequest> requests) {
+      reports.add(entriesOf(requests));
       entriesOf(requests).forEach(HandlerRunTest.this::add);
     }
 
@@ -225,6 +230,31 @@ class HandlerRunTest {
     RunOutput end = endOf(begin(script));
     assertEquals(Outcome.FAILURE, end.outcome());
     assertTrue(entriesOf(end.requests()).contains("slow"));
+  }
+
+  @Test
+  void theReportOfARetrySaysThatAnotherStepStillWorks() throws Exception {
+    takesNotes = true;
+    Semaphore mayFail = new Semaphore(0);
+    Callable<String> flaky =
+        () -> {
+          await(mayFail, 1);
+          throw new IOException("down");
+        };
+    Future<RunOutput> running =
+        begin(
+            steps -> {
+              steps.start(step("flaky", flaky).retries(1));
+              return steps.start(step("slow", this::hang)).get();
+            });
+
+    assertEquals(List.of("begun:", "note:"), reports.poll(WAIT_SECONDS, TimeUnit.SECONDS));
+    mayFail.release();
+    assertEquals(
+        List.of("start:retry:flaky:1", "note:working"),
+        reports.poll(WAIT_SECONDS, TimeUnit.SECONDS));
+    run.stop();
+    endOf(running);
   }
 
   @Test
