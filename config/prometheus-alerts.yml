@@ -53,6 +53,14 @@ groups:
 
   - name: mesh-peers
     rules:
+      - alert: MeshDown
+        # It needs no `up`, because service discovery drops the targets of dead peers.
+        expr: count by (job) (last_over_time(mesh_connectivity_ratio[7d])) unless count by (job) (mesh_connectivity_ratio)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "No peer of {{ $labels.job }} answers Prometheus, so no other alert can fire."
+          description: "Start the peers, or check the scrape's addresses and token. The alert ends after seven days."
       - alert: MeshPeerUnreachable
         expr: min by (job) (mesh_connectivity_ratio) < 1
         for: 5m

@@ -656,6 +656,17 @@ def _is_quiet(sock: socket.socket) -> bool:
     return False
 
 
+def _safe_form(target: str) -> str:
+    """Moves names that are only dots from a path to the query, because a proxy would resolve them."""
+    path, _, query = target.partition("?")
+    segments = path.split("/")
+    if not {".", ".."} & set(segments):
+        return target
+    moved = (".", "..", "*")
+    parameters = [query, *("segment=" + it for it in segments if it in moved)]
+    return "/".join("*" if it in moved else it for it in segments) + "?" + "&".join(filter(None, parameters))
+
+
 def _asked_id(method: str, path: str, body: Json | bytes | None) -> str | None:
     """Returns the id of the task that the answer to a request must show, if there is one."""
     if method == "POST" and path == "/v1/tasks" and isinstance(body, dict) and body.get("id"):
@@ -766,8 +777,11 @@ class Client:
         peer = self._peers[index]
         data = json.dumps(body).encode() if isinstance(body, dict) else body
         try:
-            status, answer = self._exchange(index, method, peer.path + path, data, timeout, waiting,
-                                            _asked_id(method, path, body))
+            for target in dict.fromkeys((_safe_form(path), path)):
+                status, answer = self._exchange(index, method, peer.path + target, data, timeout, waiting,
+                                                _asked_id(method, path, body))
+                if status != 400:  # a peer before 0.4 refuses the safe form
+                    break
             if status < 300:
                 return answer
             message = answer.get("message") if isinstance(answer, dict) else None
@@ -1911,7 +1925,7 @@ class _Step(Pending[Any]):
 
 
 def _value_of(returned: Any) -> Any:
-    """Returns what the work of a step has returned, or the value of that future or coroutine."""
+    """Returns what a handler or the work of a step has returned, or the value of that future or coroutine."""
     if isinstance(returned, concurrent.futures.Future):
         return _value_of(returned.result())
     if not inspect.iscoroutine(returned):
@@ -2209,7 +2223,7 @@ class _Flow:
     def _call_handler(self, handler: Handler) -> Json:
         try:
             try:
-                result = _checked("the result", handler(Task(self)), _encode, _MAX_VALUE_BYTES)
+                result = _checked("the result", _value_of(handler(Task(self))), _encode, _MAX_VALUE_BYTES)
             except Exception as error:
                 is_cancel = any(isinstance(it, Cancelled) for it in _with_causes(error))
                 if not is_cancel or "cancel:" not in self.history:

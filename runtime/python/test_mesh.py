@@ -103,6 +103,22 @@ class Steps(Case):
         self.assertEqual("b", self.outcome(handler, retries=1))
         self.assertEqual({"a": 1, "b": 2, "[1, 2]": 3}, self.calls)
 
+    def test_a_handler_may_be_async(self):
+        async def handler(task):
+            await asyncio.sleep(0)
+            first = task.step("count", self.count, "count", 1)
+            task.sleep(0.01)
+            return first + task.step("later", asyncio.sleep, 0, 2)
+        self.assertEqual(3, self.outcome(handler))
+        self.assertEqual(1, self.calls["count"])
+
+    def test_names_of_dots_go_in_the_query(self):
+        self.assertEqual("/v1/tasks/*/signals/*?id=1&segment=..&segment=.", mesh._safe_form("/v1/tasks/../signals/.?id=1"))
+        task_id = self.submit()
+        client.signal(task_id, "..", "dots")
+        self.start(lambda task: task.signal(".."))
+        self.assertEqual("dots", client.result(task_id, PATIENCE))
+
     def test_a_step_waits_for_its_future_or_coroutine(self) -> None:
         async def flaky() -> object:
             return await asyncio.to_thread(self.fail_once, "flaky")

@@ -13,10 +13,13 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
 import dev.mesh.mcp.MirroredHeaders;
+import dev.mesh.mcp.OpenRequests;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Command;
@@ -84,6 +87,7 @@ final class McpCommand implements Callable<Integer> {
     String member = member();
     String query = all ? member + ALL_TOOLS : member;
     Semaphore places = new Semaphore(MAX_REQUESTS);
+    Map<JsonNode, Thread> open = new ConcurrentHashMap<>();
     for (Iterator<InputLine> lines = InputLine.allOf(System.in).iterator(); lines.hasNext(); ) {
       InputLine line = lines.next();
       if (line.text().isEmpty()) {
@@ -92,17 +96,27 @@ final class McpCommand implements Callable<Integer> {
         continue;
       }
       String message = line.text().get();
+      JsonNode request = parse(message);
+      // The notification could overtake its request, or reach another peer. A closed connection
+      // cannot.
+      OpenRequests.cancelledBy(request).map(open::remove).ifPresent(Thread::interrupt);
       places.acquire();
-      new Thread(
+      JsonNode id = request.path("id");
+      Thread sender =
+          new Thread(
               () -> {
                 try {
-                  forward(client, query, message).ifPresent(console::print);
+                  forward(client, query, message)
+                      .filter(any -> !Thread.currentThread().isInterrupted())
+                      .ifPresent(console::print);
                 } finally {
+                  open.remove(id, Thread.currentThread());
                   places.release();
                 }
               },
-              "mesh-mcp")
-          .start();
+              "mesh-mcp");
+      open.put(id, sender);
+      sender.start();
     }
     places.acquire(MAX_REQUESTS); // waits until all requests are answered
     if (hasRandomName()) { // a random name is never used again, so leave the swarm

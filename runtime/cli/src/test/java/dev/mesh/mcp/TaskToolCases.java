@@ -9,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.task.Task;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -39,6 +41,26 @@ abstract class TaskToolCases extends McpFixture {
     assertEquals(
         List.of("permit", "build"),
         bob.call("task_ready", "kinds: [house]").findValuesAsText("id"));
+  }
+
+  @Test
+  void aCancelledClaimTakesNoTask() {
+    CompletableFuture<JsonNode> claim =
+        CompletableFuture.supplyAsync(
+            () -> ann.call("task_claim", "kinds: [rare], wait: 45s"),
+            work -> new Thread(work).start());
+    String cancel = "{'jsonrpc':'2.0','method':'notifications/cancelled','params':{'requestId':1}}";
+    await()
+        .atMost(Duration.ofSeconds(40))
+        .until(
+            () -> {
+              ann.client().callMcp(ann.query(), Map.of(), cancel.replace('\'', '"'));
+              return claim.isDone();
+            });
+
+    assertFalse(claim.join().path("claimed").asBoolean());
+    bob.call("task_submit", "id: rare-1, kind: rare");
+    awaitClaim(bob, "rare-1");
   }
 
   @Test

@@ -32,6 +32,7 @@ public final class EventStream {
   private final BiConsumer<String, ObjectNode> listener;
   private String event = "";
   private String id = "";
+  private String data = "";
 
   /** The id of the last event that has arrived whole. */
   private String lastId = "";
@@ -59,6 +60,7 @@ public final class EventStream {
     Map<String, String> headers = lastId.isEmpty() ? Map.of() : Map.of("Last-Event-ID", lastId);
     hasContent = false;
     id = lastId;
+    data = "";
     try (InputStream stream = client.stream(path, headers);
         BufferedReader lines =
             new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8))) {
@@ -93,20 +95,30 @@ public final class EventStream {
     } else if (line.startsWith(ID)) {
       id = line.substring(ID.length());
     } else if (line.startsWith(DATA)) {
-      ObjectNode data = parse(line.substring(DATA.length()));
-      if (event.equals("error")) {
-        String message = data.path("message").asText();
-        if (data.path("error").asText().equals("unavailable")) {
-          hasContent = false;
-          throw new IOException(message); // the peer is stopping, or replacing its actor system
-        }
-        throw new ClientException(Reason.FAILED, message);
-      }
-      lastId = id;
-      listener.accept(event, data);
+      data = line.substring(DATA.length());
     } else if (line.isEmpty()) {
-      lastId = id;
+      // A proxy may end a stream in good order in the middle of an event.
+      endEvent();
     }
+  }
+
+  private void endEvent() throws IOException {
+    if (data.isEmpty()) {
+      lastId = id;
+      return;
+    }
+    ObjectNode json = parse(data);
+    data = "";
+    if (event.equals("error")) {
+      String message = json.path("message").asText();
+      if (json.path("error").asText().equals("unavailable")) {
+        hasContent = false;
+        throw new IOException(message); // the peer is stopping, or replacing its actor system
+      }
+      throw new ClientException(Reason.FAILED, message);
+    }
+    lastId = id;
+    listener.accept(event, json);
   }
 
   private static ObjectNode parse(String json) {

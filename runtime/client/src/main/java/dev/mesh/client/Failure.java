@@ -34,6 +34,7 @@ record Failure(
   private static final String CONNECTION_CLOSED = "HTTP/1.1 header parser received no bytes";
 
   private static final Set<Integer> RETRIED_STATUS = Set.of(429, 503);
+  private static final Set<Integer> GATEWAY_STATUS = Set.of(502, 503, 504);
 
   private Failure(URI peer, Reason reason, String why, String remedy, boolean isTemporary) {
     this(peer, reason, why, remedy, isTemporary, "", "");
@@ -44,6 +45,14 @@ record Failure(
    */
   static Failure refusal(URI peer, HttpResponse<?> response, Refusal problem) {
     int status = response.statusCode();
+    if (isOfGateway(response, problem)) {
+      return new Failure(
+          peer,
+          status == 504 ? Reason.TIMED_OUT : Reason.UNAVAILABLE,
+          "the proxy has no answer from a peer (status %d)".formatted(status),
+          "start a peer behind it, and read before you repeat a write",
+          true);
+    }
     String code = problem.error();
     String message = problem.message();
     String subject = problem.subject().or(() -> subjectIn(problem.message())).orElse("");
@@ -62,6 +71,12 @@ record Failure(
           default -> Reason.FAILED;
         };
     return new Failure(peer, reason, message, "", RETRIED_STATUS.contains(status), code, subject);
+  }
+
+  /** Returns whether a proxy says that it could not reach a peer, or has lost it. */
+  static boolean isOfGateway(HttpResponse<?> response, Refusal problem) {
+    int status = response.statusCode();
+    return GATEWAY_STATUS.contains(status) && (status != 503 || problem.error().isEmpty());
   }
 
   /** Explains the refusal of one task of a batch, which has no status of its own. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.client.ClientException.Reason;
+import dev.mesh.client.SafeForms.Line;
 import dev.mesh.wire.ExactJson;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
@@ -69,6 +70,7 @@ public final class MeshClient {
   private volatile boolean reached;
 
   private final HttpClient http;
+  private final SafeForms forms;
 
   /**
    * @param peers the HTTP addresses of one or more peers. Behind a proxy, an address may have a
@@ -93,6 +95,7 @@ public final class MeshClient {
             .connectTimeout(CONNECT_TIMEOUT);
     credentials.tls().ifPresent(builder::sslContext);
     this.http = builder.build();
+    this.forms = new SafeForms();
     this.answerTimeout = answerTimeout;
     this.peers = Urls.ofPeers(peers);
     this.token = credentials.token();
@@ -103,6 +106,7 @@ public final class MeshClient {
   private MeshClient(
       MeshClient other, Duration retryTimeout, Duration answerTimeout, AtomicInteger current) {
     this.http = other.http;
+    this.forms = other.forms;
     this.peers = other.peers;
     this.token = other.token;
     this.reached = other.reached;
@@ -297,12 +301,16 @@ public final class MeshClient {
       int peer = current.get();
       Failure failure;
       try {
-        HttpResponse<T> response = http.send(request(peers.get(peer), call), handler.apply(peer));
-        reached = true;
-        if (response.statusCode() < 300 || isRpcError(call, response)) {
+        Answer<T> answer = ask(peers.get(peer), call, handler.apply(peer), content);
+        HttpResponse<T> response = answer.response();
+        if (answer.refusal().isEmpty()) {
+          reached = true;
           return response;
         }
-        Refusal problem = refusal(content.apply(response.body()));
+        Refusal problem = answer.refusal().get();
+        if (!Failure.isOfGateway(response, problem)) {
+          reached = true;
+        }
         failure = Failure.refusal(peers.get(peer), response, problem);
         outcomeKnown &= call.isRead() || response.statusCode() < 500 || hadNoEffect(problem);
         if (failure.isTemporary()) {
@@ -329,6 +337,26 @@ public final class MeshClient {
         }
         round.clear();
         pause();
+      }
+    }
+  }
+
+  private record Answer<T>(HttpResponse<T> response, Optional<Refusal> refusal) {}
+
+  /** Asks a peer in the safe form, and if need be in the plain one. */
+  private <T> Answer<T> ask(
+      URI peer, Call call, BodyHandler<T> handler, Function<T, byte[]> content)
+      throws IOException, InterruptedException {
+    Line plain = new Line(call.method(), call.path());
+    for (Line line = forms.of(plain, call.repeatable(), peer); ; line = plain) {
+      HttpResponse<T> response = http.send(request(peer, line, call), handler);
+      forms.answered(peer, response);
+      if (response.statusCode() < 300 || isRpcError(call, response)) {
+        return new Answer<>(response, Optional.empty());
+      }
+      Refusal refusal = refusal(content.apply(response.body()));
+      if (line.equals(plain) || !forms.needsPlainForm(peer, response, refusal)) {
+        return new Answer<>(response, Optional.of(refusal));
       }
     }
   }
@@ -369,12 +397,12 @@ public final class MeshClient {
     }
   }
 
-  private HttpRequest request(URI peer, Call call) {
+  private HttpRequest request(URI peer, Line line, Call call) {
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(peer + call.path()))
+        HttpRequest.newBuilder(URI.create(peer + line.target()))
             .timeout(answerTimeout.plus(call.maxWait()))
             .header("Content-Type", call.type())
-            .method(call.method(), call.body());
+            .method(line.method(), call.body());
     call.headers().forEach(request::header);
     token.ifPresent(secret -> request.header("Authorization", "Bearer " + secret));
     return request.build();

@@ -389,8 +389,11 @@ public final class RemoteMemory {
     return path() + "?watch=true&prefix=" + Urls.encode(prefix);
   }
 
+  /** Slashes between ordinary names pass every proxy as they are. */
   private String path(String key) {
-    return path() + "/" + segment("key", key);
+    String encoded = segment("key", key);
+    boolean isTidy = Stream.of(key.split("/", -1)).noneMatch(it -> it.matches("\\.{0,2}"));
+    return path() + "/" + (isTidy ? encoded.replace("%2F", "/") : encoded);
   }
 
   private String path() {

@@ -51,6 +51,7 @@ import dev.mesh.task.service.Slots;
 import dev.mesh.task.service.StepCommands;
 import dev.mesh.task.service.TaskSettings;
 import dev.mesh.task.service.VerifiedTask;
+import io.opentelemetry.api.OpenTelemetry;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -133,7 +134,13 @@ final class TaskService {
             tasks.executionLog().map(ExecutionLog::new),
             AttemptCounts.get(system),
             StepCommands.of(tasks, () -> ledgers.orElseThrow().level()),
-            () -> (StepClaims) started.orElseThrow().claims());
+            () -> (StepClaims) started.orElseThrow().claims(),
+            system
+                .settings()
+                .setup()
+                .get(TracingSetup.class)
+                .map(it -> it.telemetry)
+                .orElse(OpenTelemetry::noop));
     system.getWhenTerminated().thenAccept(done -> executions.close());
     this.actors =
         new TaskActors(

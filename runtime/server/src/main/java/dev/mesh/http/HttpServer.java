@@ -72,7 +72,8 @@ public final class HttpServer {
     try {
       var address = new InetSocketAddress(InetAddress.getByName(settings.host()), settings.port());
       var tls = settings.keys().<Supplier<SSLEngine>>map(keys -> () -> newEngine(keys));
-      return new HttpServer(settings, new Listener(address, tls, limits, routes::answer), cleanUp);
+      Listener listener = new Listener(address, tls, limits, routes::answer, MeshRoutes::isProbe);
+      return new HttpServer(settings, listener, cleanUp);
     } catch (IOException e) {
       cleanUp.run();
       throw cannotListen(settings, e);

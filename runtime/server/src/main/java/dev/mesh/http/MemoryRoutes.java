@@ -1,5 +1,7 @@
 package dev.mesh.http;
 
+import static dev.mesh.http.route.Route.Trait.CONDITIONAL;
+
 import dev.mesh.client.RemoteMemory;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The routes below {@code /v1/memory}, which itself lists the namespaces. {@code /{namespace}}
@@ -43,7 +46,8 @@ final class MemoryRoutes {
   private static final long DEFAULT_LIMIT = 100;
   private static final int NAMESPACES_PER_PAGE = 100;
 
-  private static final Pattern VERSION = Pattern.compile("\"?([0-9]{1,18})\"?");
+  /** A proxy that compresses an answer may mark its tag as weak. */
+  private static final Pattern VERSION = Pattern.compile("(?:W/)?\"?([0-9]{1,18})\"?");
 
   /** A page of names, and the name to list after if there are more. */
   private record Namespaces(List<String> namespaces, Optional<String> after) {}
@@ -57,11 +61,11 @@ final class MemoryRoutes {
   List<Route> routes() {
     return List.of(
         Route.get(KEY, reading(this::get)).taking("consistency"),
-        Route.put(KEY, writing(this::write)).taking("ttl", "session", "add"),
-        Route.delete(KEY, writing(this::delete)),
+        Route.put(KEY, writing(this::write)).taking("ttl", "session", "add").with(CONDITIONAL),
+        Route.delete(KEY, writing(this::delete)).with(CONDITIONAL),
         Route.get(NAMESPACE, reading(this::read))
             .taking("prefix", "after", "limit", "consistency", "usage", "watch", "since"),
-        Route.post(NAMESPACE, writing(this::commit)),
+        Route.post(NAMESPACE, writing(this::commit)).with(CONDITIONAL),
         Route.put(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE),
         Route.delete(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE),
         Route.get("/v1/memory", this::namespaces).taking("prefix", "after", "consistency"));
@@ -146,7 +150,11 @@ final class MemoryRoutes {
             found -> {
               KeyValue entry = found.orElseThrow(() -> notFound(call));
               Response response =
-                  withEtag(Response.of(200, Response.BINARY, entry.value()), entry.version());
+                  withEtag(
+                      isKnown(entry.version(), call)
+                          ? Response.empty(Response.NOT_MODIFIED)
+                          : Response.of(200, Response.BINARY, entry.value()),
+                      entry.version());
               Response expiring =
                   entry
                       .expires()
@@ -154,6 +162,13 @@ final class MemoryRoutes {
                       .orElse(response);
               return JsonResponses.markStale(consistency == Consistency.STALE, expiring);
             });
+  }
+
+  private static boolean isKnown(long version, Call call) {
+    return call.exchange().headers("If-None-Match").stream()
+        .flatMap(tags -> Stream.of(tags.split(",", -1)))
+        .map(tag -> VERSION.matcher(tag.strip()))
+        .anyMatch(tag -> tag.matches() && Long.parseLong(tag.group(1)) == version);
   }
 
   private static Listing.Query page(Call call) {
@@ -213,6 +228,10 @@ final class MemoryRoutes {
   }
 
   private CompletionStage<Response> commit(Memory memory, Call call) {
+    if (call.header("If-Match").or(() -> call.header("If-None-Match")).isPresent()) {
+      throw Problem.invalid(
+          "a transaction takes no If-Match or If-None-Match; name each key's version in 'compare'");
+    }
     return memory
         .commit(MemoryForms.transaction(call.json()))
         .thenApply(versions -> ok(new MemoryJson.Committed(versions)));

@@ -11,6 +11,7 @@ import dev.mesh.mcp.McpRoute;
 import dev.mesh.mcp.tools.AgentsRoute;
 import dev.mesh.served.ServedPeer;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -24,6 +25,8 @@ import java.util.stream.Stream;
  * method to {@link ServedPeer}.
  */
 final class MeshRoutes implements AutoCloseable {
+  private static final Set<String> PROBES = Set.of("/", "/v1/ready", "/v1/health", "/metrics");
+
   private final MetricRoutes metrics;
   private final EventRoutes events;
   private final List<Route> routes;
@@ -69,6 +72,11 @@ final class MeshRoutes implements AutoCloseable {
 
   List<Route> all() {
     return routes;
+  }
+
+  /** Returns whether a refusal of this request would make a busy peer pass for a dead one. */
+  static boolean isProbe(Exchange exchange) {
+    return PROBES.contains(exchange.target().split("\\?", 2)[0]);
   }
 
   CompletionStage<Response> answer(Exchange exchange) {

@@ -54,7 +54,7 @@ final class PageRoutes {
 
   private Response index(Call call) {
     String html = new String(read("index.html"), UTF_8).replace("\"page/", "\"page/" + edition);
-    return answer("html", html.getBytes(UTF_8), call).withHeader("Cache-Control", "no-store");
+    return answer("html", html.getBytes(UTF_8), call);
   }
 
   /**
@@ -85,7 +85,9 @@ final class PageRoutes {
   private static Response answer(String type, byte[] content, Call call) {
     String etag = "\"%x\"".formatted(Arrays.hashCode(content));
     boolean isKnown = call.header("If-None-Match").filter(etag::equals).isPresent();
-    return (isKnown ? Response.empty(304) : Response.of(200, TYPES.get(type), Bytes.wrap(content)))
+    return (isKnown
+            ? Response.empty(Response.NOT_MODIFIED)
+            : Response.of(200, TYPES.get(type), Bytes.wrap(content)))
         .withHeader("ETag", etag)
         .withHeader("Content-Security-Policy", POLICY)
         .withHeader("X-Content-Type-Options", "nosniff");

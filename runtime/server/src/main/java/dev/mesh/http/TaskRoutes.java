@@ -11,6 +11,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.json.Submission;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
+import dev.mesh.http.route.HeaderChecks;
 import dev.mesh.http.route.Route;
 import dev.mesh.persistence.Stages;
 import dev.mesh.served.ServedPeer;
@@ -73,6 +74,7 @@ final class TaskRoutes {
 
   private CompletionStage<Response> submit(Call call) {
     Optional<Duration> wait = call.waitUpTo(settings.maxWait());
+    HeaderChecks.checkBody(call.exchange());
     String type = mediaType(call);
     return switch (type) {
       case TaskLines.TYPE ->

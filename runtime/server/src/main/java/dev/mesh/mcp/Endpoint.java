@@ -29,6 +29,7 @@ import reactor.core.publisher.Mono;
 final class Endpoint {
   private final ModernServer modern;
   private final LegacyServer legacy;
+  private final OpenRequests open = new OpenRequests();
 
   Endpoint(ServedPeer mesh, Tools tools, boolean allTools) {
     this.modern = new ModernServer(tools, allTools, new TasksExtension(mesh, tools));
@@ -38,9 +39,11 @@ final class Endpoint {
   CompletionStage<Response> answer(Agent agent, Exchange http, String body) {
     try {
       JsonNode message = Sdk.JSON.readValue(body, JsonNode.class);
-      return Sdk.messageOf(message, body) instanceof JSONRPCRequest request
-          ? Sdk.toStage(answer(agent, http, request, message))
-          : CompletableFuture.completedStage(Response.empty(202));
+      if (Sdk.messageOf(message, body) instanceof JSONRPCRequest request) {
+        return Sdk.toStage(answer(open.add(agent, message, http.ended()), http, request, message));
+      }
+      open.receive(agent, message);
+      return CompletableFuture.completedStage(Response.empty(202));
     } catch (IOException e) {
       if (e instanceof StreamConstraintsException limit) {
         String why = "the JSON is too deep or too long: " + limit.getOriginalMessage();

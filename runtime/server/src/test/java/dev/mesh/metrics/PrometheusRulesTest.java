@@ -26,7 +26,8 @@ class PrometheusRulesTest {
   private static final Path RULES = Path.of("../../config/prometheus-alerts.yml");
 
   /** The words of PromQL that the rules use, and the labels that Prometheus adds. */
-  private static final Set<String> BUILT_IN = Set.of("min", "max", "by", "job", "instance");
+  private static final Set<String> BUILT_IN =
+      Set.of("min", "max", "count", "last_over_time", "unless", "d", "by", "job", "instance");
 
   private static final Alerts ALL =
       new Alerts(

@@ -6,11 +6,15 @@ import dev.mesh.events.PeerMode;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.libraries.Libraries;
+import dev.mesh.peer.TracingSetup;
 import dev.mesh.task.schedule.Schedule;
+import io.opentelemetry.api.OpenTelemetry;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
@@ -31,13 +35,16 @@ final class MeshLifecycle implements SmartLifecycle {
   private volatile boolean isRunning;
   private volatile String whyBroken = "";
   private volatile boolean hasLeft;
+  private volatile OpenTelemetry telemetry = OpenTelemetry.noop();
 
   MeshLifecycle(ConfigurableApplicationContext context) {
     this.context = context;
     Libraries.checkPeer(); // Pekko would fail first, without naming the version
     context.getBeanProvider(ValueMapper.class).ifAvailable(MeshJson::use);
     Config config = MeshProperties.toConfig(context.getEnvironment(), context.getClassLoader());
-    system = ActorSystem.create(Behaviors.empty(), "mesh", config);
+    ActorSystemSetup setup =
+        ActorSystemSetup.create(BootstrapSetup.create(config), new TracingSetup(() -> telemetry));
+    system = ActorSystem.create(Behaviors.empty(), "mesh", setup);
     try {
       mesh = Mesh.get(system);
     } catch (RuntimeException e) {
@@ -49,6 +56,7 @@ final class MeshLifecycle implements SmartLifecycle {
   @Override
   public void start() {
     isRunning = true;
+    context.getBeanProvider(OpenTelemetry.class).ifUnique(it -> telemetry = it);
     HandlerMethod.register(context.getBeanFactory(), mesh.tasks())
         .forEach(schedule -> mesh.ready().thenRun(() -> put(schedule, SCHEDULE_ATTEMPTS)));
     mesh.left().thenRun(() -> hasLeft = true);

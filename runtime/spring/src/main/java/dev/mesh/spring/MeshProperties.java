@@ -21,7 +21,8 @@ import org.springframework.core.env.EnumerablePropertySource;
 final class MeshProperties {
   private static final String HOST = "pekko.remote.artery.canonical.hostname";
   private static final Map<String, String> DEFAULTS =
-      Map.of(HOST, "127.0.0.1", "mesh.data-dir", "mesh-data");
+      Map.of(
+          HOST, "127.0.0.1", "mesh.data-dir", "mesh-data", "pekko.jvm-exit-on-fatal-error", "off");
 
   private MeshProperties() {}
 

@@ -19,6 +19,12 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.steps.Cancelled;
+import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.sdk.OpenTelemetrySdk;
+import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
+import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.data.SpanData;
+import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +53,8 @@ import org.springframework.context.annotation.Bean;
 class StarterTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
+  private static final InMemorySpanExporter SPANS = InMemorySpanExporter.create();
+
   @TempDir static Path folder;
   private static ConfigurableApplicationContext context;
   private static Mesh mesh;
@@ -66,6 +74,16 @@ class StarterTest {
     ValueMapper snakeCase() {
       return ValueMapper.of(
           MeshJson.newMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE));
+    }
+
+    @Bean
+    OpenTelemetry telemetry() {
+      return OpenTelemetrySdk.builder()
+          .setTracerProvider(
+              SdkTracerProvider.builder()
+                  .addSpanProcessor(SimpleSpanProcessor.create(SPANS))
+                  .build())
+          .build();
     }
 
     @Bean
@@ -135,6 +153,16 @@ class StarterTest {
   void convertsGenericPayloadsWithTheApplicationsMapper() {
     TaskResult result = run(Task.of("sum").payload("[{\"unit_price\":2},{\"unit_price\":3}]"));
     assertEquals(Map.of("unit_price", 5), result.as(Map.class));
+  }
+
+  @Test
+  void recordsSpansWithTheApplicationsOpenTelemetry() {
+    run(Task.of("advised").traceparent("00-%s-%s-01".formatted("a".repeat(32), "b".repeat(16))));
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> SPANS.getFinishedSpanItems().stream().map(SpanData::getName).toList(),
+            List.of("wait advised", "run advised")::equals);
   }
 
   @Test

@@ -213,7 +213,7 @@ public final class PeerOptions {
       throw wrongUsage("cannot read --config '%s'; check the path".formatted(config));
     }
     try {
-      return ConfigFactory.parseFile(config.toFile());
+      return SettingsFile.read(config);
     } catch (ConfigException e) {
       throw wrongUsage("--config " + e.getMessage());
     } catch (StackOverflowError e) { // the parser has no bound of its own

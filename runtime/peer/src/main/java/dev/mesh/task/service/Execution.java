@@ -157,7 +157,7 @@ final class Execution implements RunHost, Runnable {
     // Log the start before the run allows interrupts: an interrupt would close the log file.
     executions.started(run.award());
     listener.started(run.id());
-    spans = TaskSpans.start(run);
+    spans = TaskSpans.start(run, executions.telemetry);
     // The children in the report belong to the attempt's span, too.
     return spans.inAttempt(() -> resultOf(handlerRun.run(handler)));
   }

@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.replay.StepClaims;
+import io.opentelemetry.api.OpenTelemetry;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,7 @@ public final class Executions implements AutoCloseable {
   private final StepCommands commands;
   private final Supplier<StepClaims> claims;
   private final AttemptCounts counts;
+  final Supplier<OpenTelemetry> telemetry;
 
   /** The runs that wait for a slot or have not ended. */
   private final Map<AwardId, Execution> open = new ConcurrentHashMap<>();
@@ -55,6 +57,7 @@ public final class Executions implements AutoCloseable {
    * @param maxResult the maximum size of a result, in bytes
    * @param log records each start
    * @param claims returns the calls that read the rest of a history
+   * @param telemetry returns the receiver of spans for a JVM that has no global one
    */
   public Executions(
       Handlers handlers,
@@ -63,7 +66,9 @@ public final class Executions implements AutoCloseable {
       Optional<ExecutionLog> log,
       AttemptCounts counts,
       StepCommands commands,
-      Supplier<StepClaims> claims) {
+      Supplier<StepClaims> claims,
+      Supplier<OpenTelemetry> telemetry) {
+    this.telemetry = telemetry;
     this.counts = counts;
     this.handlers = handlers;
     this.slots = slots;

@@ -5,24 +5,29 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Trace;
 import io.opentelemetry.api.GlobalOpenTelemetry;
+import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
 import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.api.trace.Tracer;
+import io.opentelemetry.api.trace.TracerProvider;
 import io.opentelemetry.context.Context;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * The OpenTelemetry spans of one run of a handler: the wait, the attempt, and each step. Only a
- * task with a trace has spans. The spans go to the JVM's global OpenTelemetry instance, if there is
- * one.
+ * task with a trace has spans. The spans go to the JVM's global OpenTelemetry instance, or else to
+ * the application's.
  */
-record TaskSpans(Optional<Span> attempt) {
-  static final TaskSpans NONE = new TaskSpans(Optional.empty());
+record TaskSpans(Tracer tracer, Optional<Span> attempt) {
+  private static final String SCOPE = "dev.mesh";
+  static final TaskSpans NONE = new TaskSpans(TracerProvider.noop().get(SCOPE), Optional.empty());
 
   /**
    * Whether the API can be asked for the global instance without a side effect. The version that
@@ -37,36 +42,43 @@ record TaskSpans(Optional<Span> attempt) {
    * first attempt, the wait begins when the task is submitted; for a later attempt, when the task
    * is awarded to the peer.
    */
-  static TaskSpans start(Execution.Run run) {
+  static TaskSpans start(Execution.Run run, Supplier<OpenTelemetry> ofApplication) {
     return run.award()
         .content()
         .readTrace()
         .map(
             trace -> {
+              Tracer tracer = tracer(ofApplication);
               long sinceMillis =
                   run.award().attempt() == 1 ? trace.submittedAtMillis() : run.award().at();
-              child("wait", run, trace)
+              child(tracer, "wait", run, trace)
                   .setStartTimestamp(
                       Math.min(sinceMillis, System.currentTimeMillis()), TimeUnit.MILLISECONDS)
                   .startSpan()
                   .end();
               return new TaskSpans(
-                  Optional.of(child("run", run, trace).setSpanKind(SpanKind.CONSUMER).startSpan()));
+                  tracer,
+                  Optional.of(
+                      child(tracer, "run", run, trace).setSpanKind(SpanKind.CONSUMER).startSpan()));
             })
         .orElse(NONE);
   }
 
-  private static SpanBuilder child(String verb, Execution.Run run, Trace trace) {
-    return child(verb + " " + run.kind(), TraceHeaders.submitter(trace))
+  private static SpanBuilder child(Tracer tracer, String verb, Execution.Run run, Trace trace) {
+    return child(tracer, verb + " " + run.kind(), TraceHeaders.submitter(trace))
         .setAttribute("mesh.task.id", run.award().id())
         .setAttribute("mesh.task.attempt", run.award().attempt());
   }
 
-  private static SpanBuilder child(String name, Span parent) {
-    return (HAS_GET_OR_NOOP ? GlobalOpenTelemetry.getOrNoop() : GlobalOpenTelemetry.get())
-        .getTracer("dev.mesh")
-        .spanBuilder(name)
-        .setParent(Context.root().with(parent));
+  private static SpanBuilder child(Tracer tracer, String name, Span parent) {
+    return tracer.spanBuilder(name).setParent(Context.root().with(parent));
+  }
+
+  private static Tracer tracer(Supplier<OpenTelemetry> ofApplication) {
+    OpenTelemetry global =
+        HAS_GET_OR_NOOP ? GlobalOpenTelemetry.getOrNoop() : GlobalOpenTelemetry.get();
+    boolean isUnset = global.getTracerProvider().equals(TracerProvider.noop());
+    return (isUnset ? ofApplication.get() : global).getTracer(SCOPE);
   }
 
   /**
@@ -81,7 +93,7 @@ record TaskSpans(Optional<Span> attempt) {
     if (attempt.isEmpty()) {
       return work.call();
     }
-    Span step = child("step " + name, attempt.get()).startSpan();
+    Span step = child(tracer, "step " + name, attempt.get()).startSpan();
     try {
       return within(step, work);
     } catch (Exception e) {

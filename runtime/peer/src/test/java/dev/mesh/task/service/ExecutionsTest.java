@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import io.opentelemetry.api.OpenTelemetry;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -35,7 +36,8 @@ class ExecutionsTest {
           Optional.empty(),
           new AttemptCounts(),
           new StepCommands(task -> Optional.empty(), () -> true),
-          () -> null);
+          () -> null,
+          OpenTelemetry::noop);
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   private final BlockingQueue<CompletableFuture<byte[]>> stages = new LinkedBlockingQueue<>();
 

@@ -119,13 +119,14 @@ public final class AccessControl {
       String host = request.header("Host").map(AccessControl::withoutPort).orElse(ownHost);
       if (!LOCAL_HOSTS.contains(host) && !host.equalsIgnoreCase(ownHost)) {
         throw Problem.forbidden(
-            "the host '%.200s' is not this machine; use 127.0.0.1".formatted(host));
+            "the host '%.200s' is not this machine; use 127.0.0.1, or let the proxy send the Host localhost and its own name as X-Forwarded-Host"
+                .formatted(host));
       }
     }
     Optional<String> origin = request.header("Origin");
     if (origin.isPresent() && isForeign(origin.get(), request)) {
       throw Problem.forbidden(
-          "web pages from '%s' may not use this peer; send the request from a program"
+          "web pages from '%s' may not use this peer; send the request from a program, or let the proxy send X-Forwarded-Host"
               .formatted(origin.get()));
     }
   }
@@ -139,9 +140,25 @@ public final class AccessControl {
     return (colon < 0 ? authority : authority.substring(0, colon)).toLowerCase(Locale.ROOT);
   }
 
+  /**
+   * Behind a proxy, only the browser or the proxy knows the address that was called. A page can set
+   * neither of their headers in a request to another origin.
+   */
   private static boolean isForeign(String origin, Exchange request) {
     String scheme = request.tls().isPresent() ? "https://" : "http://";
-    return !origin.equalsIgnoreCase(scheme + request.header("Host").orElse(""));
+    if (origin.equalsIgnoreCase(scheme + request.header("Host").orElse(""))) {
+      return false;
+    }
+    // Browsers send Sec-Fetch-Site only to https and to their own machine.
+    return !request
+        .header("Sec-Fetch-Site")
+        .map("same-origin"::equals)
+        .or(
+            () ->
+                request
+                    .header("X-Forwarded-Host")
+                    .map(hosts -> origin.equalsIgnoreCase("http://" + hosts.split(",", 2)[0])))
+        .orElse(false);
   }
 
   /**

@@ -13,6 +13,7 @@ import java.util.Optional;
 public record Response(
     int status, Map<String, String> headers, Bytes body, Optional<Producer> producer) {
   public static final String BINARY = "application/octet-stream";
+  public static final int NOT_MODIFIED = 304;
   private static final String CONTENT_TYPE = "Content-Type";
 
   /** Writes the body of a response. */

@@ -19,6 +19,8 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A task that has arrived over HTTP or MCP.
@@ -27,6 +29,10 @@ import java.util.concurrent.CompletionStage;
  * @param warning names the {@link ForeignFields} that were ignored
  */
 public record Submission(Task task, boolean isPayloadJson, Optional<String> warning) {
+  /** No id may be zero. A later version begins like version 00, and may have more fields. */
+  private static final Pattern TRACEPARENT =
+      Pattern.compile(
+          "(?!ff|00.{54})[0-9a-f]{2}(-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2})(?:-.*)?");
 
   /** Reads numbers as release 0.2 did: each fraction becomes a {@code double}. */
   private static final ObjectMapper ROUNDING = new ObjectMapper();
@@ -59,9 +65,12 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
    * @param tracestate the values of all such headers, joined by commas
    */
   public Submission traced(String traceparent, String tracestate) {
-    return task.metadata().traceparent().isEmpty() && Task.isTraceparent(traceparent)
+    Matcher parts = TRACEPARENT.matcher(traceparent);
+    return task.metadata().traceparent().isEmpty() && parts.matches()
         ? new Submission(
-            task.traceparent(traceparent, Trace.fitState(tracestate)), isPayloadJson, warning)
+            task.traceparent("00" + parts.group(1), Trace.fitState(tracestate)),
+            isPayloadJson,
+            warning)
         : this;
   }
 

@@ -27,6 +27,15 @@ public record Call(
     Map<String, List<String>> query,
     byte[] body) {
 
+  /** Returns the body, and refuses one that is encoded or only a part. */
+  @Override
+  public byte[] body() {
+    if (body.length > 0) {
+      HeaderChecks.checkBody(exchange);
+    }
+    return body;
+  }
+
   /** Returns a part of the path. */
   public String path(String name) {
     return names.get(name);
@@ -93,7 +102,7 @@ public record Call(
 
   /** Parses the body. The tree counts against the server's memory for requests. */
   public JsonNode json() {
-    reserveTrees(body, 1);
+    reserveTrees(body(), 1);
     return Json.readTree(body);
   }
 

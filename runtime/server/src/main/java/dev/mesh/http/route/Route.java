@@ -40,6 +40,8 @@ public record Route(
     OWN_PARAMETERS,
     /** The route reads the body itself. */
     OWN_BODY,
+    /** The route heeds {@code If-Match} and {@code If-None-Match}. */
+    CONDITIONAL,
     /** The route only explains a common mistake, and is not offered. */
     MISTAKE
   }

@@ -10,6 +10,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Route.Trait;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.wire.Refusal;
+import dev.mesh.wire.SafeForm;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -82,19 +83,26 @@ public final class Router {
 
   /** Answers a request. A refusal is thrown, or fails the stage. */
   public CompletionStage<Response> answer(Exchange exchange) {
-    return answer(exchange, Target.parse(exchange.target()));
+    Target target = Target.parse(exchange.target());
+    List<String> meant = target.query().get(SafeForm.METHOD);
+    if (meant == null || !exchange.method().equals("POST")) {
+      return answer(exchange, exchange.method(), target);
+    } else if (!meant.equals(List.of("PUT")) && !meant.equals(List.of("DELETE"))) {
+      throw Problem.invalid("'method' is %.100s; write PUT or DELETE, once".formatted(meant));
+    }
+    return answer(exchange, meant.get(0), target.without(SafeForm.METHOD));
   }
 
-  private CompletionStage<Response> answer(Exchange exchange, Target target) {
-    String method = exchange.method();
+  private CompletionStage<Response> answer(Exchange exchange, String method, Target target) {
     Optional<Entry> entry = find(method, target);
     if (entry.isPresent()) {
+      // The names come in after the match, so that a proxy's rules for paths still hold.
       return identify(entry.get().route(), exchange)
-          .thenCompose(caller -> answer(entry.get(), target, exchange, caller));
+          .thenCompose(caller -> answer(entry.get(), target.withNames(), exchange, caller));
     }
     Target resolved = target.withoutDots();
     if (!resolved.equals(target)) {
-      return answer(exchange, resolved);
+      return answer(exchange, method, resolved);
     }
     return access
         .identify(exchange)
@@ -139,10 +147,11 @@ public final class Router {
 
   private CompletionStage<Response> answer(
       Entry entry, Target target, Exchange exchange, Caller caller) {
-    if (entry.route().has(Trait.OWN_BODY)) {
-      return call(entry, target, exchange, caller);
-    }
     check(entry.route(), target, caller);
+    HeaderChecks.checkConditions(entry.route(), exchange);
+    if (entry.route().has(Trait.OWN_BODY)) {
+      return run(entry, target, exchange, caller, new byte[0]);
+    }
     return exchange.readBody().thenCompose(body -> run(entry, target, exchange, caller, body));
   }
 

@@ -2,8 +2,11 @@ package dev.mesh.http.route;
 
 import dev.mesh.http.api.Problem;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.SafeForm;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +30,29 @@ public record Target(List<String> segments, Map<String, List<String>> query) {
       segments.add(decode(segment));
     }
     return new Target(segments, mark < 0 ? Map.of() : query(sent.substring(mark + 1)));
+  }
+
+  /** Puts the names from the query in the places of the path's placeholders. */
+  Target withNames() {
+    List<String> names = query.get(SafeForm.SEGMENT);
+    int places = names == null ? 0 : Collections.frequency(segments, SafeForm.PLACEHOLDER);
+    if (places == 0) {
+      return this;
+    } else if (places != names.size()) {
+      throw Problem.invalid(
+          "the path has %d of '*', and the query %d of 'segment'; give one name for each"
+              .formatted(places, names.size()));
+    }
+    Iterator<String> next = names.iterator();
+    List<String> named =
+        segments.stream().map(it -> it.equals(SafeForm.PLACEHOLDER) ? next.next() : it).toList();
+    return new Target(named, without(SafeForm.SEGMENT).query());
+  }
+
+  Target without(String parameter) {
+    Map<String, List<String>> rest = new LinkedHashMap<>(query);
+    rest.remove(parameter);
+    return new Target(segments, rest);
   }
 
   /** Resolves {@code .} and {@code ..} as in a file system. */

@@ -199,7 +199,9 @@ public final class Exchange {
     }
     awaitResponse();
     try {
-      refusal.ifPresentOrElse(this::fail, this::callHandler);
+      refusal
+          .filter(any -> !connection.service.isProbe().test(this))
+          .ifPresentOrElse(this::fail, this::callHandler);
     } catch (RuntimeException e) {
       fail(e);
     }
@@ -264,6 +266,9 @@ public final class Exchange {
       connection.decoder.pause();
       BodyReader last = reader;
       reader = null;
+      if (stream != null) {
+        stream.sendHead();
+      }
       if (isSent) {
         connection.next();
       } else if (last != null) {
@@ -298,7 +303,7 @@ public final class Exchange {
       connection.closeWhenIdle(); // the client may or may not send the body
     }
     HttpHeaders headers = beginResponse(response);
-    if (response.producer().isEmpty()) {
+    if (response.producer().isEmpty() && response.status() != Response.NOT_MODIFIED) {
       headers.setInt(Heads.CONTENT_LENGTH, response.body().length());
     }
     dropBody();
@@ -345,7 +350,8 @@ public final class Exchange {
     stream.start(
         new DefaultHttpResponse(
             HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(response.status()), headers),
-        response.producer().orElseThrow());
+        response.producer().orElseThrow(),
+        !isRead && HttpUtil.isContentLengthSet(head));
   }
 
   private HttpHeaders beginResponse(Response response) {

@@ -2,9 +2,11 @@ package dev.mesh.http.wire;
 
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Response;
+import dev.mesh.wire.SafeForm;
 import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpHeadersFactory;
 import io.netty.handler.codec.http.HttpRequest;
@@ -26,6 +28,8 @@ final class Heads {
   private static final AsciiString SERVER = AsciiString.cached("Server");
   private static final AsciiString NAME = AsciiString.cached("mesh");
   private static final AsciiString DATE = AsciiString.cached("Date");
+  private static final AsciiString CACHE_CONTROL = AsciiString.cached("Cache-Control");
+  private static final AsciiString API = AsciiString.cached(SafeForm.API_HEADER);
 
   /** No header of a response holds a user's text, so none needs to be validated. */
   private static final HttpHeadersFactory HEADERS =
@@ -77,7 +81,11 @@ final class Heads {
 
   static HttpHeaders headers(Response response) {
     HttpHeaders headers = HEADERS.newHeaders().add(SERVER, NAME).add(DATE, date());
-    response.headers().forEach(headers::add);
+    headers.add(API, SafeForm.API_VERSION).add(CACHE_CONTROL, HttpHeaderValues.NO_STORE);
+    response.headers().forEach(headers::set);
+    if (response.producer().isPresent()) {
+      headers.set("X-Accel-Buffering", "no"); // nginx would hold the pieces back
+    }
     return headers;
   }
 

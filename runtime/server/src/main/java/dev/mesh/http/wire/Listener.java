@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 
@@ -36,7 +37,7 @@ public final class Listener {
   /** How long after {@link #stop} the last responses may take to reach their clients. */
   private static final Duration RESPONSE_GRACE = Duration.ofSeconds(2);
 
-  /** How many connections beyond the limit are accepted to be told so. Further clients wait. */
+  /** How many connections beyond the limit are accepted, for a refusal or a probe. Others wait. */
   private static final int MAX_SURPLUS = 32;
 
   private static final int PROCESSORS_PER_THREAD = 4;
@@ -56,15 +57,17 @@ public final class Listener {
    *
    * @param tls creates the TLS engine of a connection; empty for plain HTTP
    * @param handler answers a request; it runs on an event loop, and must not block
+   * @param isProbe says which requests are answered even at the limit of connections
    * @throws IOException if the address cannot be bound
    */
   public Listener(
       InetSocketAddress address,
       Optional<Supplier<SSLEngine>> tls,
       Limits limits,
-      Function<Exchange, CompletionStage<Response>> handler)
+      Function<Exchange, CompletionStage<Response>> handler,
+      Predicate<Exchange> isProbe)
       throws IOException {
-    this.service = Service.of(handler, limits);
+    this.service = Service.of(handler, isProbe, limits);
     this.tls = tls;
     int threads = Runtime.getRuntime().availableProcessors() / PROCESSORS_PER_THREAD;
     this.loops =

@@ -38,6 +38,10 @@ final class RequestDecoder extends HttpRequestDecoder {
     isPaused = true;
   }
 
+  boolean isPaused() {
+    return isPaused;
+  }
+
   void resume() {
     isPaused = false;
     if (hasBacklog) {

@@ -22,9 +22,16 @@ import java.util.function.Function;
  * Writes a streamed response to its connection. Pieces from any thread gather in a list, and the
  * event loop sends all that have gathered as one chunk. Unsent pieces count against the server's
  * memory for requests.
+ *
+ * <p>nginx stops sending a request's body when it gets the head of the response. So the head waits
+ * for the end of a body of known length, unless the sender pauses or the pieces need the room.
  */
 final class StreamedBody implements Outlet {
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
+
+  /** A client that sends nothing for so long may be waiting for an answer. */
+  private static final Duration SENDER_PAUSE = Duration.ofSeconds(2);
+
   private static final byte[] EMPTY = {};
 
   private final Exchange exchange;
@@ -36,6 +43,9 @@ final class StreamedBody implements Outlet {
 
   /** When the client last took or sent bytes. Used only on the event loop. */
   private long progressNanos = System.nanoTime();
+
+  /** The head until it is sent. Changed only on the event loop. */
+  private volatile Optional<HttpResponse> unsentHead = Optional.empty();
 
   // Guarded by this object.
   private List<byte[]> gathered = new ArrayList<>();
@@ -49,13 +59,45 @@ final class StreamedBody implements Outlet {
     this.connection = connection;
   }
 
-  void start(HttpResponse head, Response.Producer producer) {
-    var unused = connection.channel.writeAndFlush(head);
-    connection.after(KEEP_ALIVE, this::tick);
+  void start(HttpResponse head, Response.Producer producer, boolean awaitsRequest) {
+    unsentHead = Optional.of(head);
+    if (awaitsRequest) {
+      watchSender();
+    } else {
+      sendHead();
+    }
     try {
       Errors.run(() -> producer.start(this));
     } catch (RuntimeException e) {
       fail(e);
+    }
+  }
+
+  private void watchSender() {
+    if (connection.decoder.isPaused()) {
+      noteProgress();
+    }
+    if (System.nanoTime() - progressNanos > SENDER_PAUSE.toNanos()) {
+      sendHead();
+    } else {
+      connection.after(Duration.ZERO, this::watchSender);
+    }
+  }
+
+  /** Sends the head and the gathered pieces, unless the head has left. Event loop only. */
+  void sendHead() {
+    unsentHead.ifPresent(
+        head -> {
+          unsentHead = Optional.empty();
+          var unused = connection.channel.writeAndFlush(head);
+          connection.after(KEEP_ALIVE, this::tick);
+          flush();
+        });
+  }
+
+  private void sendHeadSoon() {
+    if (unsentHead.isPresent() && !exchange.eventLoop().isShutdown()) {
+      exchange.eventLoop().execute(this::sendHead);
     }
   }
 
@@ -76,7 +118,11 @@ final class StreamedBody implements Outlet {
     }
     boolean mayRefuse = unsentBytes + piece.length > Exchange.SMALL_BYTES;
     if (!exchange.memory().addResponse(piece.length, mayRefuse)) {
-      return false;
+      // The client is not to blame for pieces that it could not take yet.
+      if (unsentHead.isEmpty() || !exchange.memory().addResponse(piece.length, false)) {
+        return false;
+      }
+      sendHeadSoon();
     }
     unsentBytes += piece.length;
     gathered.add(piece);
@@ -93,6 +139,9 @@ final class StreamedBody implements Outlet {
   }
 
   private void flush() {
+    if (unsentHead.isPresent()) {
+      return;
+    }
     var chunk = new DefaultHttpContent(Unpooled.wrappedBuffer(takeGathered()));
     int size = chunk.content().readableBytes();
     if (size > 0) {
@@ -121,6 +170,7 @@ final class StreamedBody implements Outlet {
     if (hasEnded || unsentBytes <= maxUnsentBytes) {
       return CompletableFuture.completedFuture(null);
     }
+    sendHeadSoon();
     awaitedBytes = maxUnsentBytes;
     waiter = new CompletableFuture<>();
     return waiter;
@@ -172,6 +222,7 @@ final class StreamedBody implements Outlet {
   }
 
   private void sendLast(byte[] last) {
+    sendHead();
     flush();
     exchange.dropBody();
     exchange.sendLast(new DefaultLastHttpContent(Unpooled.wrappedBuffer(last)));

@@ -57,4 +57,10 @@ public record Agent(
         query.containsKey("tools"),
         gone);
   }
+
+  /** Returns this agent for a request that it can also cancel. */
+  public Agent orCancelling(CompletionStage<?> cancel) {
+    return new Agent(
+        caller, name, swarm, lease, seesAllTools, gone.runAfterEither(cancel, () -> {}));
+  }
 }

@@ -8,6 +8,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.wire.WireException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,24 @@ class TaskTraceTest {
     String member = ",k=" + "v".repeat(250);
     assertEquals(
         Optional.of("a=1" + member.repeat(8)), traced(task, PARENT, "a=1" + member.repeat(9)));
+  }
+
+  @Test
+  void readsALaterVersionAndIgnoresZeros() {
+    Task task = Task.of("echo");
+    String later = PARENT.replaceFirst("00", "01");
+    for (String valid : List.of(later, later + "-more")) {
+      assertEquals(Optional.of("a=1"), traced(task, valid, "a=1"));
+    }
+    for (String invalid :
+        List.of(
+            PARENT.replace('a', '0'),
+            PARENT.replace('b', '0'),
+            PARENT + "-more",
+            later + "x",
+            PARENT.replaceFirst("00", "ff"))) {
+      assertEquals(Optional.empty(), traced(task, invalid, "a=1"), invalid);
+    }
   }
 
   @Test

@@ -50,6 +50,7 @@ public final class ConnectionFuzzer {
               exchanges.add(exchange);
               return answer(exchange);
             },
+            exchange -> false,
             LIMITS);
     EmbeddedChannel channel = new EmbeddedChannel();
     var unused = new Connection(channel, service, Optional.empty());

@@ -40,7 +40,9 @@ class ListenerTest {
   private RawClient connect() throws IOException {
     if (listener == null) {
       var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-      listener = new Listener(address, Optional.empty(), limits, this::answer);
+      listener =
+          new Listener(
+              address, Optional.empty(), limits, this::answer, it -> it.target().equals("/probe"));
     }
     clients.add(new RawClient(listener.address().getPort()));
     return clients.get(clients.size() - 1);
@@ -185,6 +187,7 @@ class ListenerTest {
     RawClient.Answer surplus = connect().head("GET /").read();
     assertTrue(surplus.body().contains("8 connections"), surplus.body());
     assertEquals("1", surplus.headers().get("Retry-After"));
+    assertEquals(200, connect().head("GET /probe").read().status());
     assertTrue(last.head("GET /stream").read().body().contains("7 streams"));
 
     clients.get(0).close();
