@@ -19,7 +19,8 @@ class AlertRulesIT {
         """
         rule_files: [%s]
         tests:
-          - input_series:
+          - interval: 1m
+            input_series:
               - { series: 'mesh_connectivity_ratio{job="dead", instance="a"}', values: 1x10 stale }
               - { series: 'mesh_connectivity_ratio{job="alive", instance="a"}', values: 1x10 stale }
               - { series: 'mesh_connectivity_ratio{job="alive", instance="b"}', values: 1x200 }

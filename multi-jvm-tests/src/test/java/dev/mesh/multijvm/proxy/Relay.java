@@ -19,7 +19,7 @@ import javax.net.ssl.SSLContext;
 
 /** Gives one peer three addresses, as if it were three peers, and can lose its answers. */
 final class Relay implements AutoCloseable {
-  private static final String IN_ANSWER_TO_A_WRITE = "\"version\"";
+  private static final String IN_ANSWER_TO_A_WRITE = "{\"version\"";
 
   private final SSLContext anonymous;
   private final int peer;

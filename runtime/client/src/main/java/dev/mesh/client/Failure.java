@@ -50,7 +50,7 @@ record Failure(
           peer,
           status == 504 ? Reason.TIMED_OUT : Reason.UNAVAILABLE,
           "the proxy has no answer from a peer (status %d)".formatted(status),
-          "start a peer behind it, and read before you repeat a write",
+          "start a peer behind it, or name another address",
           true);
     }
     String code = problem.error();
