@@ -229,7 +229,8 @@ class HandlerRunTest {
         };
     RunOutput end = endOf(begin(script));
     assertEquals(Outcome.FAILURE, end.outcome());
-    assertTrue(entriesOf(end.requests()).contains("slow"));
+    reports.add(entriesOf(end.requests())); // the result may also have left by itself
+    assertTrue(reports.stream().anyMatch(it -> it.contains("slow")), reports::toString);
   }
 
   @Test
