@@ -1547,7 +1547,8 @@ class _Run:
         with self._lock:
             was_given_back, self._is_given_back = self._is_given_back, True
         reports: dict[str, Json] = {}
-        if self.has_unknown_step():  # even a refused report tells a cancelled task to clean up
+        # Even a refused report tells a cancelled task to clean up, and a peer of 0.3 that the run is over.
+        if self.has_unknown_step() or (self.is_begun_stored and not self.takes_notes):
             reports["steps"] = {"steps": [_BEGUN.body]}
         if self.takes_notes:
             reports["return"] = {}
@@ -1985,7 +1986,8 @@ class _Steps:
 
     def _unseen_failure(self, step: _Step) -> _Entry | None:
         entry = self.history.entries.get(step.unseen_entry())
-        return entry if entry and entry.value and not self.is_settled(step) else None
+        holds = entry and entry.value and entry.position > self.history.position("retried:")
+        return entry if holds and not self.is_settled(step) else None
 
     def store_unseen_failures(self) -> None:
         """Stores the failures that the handler has not got, so that no wait lets their steps run again."""
@@ -1995,12 +1997,18 @@ class _Steps:
                 self.history.store(step.unseen_entry(), step.failure.frozen)
         self._failed.clear()
 
-    def drop_unseen_failures(self) -> None:
-        """Lets the next attempt run each step again whose failure the handler has not acted on."""
+    def drop_unseen_failures(self, stays: Callable[[Exception], bool]) -> None:
+        """Lets the next attempt run each step again whose failure the handler has not acted on.
+
+        stays: says which permanent failures hold until a manual retry
+        """
         for step in self.all:
-            if self._unseen_failure(step):
+            failure, kept = step.failure, b""
+            if failure and isinstance(failure.error, PermanentFailure) and not self.is_settled(step):
+                kept = failure.frozen if stays(failure.error) else b""
+            if bool(kept) != bool(self._unseen_failure(step)):
                 step.unseen += 1
-                self.history.store(step.unseen_entry())
+                self.history.store(step.unseen_entry(), kept)
 
     def want(self, step: _Step) -> None:
         step.is_wanted = True
@@ -2114,6 +2122,7 @@ class _Cancellation:
     """
 
     MESSAGE = "the task was cancelled, or has expired"
+    MAX_REPEATS = 100_000  # a handler that catches so many cancels in one run does so in a loop without end
 
     def __init__(self, history: _History, steps: _Steps, wants_sticky: bool) -> None:
         self.shields = 0  # the depth of the blocks that a cancel must not skip
@@ -2122,6 +2131,7 @@ class _Cancellation:
         self._steps = steps
         self._wants_sticky = wants_sticky
         self._is_seen = False
+        self._repeats = 0
 
     def is_pending(self) -> bool:
         return not self._is_seen and "cancel:" in self._history
@@ -2159,6 +2169,10 @@ class _Cancellation:
 
     def check_may_start(self) -> None:
         if self.shields == 0 and self.is_sticking():
+            self._repeats += 1
+            if self._repeats > self.MAX_REPEATS:
+                raise self._steps.run.refuse(f"the handler has caught its cancel {self.MAX_REPEATS} times, and goes on;"
+                                             " let Cancelled leave the loop")
             raise Cancelled(self.MESSAGE)
 
     def check_may_await(self, pending: Pending[Any]) -> None:
@@ -2240,7 +2254,9 @@ class _Flow:
                 raise _Left() from error
             self.steps.drain()
             end = self._failed(error)
-            self.steps.drop_unseen_failures()
+            is_retried = self.run.takes_notes and not (end.get("permanent") or end.get("wrongVersion"))
+            chain = list(_with_causes(error))
+            self.steps.drop_unseen_failures(lambda failure: is_retried and all(it is not failure for it in chain))
             self.run.check_goes_on()
             return end
 

@@ -244,4 +244,22 @@ class CancelTest extends KitFixture {
     kit.result("t:cleanup");
     assertEffects("release", "refund", "refund");
   }
+
+  @Test
+  void aLoopThatSwallowsAStickyCancelEnds() {
+    deploy(
+        steps -> {
+          steps.stickyCancel();
+          while (true) {
+            try {
+              steps.signal("go");
+            } catch (Cancelled ignored) {
+              // The handler's mistake.
+            }
+          }
+        });
+    begin();
+    kit.cancel("t");
+    assertContains("let Cancelled leave the loop", error("t:cleanup"));
+  }
 }

@@ -239,15 +239,23 @@ final class Oracle {
         earlier.stream().allMatch(it -> it.code > 0 || it.isInDoubt),
         "a finished step has run again",
         work);
+    boolean isForGood = hasNotes && work.step.flag() == Flag.PERMANENT;
     long lostAttempts =
         story.runsOf(work.run.part).stream()
             .takeWhile(it -> !it.equals(work.run))
-            .filter(it -> it.isStopped || it.hasEnded(End.FAILED, End.FAILED_FOR_GOOD))
+            .filter(
+                it ->
+                    it.isStopped
+                        || it.hasEnded(End.FAILED_FOR_GOOD)
+                        || (!isForGood && it.hasEnded(End.FAILED)))
             .count();
     long rounds = 1 + story.retries.stream().filter(it -> it.isBefore(work.at)).count();
     int retries = work.step.flag() == Flag.PERMANENT ? 0 : work.step.retries();
+    // Only a manual retry, and no automatic one, runs a step again that has failed for good.
     require(
-        earlier.size() <= lostAttempts + rounds * retries, "a failed step has run too often", work);
+        earlier.size() <= lostAttempts + (rounds - 1) + rounds * retries,
+        "a failed step has run too often",
+        work);
   }
 
   // ---- cancels

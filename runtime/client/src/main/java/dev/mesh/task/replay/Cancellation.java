@@ -18,6 +18,7 @@ final class Cancellation {
 
   private final RunHistory history;
   private final StepRunner steps;
+  private final RunEnd end;
 
   /** The outcomes that the handler has got. */
   private final Set<Awaitable> known = new HashSet<>();
@@ -28,7 +29,8 @@ final class Cancellation {
   /** The depth of the blocks that a cancel must not skip. */
   private int shields;
 
-  Cancellation(RunHistory history, StepRunner steps) {
+  Cancellation(RunHistory history, StepRunner steps, RunEnd end) {
+    this.end = end;
     this.history = history;
     this.steps = steps;
   }
@@ -112,6 +114,7 @@ final class Cancellation {
   /** Throws from a call that starts or decides something, if the cancel is sticky. */
   void checkMayStart() {
     if (shields == 0 && isSticking()) {
+      end.countCancel();
       throw exception();
     }
   }

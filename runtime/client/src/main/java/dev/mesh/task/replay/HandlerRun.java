@@ -166,7 +166,11 @@ public final class HandlerRun extends StepCalls implements TaskContext {
                 ? Outcome.PERMANENT_FAILURE
                 : outcome;
         if (outcome != Outcome.SUCCESS) {
-          steps.dropUnseenFailures();
+          boolean isRetried = outcome == Outcome.FAILURE && host.takesNotes();
+          steps.dropUnseenFailures(
+              it ->
+                  isRetried
+                      && StoredFailures.withCauses(thrown.orElseThrow()).noneMatch(it::equals));
         }
       }
       List<StepRequest> requests = lastRequests(outcome, output);

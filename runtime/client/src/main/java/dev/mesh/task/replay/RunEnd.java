@@ -6,12 +6,16 @@ import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.WrongVersion;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The end of a run that was decided inside a call of its handler. Whatever the handler catches, all
  * its later calls fail, and this end counts. Thread-safe.
  */
 final class RunEnd {
+  /** A handler that catches so many cancels in one run does so in a loop without end. */
+  private static final int MAX_CANCELS = 100_000;
+
   /** Takes the handler's thread out of the handler. */
   private static final class Left extends Error {
     private static final long serialVersionUID = 1L;
@@ -30,6 +34,7 @@ final class RunEnd {
 
   private volatile Optional<Decision> decision = Optional.empty();
   private volatile boolean isStopped;
+  private final AtomicInteger cancels = new AtomicInteger();
 
   /** The wrong version that the latest call has thrown. */
   private volatile Optional<WrongVersion> unhandled = Optional.empty();
@@ -93,9 +98,19 @@ final class RunEnd {
     return new Left("this run of the handler has ended; do not catch this error");
   }
 
+  /** Notes that a call throws a cancel again, and ends a run that never lets it pass. */
+  void countCancel() {
+    if (cancels.incrementAndGet() > MAX_CANCELS) {
+      throw abort(
+          "the handler has caught its cancel %d times, and goes on; let Cancelled leave the loop"
+              .formatted(MAX_CANCELS));
+    }
+  }
+
   /** Throws if the run has ended. */
   void checkGoesOn() {
     if (isStopped) {
+      countCancel();
       throw new CancellationException("the result of the task is no longer wanted");
     } else if (decision.isPresent()) {
       throw left();

@@ -68,7 +68,7 @@ abstract class StepCalls implements DurableSteps {
     this.outbox = new Outbox(host);
     this.history = new RunHistory(task.history(), host, outbox);
     this.steps = new StepRunner(history, outbox, host, failures, end);
-    this.cancels = new Cancellation(history, steps);
+    this.cancels = new Cancellation(history, steps, end);
     this.types = new ReadTypes(history);
     this.children = new ChildChecks(history, host, end);
     this.waits = new Waits(this);

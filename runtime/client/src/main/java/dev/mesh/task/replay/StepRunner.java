@@ -108,7 +108,7 @@ final class StepRunner {
   }
 
   private Optional<RunHistory.Entry> unseenFailure(StepWork step) {
-    return step.unseen == 0 || isSettled(step)
+    return step.unseen == 0 || isSettled(step) || isBeforeRetry(step.unseenEntry(step.unseen))
         ? Optional.empty()
         : history.find(step.unseenEntry(step.unseen)).filter(it -> !it.value().isEmpty());
   }
@@ -126,11 +126,21 @@ final class StepRunner {
     failed.clear();
   }
 
-  /** Lets the next attempt run each step again whose failure the handler has not acted on. */
-  void dropUnseenFailures() throws InterruptedException {
+  /**
+   * Lets the next attempt run each step again whose failure the handler has not acted on.
+   *
+   * @param stays says which permanent failures hold until a manual retry
+   */
+  void dropUnseenFailures(Predicate<Throwable> stays) throws InterruptedException {
     for (StepWork step : all) {
-      if (unseenFailure(step).isPresent()) {
-        history.store(step.unseenEntry(++step.unseen), Bytes.EMPTY);
+      Optional<Throwable> kept =
+          step.failure
+              .map(StepWork.Failure::thrown)
+              .filter(it -> StoredFailures.unwrap(it) instanceof PermanentFailure)
+              .filter(it -> !isSettled(step) && stays.test(it));
+      if (kept.isPresent() != unseenFailure(step).isPresent()) {
+        history.store(
+            step.unseenEntry(++step.unseen), kept.map(StoredFailures::toJson).orElse(Bytes.EMPTY));
       }
     }
   }
