@@ -113,7 +113,8 @@ class Steps(Case):
         self.assertEqual(1, self.calls["count"])
 
     def test_names_of_dots_go_in_the_query(self):
-        self.assertEqual("/v1/tasks/*/signals/*?id=1&segment=..&segment=.", mesh._safe_form("/v1/tasks/../signals/.?id=1"))
+        self.assertEqual("/v1/tasks/*/signals/*?id=1&segment=..&segment=.",
+                         mesh._safe_form("/v1/tasks/../signals/.?id=1"))
         task_id = self.submit()
         client.signal(task_id, "..", "dots")
         self.start(lambda task: task.signal(".."))
