@@ -80,6 +80,7 @@ _MAX_STATE_BYTES = 32 * 1024
 _MAX_TEXT = 2_000
 _MAX_AWAITED = 100
 _OLD_WAY = "let older tasks take their old way (see version), and retry this task"
+_ABORTED = 499  # in place of a proxy's 400 for a claim that a stopping worker has half closed
 
 
 class MeshError(Exception):
@@ -785,6 +786,8 @@ class Client:
             if status < 300:
                 return answer
             message = answer.get("message") if isinstance(answer, dict) else None
+            if status == 400 and not message and path == "/v1/work":
+                status = _ABORTED
             error = MeshError(message or f"{peer.geturl()} answers {status}", status)
         except ssl.SSLCertVerificationError as cause:
             raise MeshError(f"{peer.geturl()} is not trusted ({cause.verify_message}); give the"
@@ -1021,6 +1024,8 @@ class Worker:
             self.client.request("POST", _path(run.id, "result"), result)
             return []
         except MeshError as error:
+            if error.status == _ABORTED and not self._may_claim():
+                return self._report(run, end)
             valid = _before_children(end["steps"])
             if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
                 raise

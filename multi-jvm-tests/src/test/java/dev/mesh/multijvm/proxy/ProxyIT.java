@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.client.Ports;
@@ -192,6 +193,48 @@ class ProxyIT {
         assertFalse(assertThrows(ClientException.class, write::run).outcomeKnown());
       }
       assertEquals(Map.of("n", "2"), stored("lost-" + program));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"nginx", "haproxy"})
+  void aWriteFindsTheOnlyPeerThatIsReady(String program) throws Exception {
+    try {
+      for (int ready : relay.ports()) {
+        relay.setStarting(relay.ports().stream().filter(it -> it != ready).toList());
+        try (Proxy proxy = start(program)) {
+          through(proxy).memory("ready-" + program).add("n", 1);
+        }
+      }
+    } finally {
+      relay.setStarting(List.of());
+    }
+    assertEquals(Map.of("n", "3"), stored("ready-" + program));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"nginx", "haproxy"})
+  void aPythonWorkerStopsInOrder(String program) throws Exception {
+    assumeTrue(Programs.find("python3").isPresent(), "python3 is not on the PATH");
+    String script =
+        """
+        import sys
+        sys.path.insert(0, "../runtime/python")
+        import mesh
+        url, token, ca, kind = sys.argv[1:]
+        client = mesh.Client(url, token=token, ca=ca)
+        worker = mesh.Worker(client)
+        worker.handle(kind)(lambda task: task.step("greet", str, "hello"))
+        with worker:
+            print(client.result(client.submit(kind, id=".." if "nginx" in kind else "."), 90))
+        """;
+    try (Proxy proxy = start(program)) {
+      String token = credentials.token().orElseThrow();
+      String ca = keys.resolve("ca.pem").toString();
+      assertEquals(
+          "hello",
+          Programs.run("python3", "-Bc", script, proxy.url(), token, ca, "python-" + program)
+              .strip());
     }
   }
 

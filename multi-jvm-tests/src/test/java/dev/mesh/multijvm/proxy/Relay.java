@@ -21,11 +21,15 @@ import javax.net.ssl.SSLContext;
 final class Relay implements AutoCloseable {
   private static final String IN_ANSWER_TO_A_WRITE = "{\"version\"";
 
+  private static final String STARTING =
+      "{\"error\":\"starting\",\"message\":\"wait\",\"outcomeKnown\":true}";
+
   private final SSLContext anonymous;
   private final int peer;
   private final List<ServerSocket> listeners = new ArrayList<>();
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final Set<Integer> starting = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean losesAnswer = new AtomicBoolean();
 
   /**
@@ -52,6 +56,24 @@ final class Relay implements AutoCloseable {
     losesAnswer.set(true);
   }
 
+  /** Lets the new connections to these ports meet a peer that is not ready. */
+  void setStarting(List<Integer> ports) {
+    starting.clear();
+    starting.addAll(ports);
+  }
+
+  private static void refuse(Socket proxy) {
+    try (proxy) {
+      String head = "HTTP/1.1 503 Starting\r\nConnection: close\r\nContent-Length: %d\r\n\r\n";
+      proxy
+          .getOutputStream()
+          .write((head.formatted(STARTING.length()) + STARTING).getBytes(ISO_8859_1));
+      proxy.getInputStream().readAllBytes();
+    } catch (IOException closed) {
+      // The proxy has its answer.
+    }
+  }
+
   void breakConnections() throws IOException {
     for (Socket socket : open) {
       socket.close();
@@ -62,6 +84,10 @@ final class Relay implements AutoCloseable {
     try {
       while (true) {
         Socket proxy = listener.accept();
+        if (starting.contains(listener.getLocalPort())) {
+          threads.execute(() -> refuse(proxy));
+          continue;
+        }
         Socket server = anonymous.getSocketFactory().createSocket("localhost", peer);
         threads.execute(() -> copy(proxy, server, false));
         threads.execute(() -> copy(server, proxy, true));

@@ -38,6 +38,20 @@ final class SettingsFile {
    * @throws ConfigException if the file cannot be read as it was meant
    */
   static Config read(Path file) {
+    return read(file, List.of());
+  }
+
+  /**
+   * @param outer the files whose includes have led to this one
+   */
+  private static Config read(Path file, List<Path> outer) {
+    Path place = file.toAbsolutePath().normalize();
+    if (outer.contains(place)) {
+      throw new ConfigException.Generic(
+          "'%s' includes itself; remove that include".formatted(file));
+    } else if (Files.isDirectory(file)) {
+      throw new ConfigException.Generic("'%s' is a folder; name a file in it".formatted(file));
+    }
     byte[] bytes = bytesOf(file);
     Charset charset = charsetOf(bytes);
     String text = new String(bytes, charset);
@@ -50,7 +64,11 @@ final class SettingsFile {
             ConfigParseOptions.defaults()
                 .setOriginDescription(file.toString())
                 .setSyntaxFromFilename(file.toString())
-                .setIncluder(new Includer(file, Optional.empty())));
+                .setIncluder(
+                    new Includer(
+                        file,
+                        Stream.concat(outer.stream(), Stream.of(place)).toList(),
+                        Optional.empty())));
     if (charset.equals(UTF_8) && JsonFields.utf8(bytes).isEmpty()) {
       checkReadable(config, file);
     }
@@ -89,31 +107,37 @@ final class SettingsFile {
   }
 
   /** Reads the files that a name stands for: itself, or all that add an extension to it. */
-  private static Optional<ConfigObject> readAll(Path name) {
+  private static Optional<ConfigObject> readAll(Path name, List<Path> outer) {
     boolean hasExtension = EXTENSIONS.stream().anyMatch(name.toString()::endsWith);
     return (hasExtension ? Stream.of(name) : EXTENSIONS.stream().map(it -> Path.of(name + it)))
         .filter(Files::exists)
-        .map(it -> read(it).root())
+        .map(it -> read(it, outer).root())
         .reduce(ConfigObject::withFallback);
   }
 
   /** Reads included files like the first one, and leaves all other includes to the parser. */
-  private record Includer(Path including, Optional<ConfigIncluder> parser)
+  private record Includer(Path including, List<Path> open, Optional<ConfigIncluder> parser)
       implements ConfigIncluder, ConfigIncluderFile {
     @Override
     public ConfigIncluder withFallback(ConfigIncluder fallback) {
-      return parser.isPresent() ? this : new Includer(including, Optional.of(fallback));
+      return parser.isPresent() ? this : new Includer(including, open, Optional.of(fallback));
     }
 
     @Override
     public ConfigObject include(ConfigIncludeContext context, String name) {
-      return readAll(including.resolveSibling(name))
-          .orElseGet(() -> parser.orElseThrow().include(context, name));
+      Optional<ConfigObject> found = readAll(including.resolveSibling(name), open);
+      try {
+        return found.orElseGet(() -> parser.orElseThrow().include(context, name));
+      } catch (ConfigException.IO e) {
+        throw new ConfigException.Generic(
+            "'%s' requires '%s', which was not found; check that path".formatted(including, name),
+            e);
+      }
     }
 
     @Override
     public ConfigObject includeFile(ConfigIncludeContext context, File file) {
-      return readAll(file.toPath())
+      return readAll(file.toPath(), open)
           .orElseGet(() -> ((ConfigIncluderFile) parser.orElseThrow()).includeFile(context, file));
     }
   }

@@ -54,10 +54,18 @@ class SettingsFileTest {
   }
 
   @Test
-  void refusesUtf32AndAMissingRequiredFile() throws IOException {
+  void refusesUtf32AndAMissingOrCircularInclude() throws IOException {
     Files.writeString(folder.resolve("wide.conf"), "# mine\nzone = a", Charset.forName("UTF-32LE"));
     assertThrows(ConfigException.class, () -> read("wide.conf"));
     Files.writeString(folder.resolve("node.conf"), "include required(\"none.conf\")");
-    assertThrows(ConfigException.class, () -> read("node.conf"));
+    assertTrue(
+        assertThrows(ConfigException.class, () -> read("node.conf"))
+            .getMessage()
+            .contains("not found"));
+    Files.writeString(folder.resolve("node.conf"), "include \"./node\"");
+    assertTrue(
+        assertThrows(ConfigException.class, () -> read("node.conf"))
+            .getMessage()
+            .contains("includes itself"));
   }
 }
