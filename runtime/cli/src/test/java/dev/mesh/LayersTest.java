@@ -19,6 +19,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.mesh.libraries.PekkoInternals;
+import dev.mesh.mcp.OpenRequests;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.persistence.Errors;
 import dev.mesh.persistence.Failures;
@@ -223,6 +224,8 @@ class LayersTest {
           .doNotBelongToAnyOf(OpenCalls.class, PeerLifecycle.class, ReplicatedLogExtension.class)
           .and()
           .haveSimpleNameNotStartingWith("OrderedWrites")
+          .and()
+          .doNotBelongToAnyOf(OpenRequests.class)
           .should()
           .callConstructor(CompletableFuture.class)
           .orShould()

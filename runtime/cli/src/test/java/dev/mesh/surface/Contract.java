@@ -31,8 +31,20 @@ import java.util.function.Consumer;
  */
 final class Contract {
   private static final SchemaRegistry SCHEMAS = SchemaRegistry.withDialect(Dialects.getOpenApi30());
+
+  /** What the server adds to any answer. The document names these once, in its description. */
   private static final Set<String> TRANSPORT_HEADERS =
-      Set.of("content-type", "content-length", "transfer-encoding", "connection", "date", "server");
+      Set.of(
+          "content-type",
+          "content-length",
+          "transfer-encoding",
+          "connection",
+          "date",
+          "server",
+          "cache-control",
+          "mesh-api",
+          "x-accel-buffering");
+
   private static final String JSON = "application/json";
 
   private final JsonNode document;

@@ -40,7 +40,7 @@ final class RouteRecorder {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{(\\w+)=([^}]*)}");
   private static final String UNKNOWN = "zzzzzzzzzzzz";
   private static final Pattern KNOWN = Pattern.compile(UNKNOWN + "'; there (?:are|is only) (.*)");
-  private static final Pattern HEADERS = Pattern.compile("etag|retry-after|mesh-.*");
+  private static final Pattern HEADERS = Pattern.compile("etag|retry-after|mesh-(?!api).*");
 
   private final String url;
   private final Set<String> lines;
