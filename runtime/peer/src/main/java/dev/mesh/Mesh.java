@@ -36,6 +36,7 @@ import dev.mesh.statemachine.ReplicatedMachine;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
 import dev.mesh.task.schedule.service.ScheduleClient;
+import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,28 +51,30 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * The mesh as an application uses it: a Pekko extension.
+ * The mesh as an application uses it.
  *
  * <pre>{@code
- * Mesh mesh = Mesh.get(system);
- * mesh.tasks().handle("echo", task -> CompletableFuture.completedStage(task.payload()));
- * mesh.tasks().submit(Task.of("echo", "hello"))
- *     .thenAccept(result -> System.out.println(result.as(String.class)));
+ * Kind<String, String> greet = Kind.of("greet", String.class, String.class);
+ * try (Mesh peer = Mesh.start(Path.of("data"))) {
+ *   peer.workflows().handle(greet, (name, steps) -> "hello " + name);
+ *   System.out.println(peer.workflows().start(greet.task("Ada")).result());
+ * }
  * }</pre>
  *
- * <p>{@code Mesh.get(system)} makes the actor system a peer. The file {@code reference.conf} has
- * the settings. Thread-safe. Only two calls block: {@link #backUp}, and the first {@link #get},
- * which opens the peer's store.
+ * <p>{@link #start} gives a peer an actor system of its own. In a Pekko application, {@link #get}
+ * makes its actor system a peer. The file {@code reference.conf} has the settings. Thread-safe.
+ * Only these calls block: the start, {@link #close}, {@link #backUp}, and those of {@link
+ * #workflows}.
  *
  * <p>The stages of this API complete, and its listeners run, on callback threads, where the
  * application may block and wait for other calls. The stages complete in any order.
  *
- * <p>The application owns the actor system and its membership in Pekko's cluster, unless {@code
- * mesh.manage-cluster} is on. The peer stops in Pekko's coordinated shutdown, which {@code
- * system.terminate()} and a TERM signal start: it takes no new tasks, lets running ones finish for
- * {@code mesh.node.grace-period}, and answers calls until then.
+ * <p>With {@link #get}, the application owns the actor system and its membership in Pekko's
+ * cluster, unless {@code mesh.manage-cluster} is on. The peer stops in Pekko's coordinated
+ * shutdown, which {@code system.terminate()} and a TERM signal start: it takes no new tasks, lets
+ * running ones finish for {@code mesh.node.grace-period}, and answers calls until then.
  */
-public final class Mesh implements Extension, LockFactory {
+public final class Mesh implements Extension, LockFactory, AutoCloseable {
   private static final ExtensionId<Mesh> ID = Extensions.typed(Mesh::new);
 
   private final ActorSystem<?> system;
@@ -82,6 +85,7 @@ public final class Mesh implements Extension, LockFactory {
   private final MeshGossip gossip;
   private final OperatorCalls operator;
   private final CompletionStage<Void> serving;
+  private volatile boolean ownsSystem;
 
   private Mesh(ActorSystem<?> system) {
     this.system = system;
@@ -105,6 +109,40 @@ public final class Mesh implements Extension, LockFactory {
    */
   public static Mesh get(ActorSystem<?> system) {
     return system.registerExtension(ID);
+  }
+
+  /** Starts a mesh of one peer with its data in a folder, and returns when it is ready. */
+  public static Mesh start(Path folder) {
+    return builder(folder).start();
+  }
+
+  /** Returns a builder for a peer with seeds, ports or keys, and with its data in a folder. */
+  public static MeshBuilder builder(Path folder) {
+    return new MeshBuilder(folder);
+  }
+
+  Mesh owningSystem() {
+    ownsSystem = true;
+    return this;
+  }
+
+  /**
+   * Stops a peer from {@link #start} or {@link #builder}, after its running handlers. Does nothing
+   * to a peer from {@link #get}, which stops with its actor system. Do not call it from a handler.
+   */
+  @Override
+  public void close() {
+    if (ownsSystem) {
+      MeshBuilder.stop(system);
+    }
+  }
+
+  /**
+   * Returns the calls that handle and start typed tasks. Like {@link #tasks}, they wait for the
+   * start.
+   */
+  public Workflows workflows() {
+    return new PeerDoor(tasks, this::close).workflows();
   }
 
   private String waitReason() {

@@ -15,9 +15,11 @@ import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.calls.TaskViews;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.TaskContents;
+import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -86,6 +88,14 @@ public final class WorkflowKit implements HandlerRegistry {
   @Override
   public void handle(String kind, TaskHandler handler) {
     worker.handle(Task.checkKind(kind), handler);
+  }
+
+  /**
+   * Returns the typed calls on this kit. A wait for a result runs the tasks and skips time, and
+   * reading the state runs what is due now.
+   */
+  public Workflows workflows() {
+    return new KitDoor(this).workflows();
   }
 
   // ---- calls
@@ -170,6 +180,26 @@ public final class WorkflowKit implements HandlerRegistry {
    * @throws AssertionError if the task can never go on; the message says what it waits for
    */
   public TaskResult result(String id) {
+    TaskView task = viewAtEnd(id);
+    try {
+      return TaskViews.result(task);
+    } catch (TasksException e) {
+      worker.lastFailure(id).ifPresent(e::addSuppressed);
+      throw e;
+    }
+  }
+
+  /** Runs the tasks until one has ended, for at most {@code wait}. */
+  TaskView viewAfter(String id, Duration wait) {
+    long end = ledger.nowMillis() + Collections.min(List.of(wait, RETENTION)).toMillis();
+    runUntil(end, () -> !isOpen(id));
+    if (isOpen(id)) {
+      ledger.skipTo(end);
+    }
+    return view(id);
+  }
+
+  TaskView viewAtEnd(String id) {
     runUntil(Long.MAX_VALUE, () -> !isOpen(id));
     // Only a call that waits gets an end for a clean-up that was not needed.
     long wait =
@@ -182,12 +212,7 @@ public final class WorkflowKit implements HandlerRegistry {
       throw new AssertionError(
           "task '%s' can never go on: %s%s".formatted(id, why(task), openTasksBut(id)));
     }
-    try {
-      return TaskViews.result(task);
-    } catch (TasksException e) {
-      worker.lastFailure(id).ifPresent(e::addSuppressed);
-      throw e;
-    }
+    return task;
   }
 
   /**

@@ -33,7 +33,7 @@ public final class Auction implements PlacementRule {
   double score(Candidate<?> candidate, double fastestMillis) {
     Bidder bidder = candidate.bidder();
     return weights.capability() * candidate.match()
-        + weights.capacity() * bidder.freeCapacity()
+        + weights.capacity() * bidder.freeCapacity(candidate.kind())
         + weights.performance() * bidder.reputation() * candidate.performance().score(fastestMillis)
         + weights.resources() * bidder.resources();
   }

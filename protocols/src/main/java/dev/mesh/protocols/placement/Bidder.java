@@ -15,8 +15,8 @@ public interface Bidder {
 
   Set<String> capabilities();
 
-  /** Returns whether the peer takes no new tasks at all, because it drains or stops. */
-  default boolean isDraining() {
+  /** Returns whether the peer takes no new tasks of a kind, because it drains or stops. */
+  default boolean isDraining(String kind) {
     return false;
   }
 
@@ -25,11 +25,11 @@ public interface Bidder {
     return false;
   }
 
-  /** Returns whether the peer can accept another task now. */
-  boolean hasRoom();
+  /** Returns whether the peer can accept another task of a kind now. */
+  boolean hasRoom(String kind);
 
-  /** Returns the share of its capacity that is free. */
-  double freeCapacity();
+  /** Returns the share of its capacity for a kind that is free. */
+  double freeCapacity(String kind);
 
   /** Returns the peer's reputation, which other peers have observed and gossiped. */
   double reputation();

@@ -28,7 +28,7 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
       Collection<B> bidders, Requirement requirement) {
     List<Candidate<B>> able = new ArrayList<>();
     for (B bidder : bidders) {
-      if (isEligible(bidder, requirement) && !bidder.isDraining()) {
+      if (isEligible(bidder, requirement) && !bidder.isDraining(requirement.kind())) {
         able.add(new Candidate<>(bidder, requirement.kind(), match(bidder, requirement).score()));
       }
     }

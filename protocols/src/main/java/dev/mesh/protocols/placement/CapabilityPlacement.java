@@ -20,6 +20,7 @@ public final class CapabilityPlacement implements PlacementRule {
     return Highest.of(
         taskId,
         candidates,
-        candidate -> candidate.match() + CAPACITY_SHARE * candidate.bidder().freeCapacity());
+        candidate ->
+            candidate.match() + CAPACITY_SHARE * candidate.bidder().freeCapacity(candidate.kind()));
   }
 }

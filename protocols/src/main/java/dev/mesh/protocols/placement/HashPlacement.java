@@ -41,7 +41,7 @@ public final class HashPlacement implements PlacementRule {
 
   @Override
   public <B extends Bidder> Optional<B> choose(String taskId, List<Candidate<B>> candidates) {
-    return owner(taskId, candidates).filter(Bidder::hasRoom);
+    return owner(taskId, candidates).filter(it -> it.hasRoom(candidates.get(0).kind()));
   }
 
   /** Returns the owner of a task, even if it has no room; empty if no candidate is on the ring. */

@@ -18,7 +18,7 @@ final class Highest {
     B best = null;
     double highest = 0;
     for (Candidate<B> candidate : candidates) {
-      if (candidate.bidder().hasRoom()) {
+      if (candidate.bidder().hasRoom(candidate.kind())) {
         double reached = score.applyAsDouble(candidate);
         if (best == null
             || reached > highest

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks;
 
+import dev.mesh.protocols.tasks.HeldCounts.Load;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
@@ -21,7 +22,7 @@ final class LedgerReports {
   private long awardsSeen;
 
   /** The number of held tasks in the latest report. */
-  private int reportedHeld;
+  private Load reportedHeld = Load.NONE;
 
   /** The number of the latest bid that the leader has. */
   private long bidReceived;
@@ -62,14 +63,14 @@ final class LedgerReports {
   }
 
   /** Makes a report due if the leader knows another number of held tasks. */
-  void compareLoad(int held) {
-    hasNewLoad = reportedHeld != held;
+  void compareLoad(Load held) {
+    hasNewLoad = !reportedHeld.equals(held);
   }
 
   /** Forgets what the previous leader knew. */
   void leaderChanged() {
     awardsSeen = 0;
-    reportedHeld = 0;
+    reportedHeld = Load.NONE;
     bidReceived = 0;
     bidSent = 0;
     hasNewLoad = false;
@@ -79,7 +80,7 @@ final class LedgerReports {
 
   /** Returns whether the leader has this bid, and knows that the worker holds no task. */
   boolean isIdle(StandingBid bid) {
-    return bidReceived >= bid.number() && reportedHeld == 0;
+    return bidReceived >= bid.number() && reportedHeld.equals(Load.NONE);
   }
 
   /**
@@ -87,9 +88,8 @@ final class LedgerReports {
    *
    * @param held the number of tasks that the worker holds for all ledgers
    */
-  Optional<WorkerReport> take(WorkerId worker, StandingBid bid, int held, long now) {
-    int room = bid.slots() + bid.queue();
-    boolean hasRoomAgain = reportedHeld >= room && held < room;
+  Optional<WorkerReport> take(WorkerId worker, StandingBid bid, Load held, long now) {
+    boolean hasRoomAgain = held.hasRoomAgain(reportedHeld, bid);
     boolean lacksBid = bidReceived < bid.number();
     boolean isBidDue =
         lacksBid && (bidSent < bid.number() || now - bidSentAt >= REPEAT_BID_AFTER_MILLIS);
@@ -102,7 +102,8 @@ final class LedgerReports {
     }
     Optional<StandingBid> newBid = lacksBid ? Optional.of(bid) : Optional.empty();
     WorkerReport report =
-        new WorkerReport(worker, newBid, held, awardsSeen, results, running, returned);
+        new WorkerReport(
+            worker, newBid, held.shared(), awardsSeen, results, running, returned, held.own());
     reportedHeld = held;
     hasNewLoad = false;
     results = new ArrayList<>();

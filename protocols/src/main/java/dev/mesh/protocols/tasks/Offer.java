@@ -2,65 +2,75 @@ package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.WorkerReport.Room;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongFunction;
 
-/**
- * A worker's {@link StandingBid}: its current offer to run tasks.
- *
- * <p>A peer has one slot for each task that it can run at the same time. It also offers a queue, so
- * that short tasks arrive in batches. The queue holds as many tasks as the peer runs in {@value
- * #QUEUE_MILLIS} ms. Long tasks are therefore rarely queued at a busy peer.
- */
+/** A worker's {@link StandingBid}: its current offer to run tasks, in its {@link SlotPool}s. */
 final class Offer {
-  private static final int QUEUE_MILLIS = 20;
-  private static final int MAX_QUEUE = 1024;
-
-  /** A peer whose tasks usually take at least this long offers no queue. */
-  private static final int LONG_MILLIS = 100;
-
   private final PerformanceByKind performance = new PerformanceByKind();
   private Set<Integer> shards = Set.of();
-  private int slots;
+  private final SlotPool shared;
+  private final Map<String, SlotPool> own = new HashMap<>();
   private boolean isOpen = true;
   private StandingBid bid;
-
-  /** A moving average of the time that a handler takes. */
-  private double usualMillis = QUEUE_MILLIS;
 
   /**
    * @param slots the number of tasks that run at once
    */
   Offer(int slots) {
-    this.slots = slots;
-    this.bid = new StandingBid(1, Set.of(), Set.of(), slots, queue(), 1, Map.of());
+    this.shared = SlotPool.shared(slots);
+    this.bid =
+        new StandingBid(1, Set.of(), Set.of(), slots, shared.room(true).queue(), 1, Map.of());
   }
 
   int slots() {
-    return slots;
+    return shared.slots;
+  }
+
+  SlotPool poolOf(String kind) {
+    return own.getOrDefault(kind, shared);
   }
 
   /** Updates the bid. It gets a new number if anything differs. */
   void update(Set<String> kinds, Set<String> capabilities, boolean open, double resources) {
     isOpen = open;
-    int offered = open ? slots : 0;
+    Room room = shared.room(open);
+    Map<String, Room> ownRoom = new HashMap<>();
+    own.forEach((kind, pool) -> ownRoom.put(kind, pool.room(open)));
     Map<String, Performance> byKind = Map.copyOf(performance.all());
     LongFunction<StandingBid> numbered =
         number ->
             new StandingBid(
-                number, kinds, capabilities, offered, queue(), resources, byKind, shards);
+                number,
+                kinds,
+                capabilities,
+                room.slots(),
+                room.queue(),
+                resources,
+                byKind,
+                shards,
+                ownRoom);
     if (!numbered.apply(bid.number()).equals(bid)) {
       bid = numbered.apply(bid.number() + 1);
     }
   }
 
   void updateSlots(int count) {
-    if (count != slots) {
-      slots = count;
+    if (count != shared.slots) {
+      shared.slots = count;
       update(bid.kinds(), bid.capabilities(), isOpen, bid.resources());
     }
+  }
+
+  void updateOwnSlots(Map<String, Integer> slots) {
+    own.keySet().retainAll(slots.keySet());
+    slots.forEach(
+        (kind, count) -> own.computeIfAbsent(kind, any -> SlotPool.ofKind()).slots = count);
+    update(bid.kinds(), bid.capabilities(), isOpen, bid.resources());
   }
 
   void updateShards(Set<Integer> hosted) {
@@ -74,16 +84,6 @@ final class Offer {
     update(bid.kinds(), bid.capabilities(), isOpen, bid.resources());
   }
 
-  /**
-   * Records that all slots have been busy with the same runs for this long. In this way, long runs
-   * shorten the offered queue even before they end.
-   */
-  void slotsBusyFor(long millis) {
-    if (millis >= LONG_MILLIS) {
-      usualMillis = Math.max(usualMillis, LONG_MILLIS);
-    }
-  }
-
   /** Stops offering slots. */
   void close() {
     update(bid.kinds(), bid.capabilities(), false, bid.resources());
@@ -91,19 +91,7 @@ final class Offer {
 
   void recordRun(String kind, Outcome outcome, double millis, long now) {
     performance.record(kind, outcome, millis, now);
-    usualMillis += (millis - usualMillis) / 8;
-  }
-
-  /**
-   * Returns the length of the queue to offer, rounded to a power of two so that small changes need
-   * no message.
-   */
-  private int queue() {
-    if (slots == 0 || usualMillis >= LONG_MILLIS) {
-      return 0;
-    }
-    int tasks = (int) Math.min(MAX_QUEUE, Math.max(1, slots * QUEUE_MILLIS / usualMillis));
-    return Integer.highestOneBit(tasks);
+    poolOf(kind).recordRun(millis);
   }
 
   StandingBid bid() {

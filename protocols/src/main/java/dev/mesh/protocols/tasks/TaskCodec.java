@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.WorkerReport.Returned;
+import dev.mesh.protocols.tasks.WorkerReport.Room;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
 import dev.mesh.protocols.tasks.activity.KindActivity;
@@ -37,6 +38,11 @@ public final class TaskCodec {
   private static final Forms<Call> CALLS = calls();
   private static final Forms<Answer> ANSWERS = answers(TaskCodec::write);
   private static final Forms<Answer> LEVEL_1_ANSWERS = answers(TaskCodec::writeWithoutCode);
+
+  /** The flags for the optional parts of a worker's report. */
+  private static final int HAS_BID = 1;
+
+  private static final int HAS_OWN_SLOTS = 2;
 
   private TaskCodec() {}
 
@@ -307,7 +313,16 @@ public final class TaskCodec {
 
   public static void write(WorkerReport report, BinaryWriter out) {
     report.worker().writeTo(out);
-    out.flag(report.bid().isPresent());
+    Map<String, Room> ownRoom = report.bid().map(StandingBid::ownRoom).orElse(Map.of());
+    boolean hasOwnSlots = !ownRoom.isEmpty() || !report.heldInOwnSlots().isEmpty();
+    out.u8((report.bid().isPresent() ? HAS_BID : 0) | (hasOwnSlots ? HAS_OWN_SLOTS : 0));
+    if (hasOwnSlots) {
+      out.list(
+          report.heldInOwnSlots().entrySet(), (it, to) -> to.text(it.getKey()).i32(it.getValue()));
+      out.list(
+          ownRoom.entrySet(),
+          (it, to) -> to.text(it.getKey()).i32(it.getValue().slots()).i32(it.getValue().queue()));
+    }
     report.bid().ifPresent(bid -> write(bid, out));
     out.i32(report.held()).i64(report.awardsSeen());
     out.list(report.results(), TaskCodec::write);
@@ -320,14 +335,25 @@ public final class TaskCodec {
 
   public static WorkerReport readReport(BinaryReader in) {
     WorkerId worker = WorkerId.readFrom(in);
-    Optional<StandingBid> bid = in.flag() ? Optional.of(readBid(in)) : Optional.empty();
+    int parts = in.u8();
+    Map<String, Integer> heldInOwnSlots = new HashMap<>();
+    Map<String, Room> ownRoom = new HashMap<>();
+    if ((parts & HAS_OWN_SLOTS) != 0) {
+      in.list(it -> Map.entry(it.text(), it.i32()))
+          .forEach(it -> heldInOwnSlots.put(it.getKey(), it.getValue()));
+      in.list(it -> Map.entry(it.text(), new Room(it.i32(), it.i32())))
+          .forEach(it -> ownRoom.put(it.getKey(), it.getValue()));
+    }
+    Optional<StandingBid> bid =
+        (parts & HAS_BID) != 0 ? Optional.of(readBid(in, ownRoom)) : Optional.empty();
     int held = in.i32();
     long awardsSeen = in.i64();
     List<Result> results = in.list(TaskCodec::readResult);
     List<Running> running =
         in.list(it -> new Running(it.text(), it.i64(), it.i64(), it.optionalText()));
     List<Returned> returned = in.list(it -> new Returned(it.text(), it.i64(), it.text()));
-    return new WorkerReport(worker, bid, held, awardsSeen, results, running, returned);
+    return new WorkerReport(
+        worker, bid, held, awardsSeen, results, running, returned, heldInOwnSlots);
   }
 
   private static void write(StandingBid bid, BinaryWriter out) {
@@ -339,7 +365,7 @@ public final class TaskCodec {
     out.list(bid.shards(), (shard, to) -> to.i32(shard));
   }
 
-  private static StandingBid readBid(BinaryReader in) {
+  private static StandingBid readBid(BinaryReader in, Map<String, Room> ownRoom) {
     long number = in.i64();
     int slots = in.i32();
     int queue = in.i32();
@@ -358,7 +384,8 @@ public final class TaskCodec {
         queue,
         resources,
         performance,
-        Set.copyOf(in.list(BinaryReader::i32)));
+        Set.copyOf(in.list(BinaryReader::i32)),
+        ownRoom);
   }
 
   public static void write(Orders orders, BinaryWriter out) {

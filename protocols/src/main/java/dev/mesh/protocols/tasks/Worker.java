@@ -41,16 +41,12 @@ public final class Worker {
   /** The awards that the host has not taken yet. */
   private List<AwardedTask> arrived = new ArrayList<>();
 
-  /**
-   * The number of awards that are running or waiting for a slot, including awards that are no
-   * longer wanted.
-   */
-  private int held;
+  private final HeldCounts held = new HeldCounts();
 
   private final List<StepId> stored = new ArrayList<>();
   private final Set<AwardId> running = new HashSet<>();
   private long bytes;
-  private long latestStartAt;
+
   private boolean stopping;
 
   /** The number of tasks that were given back before they started. */
@@ -82,6 +78,11 @@ public final class Worker {
   /** Changes the number of tasks that run at once. With 0, the peer takes no tasks. */
   public void updateSlots(int slots) {
     offer.updateSlots(slots);
+  }
+
+  /** Sets the kinds that have slots of their own, with the numbers. Needs feature level 2. */
+  public void updateOwnSlots(Map<String, Integer> slots) {
+    offer.updateOwnSlots(slots);
   }
 
   /** Names the shards of hash placement that this peer hosts in the standing bid. */
@@ -136,7 +137,7 @@ public final class Worker {
       HeldTask item = new HeldTask(award, ledger, now);
       items.put(award.id(), item);
       arrived.add(award);
-      held++;
+      held.add(item.id(), award.content().readKind());
       bytes += item.bytes();
     }
   }
@@ -149,7 +150,7 @@ public final class Worker {
     remove(item);
     if (item.result.isEmpty()) {
       if (arrived.remove(item.award)) {
-        held--;
+        held.remove(item.id());
       } else {
         stop.add(item.id());
       }
@@ -189,7 +190,7 @@ public final class Worker {
   private void giveBack(HeldTask item, Predicate<AwardId> withdraw) {
     if (item.result.isEmpty() && withdraw.test(item.id())) {
       remove(item);
-      held--;
+      held.remove(item.id());
       moved++;
       refuse(item.award, item.ledger, "the peer's slots were busy");
     }
@@ -207,7 +208,7 @@ public final class Worker {
     for (HeldTask item : List.copyOf(items.values())) {
       if (item.result.isEmpty() && (arrived.remove(item.award) || withdraw.test(item.id()))) {
         remove(item);
-        held--;
+        held.remove(item.id());
         refuse(item.award, item.ledger, "the peer stops");
       }
     }
@@ -271,7 +272,7 @@ public final class Worker {
    */
   public void started(AwardId run, long startedAt, long now) {
     running.add(run);
-    latestStartAt = now;
+    offer.poolOf(held.kindOf(run)).latestStartAt = now;
     find(run)
         .ifPresent(
             item -> {
@@ -303,7 +304,7 @@ public final class Worker {
    */
   public void ended(Result result, long nanos, long now) {
     AwardId run = new AwardId(result.id(), result.token());
-    held--;
+    held.remove(run);
     boolean hasStarted = running.remove(run);
     HeldTask item = find(run).orElse(null);
     if (item != null) {
@@ -352,11 +353,11 @@ public final class Worker {
    * about ten times a second while the worker is not idle, and now and then otherwise.
    */
   public void tick(long now) {
-    if (running.size() >= offer.slots()) {
-      offer.slotsBusyFor(now - latestStartAt);
-    }
+    Map<SlotPool, Integer> busy = new HashMap<>(Map.of(offer.poolOf(""), 0));
+    running.forEach(run -> busy.merge(offer.poolOf(held.kindOf(run)), 1, Integer::sum));
+    busy.forEach((pool, count) -> pool.checkBusy(count, now));
     offer.refresh(now);
-    ledgers.forEach(ledger -> ledger.compareLoad(held));
+    ledgers.forEach(ledger -> ledger.compareLoad(held.loadFor(offer.bid())));
     for (HeldTask item : items.values()) {
       if (item.isReportDue(now)) {
         item.report(now);
@@ -373,7 +374,7 @@ public final class Worker {
 
   /** Returns the next report to the leader of a ledger, if there is news. */
   public Optional<WorkerReport> report(int ledger, long now) {
-    return ledgers.get(ledger).take(id, offer.bid(), held, now);
+    return ledgers.get(ledger).take(id, offer.bid(), held.loadFor(offer.bid()), now);
   }
 
   // ---- statistics
@@ -383,7 +384,7 @@ public final class Worker {
   }
 
   public int waiting() {
-    return held - running.size();
+    return held.total() - running.size();
   }
 
   public int slots() {

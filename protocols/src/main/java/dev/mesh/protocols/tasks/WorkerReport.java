@@ -19,12 +19,14 @@ import java.util.Set;
  * the ledger has confirmed them, and the other parts are repeated when the leader asks again.
  *
  * @param bid the worker's offer to run tasks; empty if the leader already has the latest bid
- * @param held the number of tasks that the worker holds
+ * @param held the number of tasks that the worker holds for its shared slots
  * @param awardsSeen the latest {@link Orders#awardsSent} that the worker had received when it
  *     counted {@code held}
  * @param results the results of handlers and of their steps
  * @param running tasks that the worker has held for a while
  * @param returned tasks that the worker gives back to the ledger
+ * @param heldInOwnSlots the same as {@code held} for each kind with slots of its own, unless it is
+ *     0
  */
 public record WorkerReport(
     WorkerId worker,
@@ -33,7 +35,20 @@ public record WorkerReport(
     long awardsSeen,
     List<Result> results,
     List<Running> running,
-    List<Returned> returned) {
+    List<Returned> returned,
+    Map<String, Integer> heldInOwnSlots) {
+
+  /** Creates the report of a worker whose kinds all share its slots. */
+  public WorkerReport(
+      WorkerId worker,
+      Optional<StandingBid> bid,
+      int held,
+      long awardsSeen,
+      List<Result> results,
+      List<Running> running,
+      List<Returned> returned) {
+    this(worker, bid, held, awardsSeen, results, running, returned, Map.of());
+  }
 
   /**
    * Returns one part of a split report, with some of the results. The first part also has the rest
@@ -41,8 +56,9 @@ public record WorkerReport(
    */
   public WorkerReport part(List<Result> some, boolean first) {
     return first
-        ? new WorkerReport(worker, bid, held, awardsSeen, some, running, returned)
-        : new WorkerReport(worker, Optional.empty(), held, awardsSeen, some, List.of(), List.of());
+        ? new WorkerReport(worker, bid, held, awardsSeen, some, running, returned, heldInOwnSlots)
+        : new WorkerReport(
+            worker, Optional.empty(), held, awardsSeen, some, List.of(), List.of(), heldInOwnSlots);
   }
 
   /**
@@ -54,6 +70,8 @@ public record WorkerReport(
    * @param resources the free share of processor time or memory, whichever is smaller
    * @param performance the peer's recent runs, by kind
    * @param shards the shards of hash placement that the peer hosts
+   * @param ownRoom the kinds that do not use {@code slots} and {@code queue}; from feature level 2
+   *     on
    */
   public record StandingBid(
       long number,
@@ -63,12 +81,19 @@ public record WorkerReport(
       int queue,
       double resources,
       Map<String, Performance> performance,
-      Set<Integer> shards) {
+      Set<Integer> shards,
+      Map<String, Room> ownRoom) {
     public StandingBid {
       kinds = Set.copyOf(kinds);
       capabilities = Set.copyOf(capabilities);
       performance = Map.copyOf(performance);
       shards = Set.copyOf(shards);
+      ownRoom = Map.copyOf(ownRoom);
+    }
+
+    public Room roomFor(String kind) {
+      Room own = ownRoom.get(kind);
+      return own == null ? new Room(slots, queue) : own;
     }
 
     /** Creates the bid of a peer that hosts no shard. */
@@ -80,7 +105,7 @@ public record WorkerReport(
         int queue,
         double resources,
         Map<String, Performance> performance) {
-      this(number, kinds, capabilities, slots, queue, resources, performance, Set.of());
+      this(number, kinds, capabilities, slots, queue, resources, performance, Set.of(), Map.of());
     }
   }
 
@@ -209,4 +234,11 @@ public record WorkerReport(
   public record Running(String id, long token, long startedAt, Optional<String> progress) {}
 
   public record Returned(String id, long token, String why) {}
+
+  /** How many tasks a peer runs at once, and how many further ones may wait at the peer. */
+  public record Room(int slots, int queue) {
+    public int tasks() {
+      return slots + queue;
+    }
+  }
 }

@@ -40,12 +40,17 @@ class HashPlacementTest {
     }
 
     @Override
-    public boolean hasRoom() {
+    public boolean isDraining(String kind) {
+      return isDraining;
+    }
+
+    @Override
+    public boolean hasRoom(String kind) {
       return true;
     }
 
     @Override
-    public double freeCapacity() {
+    public double freeCapacity(String kind) {
       return 1;
     }
 

@@ -41,6 +41,16 @@ class PlacementTest {
       Map<String, Performance> byKind)
       implements Bidder {
     @Override
+    public boolean hasRoom(String kind) {
+      return hasRoom;
+    }
+
+    @Override
+    public double freeCapacity(String kind) {
+      return freeCapacity;
+    }
+
+    @Override
     public Performance performance(String kind) {
       return byKind.getOrDefault(kind, Performance.UNTRIED);
     }
@@ -145,7 +155,7 @@ class PlacementTest {
     Optional<Peer> winner = AUCTION.choose("t", able);
     assertEquals(
         able.stream()
-            .filter(it -> it.bidder().hasRoom())
+            .filter(it -> it.bidder().hasRoom(""))
             .mapToDouble(it -> AUCTION.score(it, 0))
             .max(),
         winner.stream()
@@ -170,7 +180,7 @@ class PlacementTest {
             .findFirst();
     assertEquals(owner, rule.owner("t", able).map(Peer::peer));
     Optional<Peer> winner = rule.choose("t", able);
-    assertEquals(owner.isPresent() && rule.owner("t", able).get().hasRoom(), winner.isPresent());
+    assertEquals(owner.isPresent() && rule.owner("t", able).get().hasRoom(""), winner.isPresent());
   }
 
   @Test

@@ -325,7 +325,11 @@ final class TaskService {
         new Load(
             worker.running(),
             worker.waiting(),
-            isWitness() ? 0 : settings.tasks().slots() - slots.withheld() + slots.lent(),
+            isWitness()
+                ? 0
+                : Math.max(settings.tasks().slots(), slots.configured())
+                    - slots.withheld()
+                    + slots.lent(),
             resources.cpu(),
             worker.moved()),
         peer.state().neighbours(),

@@ -11,16 +11,25 @@ import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.schedule.Schedule;
+import dev.mesh.wire.JsonFields;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.KindHandler;
+import dev.mesh.workflow.Steps;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.Type;
+import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -33,10 +42,16 @@ import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
 
 /** Calls a method with {@link MeshHandler} through its bean's proxy, so that advice applies. */
-record HandlerMethod(Object bean, Method method, boolean hasStickyCancel, RollbackGuard guard)
+record HandlerMethod(
+    Object bean,
+    Method method,
+    boolean hasStickyCancel,
+    Optional<Kind<Void, byte[]>> typed,
+    RollbackGuard guard)
     implements TaskHandler {
   /** Registers the annotated methods of all beans, after checking all. Returns their schedules. */
   static List<Schedule> register(ConfigurableListableBeanFactory beans, HandlerRegistry registry) {
+    HandlerRun.guardSteps(RollbackGuard::obstacleToStep);
     Map<String, HandlerMethod> handlers = new HashMap<>();
     List<Schedule> schedules = new ArrayList<>();
     for (String name : beans.getBeanNamesForType(Object.class)) {
@@ -54,7 +69,8 @@ record HandlerMethod(Object bean, Method method, boolean hasStickyCancel, Rollba
                 beans.getBean(name),
                 method,
                 when.isEmpty() ? 1 : 0,
-                found.getValue().stickyCancel());
+                found.getValue().stickyCancel(),
+                typedKind(kind, method, found.getValue(), beans::resolveEmbeddedValue));
         handler.guard.checkDeclaration(type);
         var other = handlers.put(kind, handler);
         if (other != null) {
@@ -67,23 +83,64 @@ record HandlerMethod(Object bean, Method method, boolean hasStickyCancel, Rollba
         }
       }
     }
-    handlers.forEach(
-        (kind, it) -> (it.hasStickyCancel ? registry.stickyCancel() : registry).handle(kind, it));
+    handlers.forEach((kind, it) -> it.registerAt(registry, kind));
     return schedules;
   }
 
+  private void registerAt(HandlerRegistry registry, String kind) {
+    if (typed.isPresent()) {
+      registry.handle(
+          kind, new KindHandler<>(typed.get(), (none, steps) -> resultOf(handle(steps))));
+    } else {
+      (hasStickyCancel ? registry.stickyCancel() : registry).handle(kind, this);
+    }
+  }
+
+  private static byte[] resultOf(CompletionStage<byte[]> stage) throws Exception {
+    try {
+      return stage.toCompletableFuture().get();
+    } catch (ExecutionException e) {
+      ReflectionUtils.rethrowException(e.getCause());
+      throw e;
+    }
+  }
+
+  /** Returns the kind with the annotation's policy; empty for a handler of the released form. */
+  private static Optional<Kind<Void, byte[]>> typedKind(
+      String name, Method method, MeshHandler policy, UnaryOperator<String> resolve) {
+    Kind<Void, byte[]> plain = Kind.of(name, Void.class, byte[].class);
+    Function<String, Duration> duration =
+        it -> JsonFields.duration("a time of " + name, resolve.apply(it));
+    Kind<Void, byte[]> kind = policy.retries() == -1 ? plain : plain.retries(policy.retries());
+    kind = policy.concurrency() == -1 ? kind : kind.concurrency(policy.concurrency());
+    kind = policy.timeout().isEmpty() ? kind : kind.timeout(duration.apply(policy.timeout()));
+    if (policy.backoff().length > 0) {
+      Assert.state(
+          policy.backoff().length == 2,
+          () -> method + " needs two pauses as its backoff, like {\"1s\", \"1m\"}");
+      kind = kind.backoff(duration.apply(policy.backoff()[0]), duration.apply(policy.backoff()[1]));
+    }
+    boolean takesSteps = List.of(method.getParameterTypes()).contains(Steps.class);
+    return Optional.of(kind).filter(it -> takesSteps || !it.equals(plain));
+  }
+
   private static HandlerMethod of(
-      Object bean, Method method, int maxPayloads, boolean hasStickyCancel) {
+      Object bean,
+      Method method,
+      int maxPayloads,
+      boolean hasStickyCancel,
+      Optional<Kind<Void, byte[]>> typed) {
     Assert.state(
         Stream.of(method.getParameters()).filter(HandlerMethod::isPayload).count() <= maxPayloads,
         () -> method + " has too many parameters; take one payload, or none with a schedule");
     Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
-    return new HandlerMethod(bean, invocable, hasStickyCancel, new RollbackGuard(method));
+    return new HandlerMethod(bean, invocable, hasStickyCancel, typed, new RollbackGuard(method));
   }
 
   private static boolean isPayload(Parameter parameter) {
-    return parameter.getType() != TaskContext.class && parameter.getType() != DurableSteps.class;
+    return !List.of(TaskContext.class, DurableSteps.class, Steps.class)
+        .contains(parameter.getType());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.mesh.spring;
 
 import dev.mesh.Mesh;
+import dev.mesh.workflow.Workflows;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -20,6 +21,11 @@ public class MeshAutoConfiguration {
   @Bean
   Mesh mesh(MeshLifecycle peer) {
     return peer.mesh;
+  }
+
+  @Bean
+  Workflows meshWorkflows(MeshLifecycle peer) {
+    return peer.mesh.workflows();
   }
 
   @Configuration(proxyBeanMethods = false)

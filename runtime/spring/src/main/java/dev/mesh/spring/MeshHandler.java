@@ -9,11 +9,14 @@ import java.lang.annotation.Target;
  * Marks the method of a bean that runs the tasks of one kind. The method may take the payload, and
  * a {@code TaskContext} or {@code DurableSteps}. It returns nothing, a result, or a {@code
  * CompletionStage} of the result. Payloads and results are JSON, except for {@code byte[]}.
+ *
+ * <p>A method that takes {@link dev.mesh.workflow.Steps}, or names any part of the policy, handles
+ * a typed {@link dev.mesh.workflow.Kind}, and has its defaults for the other parts.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface MeshHandler {
-  /** The kind of the tasks. All three texts may have placeholders like {@code ${key}}. */
+  /** The kind of the tasks. All texts may have placeholders like {@code ${key}}. */
   String value();
 
   /**
@@ -30,4 +33,16 @@ public @interface MeshHandler {
    * {@code Cancelled} again. If false, the setting for all handlers decides.
    */
   boolean stickyCancel() default false;
+
+  /** The retries of a task and of each step, 0 to 100. */
+  int retries() default -1;
+
+  /** The first and the longest pause before a retry, like {@code {"1s", "1m"}}. */
+  String[] backoff() default {};
+
+  /** How long a run may take, like {@code 30s}. */
+  String timeout() default "";
+
+  /** How many tasks run at a time at each instance. */
+  int concurrency() default -1;
 }

@@ -2,6 +2,7 @@ package dev.mesh.spring;
 
 import com.typesafe.config.Config;
 import dev.mesh.Mesh;
+import dev.mesh.MeshBuilder;
 import dev.mesh.events.PeerMode;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
@@ -13,7 +14,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.BootstrapSetup;
-import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -118,13 +118,9 @@ final class MeshLifecycle implements SmartLifecycle {
     return isRunning;
   }
 
-  /** Blocks until running handlers and the peer have ended. Each of Pekko's phases has a bound. */
   @Override
   public void stop() {
     isRunning = false;
-    if (!system.whenTerminated().isCompleted()) {
-      CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.unknownReason());
-      system.getWhenTerminated().toCompletableFuture().join();
-    }
+    MeshBuilder.stop(system);
   }
 }

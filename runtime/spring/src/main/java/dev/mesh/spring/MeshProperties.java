@@ -1,9 +1,8 @@
 package dev.mesh.spring;
 
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import dev.mesh.security.MutualTls;
+import dev.mesh.MeshBuilder;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -19,11 +18,6 @@ import org.springframework.core.env.EnumerablePropertySource;
 
 /** Turns Spring's properties below {@code mesh} and {@code pekko} into a peer's configuration. */
 final class MeshProperties {
-  private static final String HOST = "pekko.remote.artery.canonical.hostname";
-  private static final Map<String, String> DEFAULTS =
-      Map.of(
-          HOST, "127.0.0.1", "mesh.data-dir", "mesh-data", "pekko.jvm-exit-on-fatal-error", "off");
-
   private MeshProperties() {}
 
   /** Ranks the properties first, then {@code application.conf}, then a launched peer's file. */
@@ -35,17 +29,7 @@ final class MeshProperties {
       Config one = ConfigFactory.parseMap(Map.of(it.getKey(), it.getValue()), "Spring properties");
       own = one.withFallback(own);
     }
-    Config config =
-        own.withFallback(ConfigFactory.parseMap(DEFAULTS, "the starter's defaults"))
-            .withFallback(ConfigFactory.parseResources(loader, "mesh-node.conf"))
-            .withFallback(reference)
-            .resolve();
-    List<String> seeds = config.getStringList("mesh.seeds");
-    if (!own.hasPath(HOST) && !seeds.stream().allMatch(it -> it.matches("(localhost:|127\\.).*"))) {
-      throw new ConfigException.Generic(
-          "the seeds %s cannot reach this peer at 127.0.0.1; set %s".formatted(seeds, HOST));
-    }
-    return MutualTls.applyTo(config);
+    return MeshBuilder.complete(own, loader);
   }
 
   /** Reads known keys in all of Spring's spellings, and others as written: the peer checks them. */

@@ -4,6 +4,7 @@ import dev.mesh.task.DurableSteps;
 import dev.mesh.task.replay.HandlerRun;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,6 +21,13 @@ final class RollbackGuard {
 
   RollbackGuard(Method handler) {
     this.handler = handler;
+  }
+
+  /** Keeps the handler of a typed kind from a step that a rollback could undo. */
+  static Optional<String> obstacleToStep() {
+    return Optional.of(
+            "inside a transaction, whose rollback would undo a step that is stored as done; move the transaction into the step")
+        .filter(any -> Transactions.isOpen());
   }
 
   /** Warns at the start. A handler that takes a {@code TaskContext} may well have no steps. */

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -37,7 +38,7 @@ final class AttemptTimeouts {
   /** Watches the run of a held task, which has started at this wall time. */
   void started(String id, long startedAt) {
     TaskRow task = state.heldTask(id).orElse(null);
-    long timeout = task == null ? 0 : task.spec().attempts().timeoutMillis();
+    long timeout = task == null ? 0 : Results.attemptsOf(task, List.of()).timeoutMillis();
     if (timeout > 0) {
       long token = task.record().award().map(Award::token).orElseThrow();
       long left = timeout - Math.max(0, desk.wall() - startedAt);
@@ -55,7 +56,7 @@ final class AttemptTimeouts {
     if (task.isPresent() && run.end() <= now) {
       String error =
           "the attempt has not ended within its time-out of %d ms; raise the task's timeout if it needs longer"
-              .formatted(task.get().spec().attempts().timeoutMillis());
+              .formatted(Results.attemptsOf(task.get(), List.of()).timeoutMillis());
       WorkerId holder = task.get().record().award().orElseThrow().worker();
       results.write(
           new Result(id, run.token(), run.startedAt(), Outcome.FAILURE, Bytes.utf8(error)),

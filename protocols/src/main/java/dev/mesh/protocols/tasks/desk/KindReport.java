@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -86,9 +87,11 @@ final class KindReport {
     BiConsumer<KindWorker, Set<String>> add =
         (worker, kinds) ->
             kinds.stream().filter(workers::containsKey).forEach(it -> workers.get(it).add(worker));
-    peers.stream()
-        .filter(peer -> !peer.isDraining())
-        .forEach(peer -> add.accept(new KindWorker(peer.peer().value(), false, 0), peer.kinds()));
+    for (WorkerAccount peer : peers) {
+      Set<String> taken = new HashSet<>(peer.kinds());
+      taken.removeIf(peer::isDraining);
+      add.accept(new KindWorker(peer.peer().value(), false, 0), taken);
+    }
     claims.forEachProgram(
         now.steady(), (name, kinds) -> add.accept(new KindWorker(name, true, 0), kinds));
     for (TaskRecord task : state.heldTasks()) {

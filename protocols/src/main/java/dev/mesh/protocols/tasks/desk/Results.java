@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.desk.Desk.RunCounts;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -21,7 +22,6 @@ import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.Cleanups;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -32,7 +32,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Decides what follows from the result of a handler: new entries in its history, and then the end
@@ -40,6 +42,9 @@ import java.util.function.Predicate;
  * worker when the log has committed that decision.
  */
 final class Results {
+  private static final Set<String> BESIDE_POLICY =
+      Set.of(StepNames.POLICY, StepNames.FAILURE, StepNames.WORKING);
+
   private static final long ROOM_PAUSE_MILLIS = 1_000;
 
   /**
@@ -132,7 +137,7 @@ final class Results {
     boolean usesSteps =
         result.outcome() == Outcome.SUSPENDED
             || result.outcome() == Outcome.CONTINUED
-            || !result.commands().stream().allMatch(Results::isState);
+            || showsSteps(result.commands());
     if (task == null && !usesSteps) {
       then.run(Verdict.STALE);
     } else if (task == null) {
@@ -142,6 +147,29 @@ final class Results {
     } else {
       writeWithCommands(task, result, then);
     }
+  }
+
+  /** A handler without steps, too, may publish its state, and note its policy and its failure. */
+  private static boolean showsSteps(List<StepCommand> commands) {
+    boolean hasPolicy = commands.stream().anyMatch(it -> it.name().equals(StepNames.POLICY));
+    return !commands.stream()
+        .allMatch(it -> isState(it) || (hasPolicy && BESIDE_POLICY.contains(it.name())));
+  }
+
+  /** Returns the retries and the time-out of a task, with the policy of its handler's kind. */
+  static Attempts attemptsOf(TaskRow task, List<StepCommand> unstored) {
+    Attempts own = task.spec().attempts();
+    return unstored.stream()
+        .flatMap(
+            it ->
+                it instanceof StepCommand.Store note && note.name().equals(StepNames.POLICY)
+                    ? Stream.of(note.value())
+                    : Stream.of())
+        .findFirst()
+        .or(() -> task.record().steps().find(StepNames.POLICY).map(Step::result))
+        .flatMap(Attempts::ofNote)
+        .map(own::orElse)
+        .orElse(own);
   }
 
   private Optional<TaskRow> accepting(Result result) {
@@ -272,8 +300,9 @@ final class Results {
       record(task, result, noEntries(), then);
     } else if (outcome == Outcome.SUSPENDED) {
       suspend(task, result, Wait.fromBytes(result.output()), then);
-    } else if (outcome == Outcome.FAILURE && failures < task.spec().retries()) {
-      long notBefore = desk.now() + backoff(task.spec(), failures + 1);
+    } else if (outcome == Outcome.FAILURE
+        && failures < attemptsOf(task, result.commands()).retries()) {
+      long notBefore = desk.now() + backoff(attemptsOf(task, result.commands()), failures + 1);
       Draft draft = desk.drafts().latest(task, 0);
       draft.entry.retry(result.id(), result.token(), result.output().asUtf8(), notBefore);
       draft.then(then);
@@ -311,8 +340,8 @@ final class Results {
    * Returns the pause before the next retry: exponential backoff, shortened at random by up to
    * half.
    */
-  private long backoff(TaskSpec spec, int failures) {
-    long pause = spec.attempts().backoff().orElseGet(settings::backoff).after(failures).toMillis();
+  private long backoff(Attempts attempts, int failures) {
+    long pause = attempts.backoff().orElseGet(settings::backoff).after(failures).toMillis();
     return random.between(pause / 2, pause);
   }
 

@@ -114,7 +114,7 @@ final class Submissions {
     boolean isNew =
         uncommitted.merge(call.id(), 1, Integer::sum) == 1 && !isKnown && !call.id().contains(":");
     Optional<WorkerAccount> winner = parts.queue().choose(call.id(), spec);
-    winner.ifPresent(WorkerAccount::pledge);
+    winner.ifPresent(it -> it.pledge(kind));
     parts.shares().addUncommitted(kind, bytes);
     Draft draft = desk.drafts().latest(workOf(call.content()));
     draft.entry.submit(call.id(), call.content(), winner.map(WorkerAccount::id), isNew);
@@ -122,7 +122,7 @@ final class Submissions {
         verdict -> {
           uncommitted.computeIfPresent(call.id(), (id, count) -> count == 1 ? null : count - 1);
           parts.shares().addUncommitted(kind, -bytes);
-          winner.ifPresent(WorkerAccount::release);
+          winner.ifPresent(it -> it.release(kind));
           if (verdict == Verdict.DONE && winner.isPresent()) {
             state
                 .heldTask(call.id())

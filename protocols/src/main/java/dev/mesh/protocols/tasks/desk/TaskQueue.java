@@ -99,7 +99,8 @@ final class TaskQueue {
    */
   boolean shouldRecall(TaskRow task, WorkerAccount holder) {
     return !pinned.contains(task.id())
-        && (holder.isOverbooked() || waiting.canStartElsewhere(task.requirement(), holder));
+        && (holder.isOverbooked(task.kind())
+            || waiting.canStartElsewhere(task.requirement(), holder));
   }
 
   /** Awards tasks to workers that have room. */
@@ -138,7 +139,7 @@ final class TaskQueue {
       return view(task).why();
     }
     pinned.add(id);
-    award(task.turn().orElseThrow().position(), worker.get(), then);
+    award(task.turn().orElseThrow(), worker.get(), then);
     return Optional.empty();
   }
 
@@ -148,13 +149,14 @@ final class TaskQueue {
         .filter(it -> it.record().isOpen() && !it.record().isHeld() && !lines.isWithheld(id));
   }
 
-  private void award(Position task, WorkerAccount winner, Runnable then) {
-    winner.pledge();
+  private void award(Place task, WorkerAccount winner, Runnable then) {
+    String kind = Requirement.kindOf(task.line().requirement());
+    winner.pledge(kind);
     award(
-        task,
+        task.position(),
         winner.id(),
         awarded -> {
-          winner.release();
+          winner.release(kind);
           awarded.map(state::awardOf).ifPresent(winner::award);
           then.run();
         });

@@ -11,7 +11,6 @@ import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.ledger.Place;
-import dev.mesh.protocols.tasks.ledger.Position;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -82,7 +81,8 @@ final class WaitingTasks {
     return market.rule() != ring
         && market.candidates().stream()
             .map(Candidate::bidder)
-            .anyMatch(worker -> worker != holder && worker.hasFreeSlot());
+            .anyMatch(
+                worker -> worker != holder && worker.hasFreeSlot(market.requirement().kind()));
   }
 
   /**
@@ -90,14 +90,14 @@ final class WaitingTasks {
    *
    * @param award withholds a task from its line and reserves room at the worker, or returns false
    */
-  void assign(BiPredicate<Position, WorkerAccount> award) {
+  void assign(BiPredicate<Place, WorkerAccount> award) {
     lines.serve(
         this::hasPeers,
         task -> {
           Market market = market(task.line().requirement());
           Optional<WorkerAccount> winner =
               market.rule().choose(task.position().id(), market.candidates());
-          return winner.isPresent() && award.test(task.position(), winner.get());
+          return winner.isPresent() && award.test(task, winner.get());
         });
   }
 

@@ -8,10 +8,15 @@ import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport;
+import dev.mesh.protocols.tasks.WorkerReport.Room;
 import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -25,17 +30,21 @@ final class WorkerAccount implements Bidder {
   private StandingBid bid;
   private double reputation;
 
-  /** The number of tasks that the worker held at its latest report. */
+  /** The number of tasks that the worker held for its shared slots at its latest report. */
   private int held;
+
+  private Map<String, Integer> heldInOwnSlots = Map.of();
 
   /** The number of awards (task assignments) sent to the worker. */
   private long awardsSent;
 
-  /** The number of sent awards that the worker's latest report covers. */
-  private long awardsSeen;
+  /** The kinds of the latest sent awards, which the worker's latest report does not cover. */
+  private final Deque<String> unseen = new ArrayDeque<>();
 
-  /** Awards that are not committed yet. */
-  private int pledged;
+  /** The numbers of the awards that are unseen or not committed yet: in all, and by kind. */
+  private int coming;
+
+  private final Map<String, Integer> comingByKind = new HashMap<>();
 
   private List<AwardedTask> awards = new ArrayList<>();
   private List<AwardId> confirmed = new ArrayList<>();
@@ -66,7 +75,10 @@ final class WorkerAccount implements Bidder {
     reputation = latestReputation;
     silentChecks = 0;
     held = report.held();
-    awardsSeen = Math.max(awardsSeen, Math.min(awardsSent, report.awardsSeen()));
+    heldInOwnSlots = report.heldInOwnSlots();
+    while (unseen.size() > Math.max(0, awardsSent - report.awardsSeen())) {
+      release(unseen.remove());
+    }
     if (report.bid().isEmpty()) {
       return false;
     }
@@ -74,6 +86,8 @@ final class WorkerAccount implements Bidder {
     bid = report.bid().get();
     bidIsNew = true;
     return bid.slots() != before.slots()
+        || bid.kinds().stream()
+            .anyMatch(it -> bid.roomFor(it).slots() != before.roomFor(it).slots())
         || !bid.kinds().equals(before.kinds())
         || !bid.capabilities().equals(before.capabilities())
         || !bid.shards().equals(before.shards());
@@ -85,7 +99,8 @@ final class WorkerAccount implements Bidder {
    * ever.
    */
   void checkSilence() {
-    if (!isDraining() && !hasRoom() && ++silentChecks >= MAX_SILENT_CHECKS) {
+    if (bid.kinds().stream().anyMatch(it -> !isDraining(it) && !hasRoom(it))
+        && ++silentChecks >= MAX_SILENT_CHECKS) {
       silentChecks = 0;
       needsReport = true;
     }
@@ -97,16 +112,20 @@ final class WorkerAccount implements Bidder {
    * Reserves room at the worker for an award. Call {@link #release} when the award is committed or
    * refused.
    */
-  void pledge() {
-    pledged++;
+  void pledge(String kind) {
+    coming++;
+    comingByKind.merge(kind, 1, Integer::sum);
   }
 
-  void release() {
-    pledged--;
+  void release(String kind) {
+    coming--;
+    comingByKind.compute(kind, (any, count) -> count == 1 ? null : count - 1);
   }
 
   void award(AwardedTask task) {
     awardsSent++;
+    unseen.add(task.content().readKind());
+    pledge(unseen.getLast());
     awards.add(task);
   }
 
@@ -153,8 +172,8 @@ final class WorkerAccount implements Bidder {
   }
 
   /** Returns whether the worker could start a task at once. */
-  boolean hasFreeSlot() {
-    return load() < bid.slots();
+  boolean hasFreeSlot(String kind) {
+    return load(kind) < bid.roomFor(kind).slots();
   }
 
   /**
@@ -162,14 +181,27 @@ final class WorkerAccount implements Bidder {
    * long tasks follow short ones. The waiting tasks should go back to the ledger's queue, where
    * priorities count.
    */
-  boolean isOverbooked() {
-    return bid.queue() == 0 && held > 2 * bid.slots();
+  boolean isOverbooked(String kind) {
+    Room room = bid.roomFor(kind);
+    return room.queue() == 0 && heldWith(kind) > 2 * room.slots();
   }
 
   // ---- as a bidder
 
-  private long load() {
-    return held + (awardsSent - awardsSeen) + pledged;
+  /** Returns the number of held tasks that use the same slots as a kind. */
+  private int heldWith(String kind) {
+    return bid.ownRoom().containsKey(kind) ? heldInOwnSlots.getOrDefault(kind, 0) : held;
+  }
+
+  private long load(String kind) {
+    if (bid.ownRoom().containsKey(kind)) {
+      return (long) heldWith(kind) + comingByKind.getOrDefault(kind, 0);
+    }
+    long load = (long) held + coming;
+    for (Map.Entry<String, Integer> it : comingByKind.entrySet()) {
+      load -= bid.ownRoom().containsKey(it.getKey()) ? it.getValue() : 0;
+    }
+    return load;
   }
 
   @Override
@@ -193,19 +225,21 @@ final class WorkerAccount implements Bidder {
   }
 
   @Override
-  public boolean isDraining() {
-    return bid.slots() == 0;
+  public boolean isDraining(String kind) {
+    return bid.roomFor(kind).slots() == 0;
   }
 
   @Override
-  public boolean hasRoom() {
-    return bid.slots() > 0 && load() < bid.slots() + bid.queue();
+  public boolean hasRoom(String kind) {
+    Room room = bid.roomFor(kind);
+    return room.slots() > 0 && load(kind) < room.tasks();
   }
 
   /** Returns 1 while the worker holds no task, and 0.5 when its slots are exactly full. */
   @Override
-  public double freeCapacity() {
-    return (double) bid.slots() / (bid.slots() + load());
+  public double freeCapacity(String kind) {
+    int slots = bid.roomFor(kind).slots();
+    return (double) slots / (slots + load(kind));
   }
 
   @Override

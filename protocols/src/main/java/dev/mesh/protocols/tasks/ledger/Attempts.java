@@ -6,6 +6,8 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * How often a task is tried, and for how long.
@@ -15,8 +17,44 @@ import java.util.Optional;
  * @param backoff the pauses before the retries; empty for those of the mesh's settings
  */
 public record Attempts(int retries, long timeoutMillis, Optional<Backoff> backoff) {
+  private static final Pattern NOTE =
+      Pattern.compile("(100|\\d\\d?) (\\d{1,10}) (\\d{1,10}) (\\d{1,10})");
+
   public static Attempts of(int retries) {
     return new Attempts(retries, 0, Optional.empty());
+  }
+
+  /** Returns the note of a kind's policy: the retries, the time-out and the two pauses, in ms. */
+  public Bytes toNote() {
+    Backoff pauses = backoff.orElseThrow();
+    return Bytes.utf8(
+        "%s %s %s %s"
+            .formatted(
+                retries, timeoutMillis, pauses.first().toMillis(), pauses.longest().toMillis()));
+  }
+
+  /** Reads the note of a kind's policy; empty if it is malformed. */
+  public static Optional<Attempts> ofNote(Bytes note) {
+    Matcher it = NOTE.matcher(note.asUtf8());
+    if (!it.matches()) {
+      return Optional.empty();
+    }
+    Backoff pauses =
+        new Backoff(
+            Duration.ofMillis(Long.parseLong(it.group(3))),
+            Duration.ofMillis(Long.parseLong(it.group(4))));
+    return Optional.of(
+        new Attempts(
+            Integer.parseInt(it.group(1)), Long.parseLong(it.group(2)), Optional.of(pauses)));
+  }
+
+  /** Fills in what the submitter has left to the kind. Retries and their pauses count as one. */
+  public Attempts orElse(Attempts ofKind) {
+    Attempts retrying = retries > 0 || backoff.isPresent() ? this : ofKind;
+    return new Attempts(
+        retrying.retries,
+        timeoutMillis > 0 ? timeoutMillis : ofKind.timeoutMillis,
+        retrying.backoff);
   }
 
   /** Returns whether there is more to store than the retries. */

@@ -21,6 +21,10 @@ import java.util.List;
  *   <tr><td>begun:</td><td>handler</td><td>none; the handler uses steps, so a cancel must reach it</td></tr>
  *   <tr><td>note:</td><td>handler, ledger</td><td>see {@link Stand}; replaces the last one</td></tr>
  *   <tr><td>note:types</td><td>handler</td><td>hashes of the types that it reads; replaces the last one</td></tr>
+ *   <tr><td>note:policy</td><td>handler</td><td>see {@link Attempts#toNote}</td></tr>
+ *   <tr><td>note:failure</td><td>handler</td><td>the token of a failed run, a space, and its exception</td></tr>
+ *   <tr><td>note:checkpoints</td><td>handler</td><td>the checkpoints of its open steps</td></tr>
+ *   <tr><td>cause:X</td><td>ledger</td><td>right before ended:X, the exception that has ended that child</td></tr>
  *   <tr><td>start:X</td><td>handler</td><td>see {@link Started}</td></tr>
  *   <tr><td>sleep:N, timer:NAME, retry:NAME:N</td><td>ledger</td><td>none; the timer is over</td></tr>
  *   <tr><td>run:N, child:NAME, after:ID</td><td>ledger</td><td>the result of another task</td></tr>
@@ -70,6 +74,10 @@ public final class StepNames {
   public static final String UNTAKEN = "untaken:";
   public static final String NOTE = "note:";
   public static final String TYPES = NOTE + "types";
+  public static final String POLICY = NOTE + "policy";
+  public static final String FAILURE = NOTE + "failure";
+  public static final String CHECKPOINTS = NOTE + "checkpoints";
+  public static final String CAUSE = "cause:";
 
   /** A request that adds no entry. It says that steps of the run may still work. */
   public static final String WORKING = NOTE + "working";
@@ -98,6 +106,7 @@ public final class StepNames {
           UNKEPT,
           RETRIED,
           SIBLING,
+          CAUSE,
           NOTE);
 
   /** Who writes an entry. Each author has room of its own in a history. */

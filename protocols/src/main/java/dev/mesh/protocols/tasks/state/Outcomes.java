@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.ledger.StepNames.Author;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.Locale;
@@ -98,7 +99,26 @@ public final class Outcomes {
       String detail = child.brief().end().orElseThrow().output().asUtf8();
       error += " (%s); retry that task first".formatted(detail);
     }
-    return steps.plus(failure(name, end.at(), error));
+    return withCause(steps, name, child, state).plus(failure(name, end.at(), error));
+  }
+
+  /** Adds the exception of a failed child, if its last run has noted one. */
+  private static Steps withCause(Steps steps, String name, TaskRecord child, LedgerState state) {
+    String token = child.award().map(Award::token).orElse(0L) + " ";
+    return child
+        .steps()
+        .find(StepNames.FAILURE)
+        .map(note -> note.result().asUtf8())
+        .filter(it -> child.end().orElseThrow().status() == Status.FAILED && it.startsWith(token))
+        .map(
+            it ->
+                new Step(
+                    StepNames.CAUSE + name,
+                    child.end().orElseThrow().at(),
+                    Bytes.utf8(it.substring(token.length()))))
+        .filter(it -> fits(steps, it, state.bounds))
+        .map(steps::plus)
+        .orElse(steps);
   }
 
   private static Steps withResult(Steps steps, String task, Step result, LedgerState state) {

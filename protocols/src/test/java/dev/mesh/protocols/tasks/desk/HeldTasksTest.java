@@ -301,7 +301,7 @@ class HeldTasksTest {
   @Test
   void aWorkerHasRoomForItsSlotsAndItsQueue() {
     StandingBid bid =
-        new StandingBid(1, Set.of("work"), Set.of("gpu"), 2, 1, 0.3, Map.of(), Set.of(7));
+        new StandingBid(1, Set.of("work"), Set.of("gpu"), 2, 1, 0.3, Map.of(), Set.of(7), Map.of());
     WorkerAccount worker = new WorkerAccount(A, bid);
     List<String> states = new ArrayList<>();
     for (int held = 0; held < 4; held++) {
@@ -309,8 +309,8 @@ class HeldTasksTest {
           worker.update(
               new WorkerReport(A, Optional.of(bid), held, 0, List.of(), List.of(), List.of()),
               0.8));
-      states.add(worker.hasFreeSlot() + " " + worker.hasRoom());
-      assertEquals(2.0 / (2 + held), worker.freeCapacity());
+      states.add(worker.hasFreeSlot("work") + " " + worker.hasRoom("work"));
+      assertEquals(2.0 / (2 + held), worker.freeCapacity("work"));
     }
 
     assertEquals(List.of("true true", "true true", "false true", "false false"), states);

@@ -73,7 +73,7 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
     return "worker-%s-%.8s".formatted(ProcessHandle.current().pid(), UUID.randomUUID());
   }
 
-  private static ThreadFactory daemons(String prefix) {
+  static ThreadFactory daemons(String prefix) {
     AtomicInteger count = new AtomicInteger();
     return work -> {
       Thread thread = new Thread(work, prefix + count.incrementAndGet());

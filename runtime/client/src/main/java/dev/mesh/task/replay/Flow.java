@@ -3,7 +3,6 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Stand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
-import dev.mesh.task.TasksException;
 import dev.mesh.task.replay.RunHistory.Entry;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.WrongVersion;
@@ -214,9 +213,7 @@ final class Flow {
     Throwable failure =
         awaitable instanceof StepWork step
             ? step.failure.orElseThrow().thrown()
-            : new TasksException(
-                TasksException.Code.NOT_COMPLETED,
-                errorOf(awaitable).orElseThrow().value().asUtf8());
+            : failures.ofTask(name, errorOf(awaitable).orElseThrow().value().asUtf8(), history);
     if (!(failure instanceof Cancelled)) {
       failures.seen(name, failure);
     }

@@ -6,6 +6,7 @@ import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.WrongVersion;
+import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.Optional;
 import java.util.function.Function;
@@ -15,6 +16,9 @@ record Handle<T>(StepCalls run, Awaitable awaitable, Function<Bytes, T> read)
     implements Pending<T> {
 
   static <T> Pending<T> typed(StepCalls run, Awaitable awaitable, Type type) {
+    if (run.rules.isPresent() && !Values.isJson(type)) {
+      return new Handle<>(run, awaitable, bytes -> Values.read(bytes.toArray(), type));
+    }
     // A step's result was written from its own type, so any difference is a change of the code.
     Optional<String> shape =
         awaitable instanceof StepWork ? Optional.empty() : Optional.of(run.types.use(type));

@@ -8,11 +8,11 @@ import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.WrongVersion;
+import dev.mesh.workflow.Kind;
 import java.lang.reflect.Type;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,6 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * One run of a handler, and the context that the handler gets. Thread-safe.
@@ -40,9 +41,11 @@ import java.util.function.Consumer;
  *   <li>how the run ends: {@link #run}.
  * </ul>
  */
-public final class HandlerRun extends StepCalls implements TaskContext {
+public final class HandlerRun extends StepCalls {
   private static final List<StepRequest> BEGUN =
       List.of(new StepRequest.Plain(StepCommand.Store.BEGUN));
+
+  private static volatile Supplier<Optional<String>> stepGuard = Optional::empty;
 
   /** The thread inside {@link #run}. Guarded by this run. */
   private Optional<Thread> thread = Optional.empty();
@@ -173,12 +176,25 @@ public final class HandlerRun extends StepCalls implements TaskContext {
                       && StoredFailures.withCauses(thrown.orElseThrow()).noneMatch(it::equals));
         }
       }
+      if (outcome.isFailure() && rules.isPresent()) {
+        addNotesOfKind(thrown.filter(any -> end.decision().isEmpty()));
+      }
       List<StepRequest> requests = lastRequests(outcome, output);
       return end.isStopped() ? lastReport() : new RunOutput(outcome, output, requests);
     } catch (InterruptedException | CancellationException over) {
       return lastReport();
     } catch (PermanentFailure refusal) {
       return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(refusal.getMessage()), List.of());
+    }
+  }
+
+  private void addNotesOfKind(Optional<Throwable> thrown) throws InterruptedException {
+    if (!host.takesNotes()) {
+      host.warn("peers of 0.3 know only the task's own retries, and not those of its kind");
+      return;
+    }
+    for (StepRequest note : rules.orElseThrow().notesFor(task, thrown)) {
+      outbox.add(note);
     }
   }
 
@@ -267,6 +283,28 @@ public final class HandlerRun extends StepCalls implements TaskContext {
     steps.afterStep = listener;
   }
 
+  /**
+   * Sets a check for the steps of all typed kinds in this JVM, which says where a step must not be.
+   */
+  public static void guardSteps(Supplier<Optional<String>> obstacle) {
+    stepGuard = obstacle;
+  }
+
+  @Override
+  Optional<String> obstacleToStep() {
+    return stepGuard.get();
+  }
+
+  @Override
+  public void follow(Kind<?, ?> kind) {
+    rules = Optional.of(new KindRules(kind));
+    failures.hasCauses = true;
+    stickyCancel();
+    if (host.takesNotes()) {
+      rules.get().announce(history, outbox);
+    }
+  }
+
   /** Fails the task for good, also if the handler has begun to wait. */
   public void failForGood(String why) {
     PermanentFailure unused = end.refuse(why);
@@ -292,7 +330,7 @@ public final class HandlerRun extends StepCalls implements TaskContext {
   @Override
   @SuppressWarnings("TypeParameterUnusedInFormals")
   public <T> T payloadAs(Type type) {
-    T payload = TaskContext.super.payloadAs(type);
+    T payload = super.payloadAs(type);
     if (types.hasChanged(types.use(type))) {
       try {
         UnknownFields.checkNoneIsRenamed(payload(), payload);

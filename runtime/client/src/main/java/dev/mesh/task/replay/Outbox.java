@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 
@@ -89,6 +90,11 @@ final class Outbox {
     }
   }
 
+  /** Sends a note by itself after a time, unless the run has ended by then. */
+  void addLater(String note, Bytes value, long millis) {
+    host.later(millis, () -> addResult(note, value));
+  }
+
   synchronized void addStart(List<StepRequest> requests) {
     start = requests;
     linger(START_LINGER_MILLIS, () -> !start.isEmpty());
@@ -112,6 +118,18 @@ final class Outbox {
       isSending = true;
     }
     send(true);
+  }
+
+  /** Returns when the ledger has all that leaves by itself. Any thread may call this. */
+  void sendResults() throws InterruptedException {
+    synchronized (this) {
+      awaitSent();
+      if (isClosed) {
+        throw new CancellationException("the run of this step has ended");
+      }
+      isSending = true;
+    }
+    send(false);
   }
 
   private synchronized void awaitSent() throws InterruptedException {

@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.Stand;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
@@ -39,11 +40,18 @@ public final class ReportChecks {
           2 * 1024,
           StepNames.WORKING,
           270,
+          StepNames.POLICY,
+          270,
+          StepNames.FAILURE,
+          KindRules.MAX_FAILURE_BYTES,
+          StepNames.CHECKPOINTS,
+          Checkpoints.MAX_BYTES,
           StepNames.UNDO,
           270);
 
   /** So many bytes of notes do not count for the size of a report. */
-  private static final int FREE_NOTE_BYTES = Stand.MAX_BYTES + 8 * 1024;
+  private static final int FREE_NOTE_BYTES =
+      Stand.MAX_BYTES + 8 * 1024 + KindRules.MAX_FAILURE_BYTES + Checkpoints.MAX_BYTES;
 
   private ReportChecks() {}
 
@@ -87,6 +95,10 @@ public final class ReportChecks {
           && plain.command() instanceof StepCommand.Store it
           && it.isNote()) {
         checkNote(it, takesNotes);
+        require(
+            !it.name().equals(StepNames.POLICY) || Attempts.ofNote(it.value()).isPresent(),
+            "the policy '%.100s' is not RETRIES TIMEOUT FIRST LONGEST; give 0 to 100 retries, and the times in ms",
+            it.value().asUtf8());
         noteBytes += request.bytes();
       } else {
         check(request);

@@ -94,7 +94,10 @@ final class RunHistory {
     for (Step step : page.entries()) {
       String name = step.name();
       Entry known = entries.get(name);
-      if (known == null || name.startsWith(StepNames.ENDED) || name.equals(StepNames.RETRIED)) {
+      if (known == null
+          || name.startsWith(StepNames.ENDED)
+          || name.startsWith(StepNames.CAUSE)
+          || name.equals(StepNames.RETRIED)) {
         entries.put(name, new Entry(positions++, step.result()));
       } else if (name.startsWith(StepNames.START)) {
         entries.put(name, new Entry(known.position(), step.result()));

@@ -10,10 +10,13 @@ import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import dev.mesh.task.DurableSteps;
 import dev.mesh.task.Task;
+import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.KindHandler;
+import dev.mesh.workflow.Signal;
+import java.lang.reflect.Type;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,12 +29,13 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 
 /**
  * Implements the calls of a handler: gives each its entries in the history, and checks that the
  * calls come one after the other. {@link Flow} has the rules for replaying and waiting.
  */
-abstract class StepCalls implements DurableSteps {
+abstract class StepCalls implements KindHandler.Run {
   static final String OVERLAP =
       "the handler uses its steps on two threads at once, or inside a step; use one step after the"
           + " other, or let start() run them in parallel";
@@ -51,6 +55,10 @@ abstract class StepCalls implements DurableSteps {
   final Waits waits;
   final Flow flow;
   private final ChildChecks children;
+  private final Checkpoints checkpoints;
+
+  /** Present for the handler of a typed kind. */
+  volatile Optional<KindRules> rules = Optional.empty();
 
   /** The thread that is inside a call now. */
   final AtomicReference<Thread> caller = new AtomicReference<>();
@@ -71,12 +79,16 @@ abstract class StepCalls implements DurableSteps {
     this.cancels = new Cancellation(history, steps, end);
     this.types = new ReadTypes(history);
     this.children = new ChildChecks(history, host, end);
+    this.checkpoints = new Checkpoints(outbox, host);
     this.waits = new Waits(this);
     this.flow = new Flow(history, steps, end, failures, cancels, waits);
   }
 
   /** Returns whether the handler has asked which attempt this is, and so may take another way. */
   abstract boolean knowsAttempt();
+
+  /** Returns why the handler of a typed kind must not run a step on this thread now. */
+  abstract Optional<String> obstacleToStep();
 
   // ---- one call after the other
 
@@ -122,7 +134,10 @@ abstract class StepCalls implements DurableSteps {
   }
 
   private String unique(String prefix, String name) {
-    if (!names.add(prefix + Task.checkStep(name))) {
+    if (rules.isPresent() && names.contains(prefix + name)) {
+      String uses = "again " + prefix + name;
+      return unique(prefix, name + "." + counts.merge(uses, 2, (last, any) -> last + 1));
+    } else if (!names.add(prefix + Task.checkStep(name))) {
       throw end.refuse(
           "the handler uses the step '%s' twice; give each step a name of its own"
               .formatted(prefix + name));
@@ -138,7 +153,10 @@ abstract class StepCalls implements DurableSteps {
 
   @Override
   public byte[] step(String name, Callable<byte[]> work) throws Exception {
-    return call(() -> flow.get(add(name, work, 0, NO_PAUSE)).toArray());
+    if (rules.isPresent()) {
+      return start(Step.of(name, byte[].class, work)).get();
+    }
+    return call(() -> flow.get(add(name, any -> work, 0, NO_PAUSE)).toArray());
   }
 
   @Override
@@ -157,24 +175,34 @@ abstract class StepCalls implements DurableSteps {
   }
 
   @Override
-  public <T> Pending<T> start(Step<T> step) {
-    Callable<byte[]> work = () -> jsonOf(StepWork.valueOf(step.work().call()));
+  public <T> Pending<T> start(Step<T> given) {
+    Step<T> step = rules.map(it -> it.withRetries(given)).orElse(given);
+    Function<Checkpoint, Callable<byte[]>> work =
+        checkpoint -> () -> bytesOf(StepWork.valueOf(step.run(checkpoint)), step.type());
     Backoff backoff = new Backoff(step.firstPause(), step.longestPause());
     StepWork added = quietCall(() -> add(step.name(), work, step.retries(), backoff));
+    added.timeout = step.timeout();
     return Handle.typed(this, added, step.type());
   }
 
-  private static byte[] jsonOf(Object result) {
+  private byte[] bytesOf(Object result, Type type) {
     try {
-      return MeshJson.write(result);
+      return rules.isPresent() && type == byte[].class ? (byte[]) result : MeshJson.write(result);
     } catch (IllegalArgumentException e) {
       throw new StepRunner.UnusableResult("the mesh " + e.getMessage());
     }
   }
 
-  private StepWork add(String name, Callable<byte[]> body, int retries, Backoff backoff) {
+  private StepWork add(
+      String name, Function<Checkpoint, Callable<byte[]>> body, int retries, Backoff backoff) {
     cancels.checkMayStart();
-    StepWork step = new StepWork(unique("", name), body, retries, backoff);
+    Optional<String> obstacle = rules.flatMap(any -> obstacleToStep());
+    if (obstacle.isPresent()) {
+      throw end.refuse("the step '%s' is %s".formatted(name, obstacle.get()));
+    }
+    String entry = unique("", name);
+    StepWork step =
+        new StepWork(entry, body.apply(checkpoints.of(entry, history)), retries, backoff);
     step.isShielded = cancels.isShielded();
     steps.add(step);
     return step;
@@ -232,9 +260,26 @@ abstract class StepCalls implements DurableSteps {
 
   @Override
   public Optional<byte[]> signal(String name, Duration timeout) {
+    return signalWithin(name, awaitableSignal(name), timeout);
+  }
+
+  @Override
+  public <T> Optional<T> signal(Signal<T> signal, Duration timeout) throws Exception {
+    if (signal.type().getType() == Void.class) {
+      throw end.refuse(
+          "the signal '%s' has no value that could tell it from a time-out; call signal(\"%1$s\", timeout)"
+              .formatted(signal));
+    }
+    Awaitable next = awaitableSignal(signal.name());
+    Pending<T> value = Handle.typed(this, next, signal.type().getType());
+    return signalWithin(signal.name(), next, timeout).isPresent()
+        ? Optional.ofNullable(value.get())
+        : Optional.empty();
+  }
+
+  private Optional<byte[]> signalWithin(String name, Awaitable signal, Duration timeout) {
     return quietCall(
         () -> {
-          Awaitable signal = awaitableSignal(name);
           String timer = next(StepNames.TIMER + name + ":");
           boolean isLate = history.isLateTimer(timer);
           List<Awaitable> both = List.of(signal, startTimer(timer, timeout));

@@ -19,9 +19,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -237,7 +240,10 @@ final class StepRunner {
 
   private Done attempt(StepWork step) {
     try {
-      byte[] result = host.inStep(step.name, step.body);
+      byte[] result =
+          step.timeout.isEmpty()
+              ? host.inStep(step.name, step.body)
+              : inTime(step, step.timeout.get());
       if (result == null) {
         throw new UnusableResult(
             "it has returned null; return a value, or write the step without 'return'");
@@ -252,6 +258,34 @@ final class StepRunner {
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
       return new Done(step, Optional.empty(), Optional.of(failure));
+    }
+  }
+
+  /** Does the work on another thread, because a read of a socket ignores an interrupt. */
+  private byte[] inTime(StepWork step, Duration timeout) throws Throwable {
+    FutureTask<byte[]> work = new FutureTask<>(() -> host.inStep(step.name, step.body));
+    host.execute(
+        () -> {
+          if (isOnStepThread()) {
+            work.run(); // a host that has no other thread
+          } else if (enter()) {
+            work.run();
+            leave();
+          } else {
+            work.cancel(false);
+          }
+        });
+    try {
+      return work.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause();
+    } catch (TimeoutException e) {
+
+      throw new TimeoutException(
+          "step '%s' has not ended within its time-out of %d ms"
+              .formatted(step.name, timeout.toMillis()));
+    } finally {
+      work.cancel(true);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.tasks.ledger.StepNames;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
@@ -25,6 +26,8 @@ final class StepWork implements Awaitable {
   final Callable<byte[]> body;
   final int retries;
   final Backoff backoff;
+
+  Optional<Duration> timeout = Optional.empty();
 
   /** Whether a cancel does not keep the step from running. */
   boolean isShielded;

@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.UnreadableFailure;
 import java.util.Comparator;
@@ -10,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
@@ -27,6 +29,9 @@ final class StoredFailures {
   /** The failures that every later run gets, too. */
   private final Map<String, Throwable> stored = new HashMap<>();
 
+  /** Whether a failed child gives the handler its own exception. */
+  boolean hasCauses;
+
   private final RunEnd end;
   private ClassLoader loader = StoredFailures.class.getClassLoader();
 
@@ -37,6 +42,14 @@ final class StoredFailures {
   /** Sets the class loader that knows the handler's exceptions. */
   void loadClassesWith(ClassLoader handlers) {
     loader = handlers;
+  }
+
+  /** Returns what the handler gets from a task that has ended without a result. */
+  Throwable ofTask(String name, String why, RunHistory history) {
+
+    Optional<Throwable> cause =
+        hasCauses ? KindRules.causeOf(name, history, loader) : Optional.empty();
+    return cause.orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why));
   }
 
   void seen(String step, Throwable failure) {

@@ -82,6 +82,7 @@ final class WorkerActor extends BatchingActor {
     if (message instanceof TaskMessage.Received it) {
       receive(it);
     } else if (message instanceof Offer it) {
+      worker.updateOwnSlots(executions.ownSlotsToBid());
       worker.offer(it.kinds(), it.capabilities(), it.open(), it.resources());
     } else if (message instanceof Hosts it) {
       worker.updateShards(it.shards());
@@ -140,6 +141,7 @@ final class WorkerActor extends BatchingActor {
   @Override
   protected void tick() {
     worker.updateSlots(executions.tick(MeshClock.monotonicMillis()).toBid());
+    worker.updateOwnSlots(executions.ownSlotsToBid());
     runs.drain();
     worker.tick(MeshClock.monotonicMillis());
     leaders.seek();

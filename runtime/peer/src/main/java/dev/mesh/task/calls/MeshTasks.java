@@ -31,6 +31,7 @@ import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.service.TaskSettings;
+import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,7 +90,8 @@ public final class MeshTasks implements ActivityReads, Tasks {
   @Override
   public void handle(String kind, TaskHandler handler) {
     HandlerRegistry registry = handlers::put;
-    (settings.isCancelSticky() ? registry.stickyCancel() : registry).handle(kind, handler);
+    boolean needsSticky = settings.isCancelSticky() && !(handler instanceof KindHandler);
+    (needsSticky ? registry.stickyCancel() : registry).handle(kind, handler);
   }
 
   // ---- submitting

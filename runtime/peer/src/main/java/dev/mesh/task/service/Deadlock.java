@@ -136,4 +136,8 @@ public final class Deadlock {
       }
     }
   }
+
+  Deadlock forOtherSlots() {
+    return new Deadlock(self, isPeer, read);
+  }
 }

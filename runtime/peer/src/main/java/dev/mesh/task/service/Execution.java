@@ -51,6 +51,7 @@ final class Execution implements RunHost, Runnable {
   private final Run run;
   private final TaskHandler handler;
   private final Executions executions;
+  final Slots slots;
   private final Executions.Listener listener;
   private final HandlerRun handlerRun;
   private final boolean takesNotes;
@@ -81,7 +82,9 @@ final class Execution implements RunHost, Runnable {
       TaskHandler handler,
       int maxResult,
       Executions executions,
+      Slots slots,
       Executions.Listener listener) {
+    this.slots = slots;
     this.run = run;
     this.handler = handler;
     this.executions = executions;
@@ -119,12 +122,12 @@ final class Execution implements RunHost, Runnable {
     }
     spans.end(result.outcome(), result.output());
     if (hasStepThreads()) {
-      executions.slots().expectEnd(this);
+      slots.expectEnd(this);
     }
     report(result, System.nanoTime() - startedAtNanos);
     reportIfLeft();
     if (hasLostSlot) {
-      executions.slots().retire();
+      slots.retire();
     }
   }
 
@@ -220,7 +223,7 @@ final class Execution implements RunHost, Runnable {
    * Fails the handler's waits for other tasks. The handler's callbacks get a thread of their own.
    */
   void failWaits(String why) {
-    executions.slots().executeStep(() -> awaited.failAll(why));
+    slots.executeStep(() -> awaited.failAll(why));
   }
 
   void loseSlot() {
@@ -277,7 +280,7 @@ final class Execution implements RunHost, Runnable {
 
   @Override
   public void execute(Runnable work) {
-    executions.slots().executeStep(() -> runStep(work));
+    slots.executeStep(() -> runStep(work));
   }
 
   private void runStep(Runnable work) {

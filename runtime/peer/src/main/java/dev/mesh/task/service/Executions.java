@@ -14,6 +14,7 @@ import dev.mesh.task.TaskHandler;
 import dev.mesh.task.replay.StepClaims;
 import io.opentelemetry.api.OpenTelemetry;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +44,7 @@ public final class Executions implements AutoCloseable {
 
   private final Handlers handlers;
   private final Slots slots;
+  private final Map<String, Slots> ownSlots = new ConcurrentHashMap<>();
   private final int maxResult;
   private final Optional<ExecutionLog> log;
   private final StepCommands commands;
@@ -96,9 +98,24 @@ public final class Executions implements AutoCloseable {
             handler.get(),
             maxResult,
             this,
+            slotsOf(kind),
             listener);
     open.put(id, execution);
-    slots.execute(execution);
+    execution.slots.execute(execution);
+  }
+
+  private Slots slotsOf(String kind) {
+    Integer count = handlers.ownSlots().get(kind);
+    return count == null ? slots : ownSlots.computeIfAbsent(kind, any -> slots.forKind(count));
+  }
+
+  /** Returns the slots to bid for the kinds that have their own; none until feature level 2. */
+  public Map<String, Integer> ownSlotsToBid() {
+    Map<String, Integer> bid = new HashMap<>();
+    handlers
+        .ownSlots()
+        .forEach((kind, count) -> bid.put(kind, slotsOf(kind).useWith(count).toBid()));
+    return bid.isEmpty() || commands.takesNotes().getAsBoolean() ? bid : Map.of();
   }
 
   StepCommands commands() {
@@ -109,25 +126,29 @@ public final class Executions implements AutoCloseable {
     return claims.get();
   }
 
-  Slots slots() {
-    return slots;
-  }
-
   /**
    * Frees the slots of handlers that hang or wait for other tasks. Call it about ten times a second
-   * unless {@link #isIdle}.
+   * unless {@link #isIdle}. Returns the state of the shared slots.
    *
    * @param nowMillis of a monotonic clock
    */
   public SlotUse tick(long nowMillis) {
-    SlotUse use = slots.tick(open.values(), nowMillis);
-    counts.update(use);
-    return use;
+    SlotUse shared = tick(slots, nowMillis);
+    counts.update(
+        ownSlots.values().stream().map(it -> tick(it, nowMillis)).reduce(shared, SlotUse::plus));
+    return shared;
+  }
+
+  private SlotUse tick(Slots pool, long nowMillis) {
+    return pool.tick(open.values().stream().filter(it -> it.slots == pool).toList(), nowMillis);
   }
 
   /** Returns whether {@link #tick} has nothing to do. */
   public boolean isIdle() {
-    return open.isEmpty() && slots.isIdle() && counts.slots().isNormal();
+    return open.isEmpty()
+        && slots.isIdle()
+        && ownSlots.values().stream().allMatch(Slots::isIdle)
+        && counts.slots().isNormal();
   }
 
   void started(AwardedTask award) {
@@ -171,7 +192,7 @@ public final class Executions implements AutoCloseable {
     Execution execution = open.get(run);
     if (execution != null) {
       execution.cancel();
-      slots.expectEnd(execution);
+      execution.slots.expectEnd(execution);
     }
   }
 
@@ -179,6 +200,7 @@ public final class Executions implements AutoCloseable {
   public void close() {
     open.values().forEach(Execution::cancel);
     slots.close();
+    ownSlots.values().forEach(Slots::close);
     log.ifPresent(ExecutionLog::close);
   }
 }

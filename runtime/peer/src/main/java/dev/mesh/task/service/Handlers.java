@@ -3,16 +3,21 @@ package dev.mesh.task.service;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.KindHandler;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The registered handlers of this peer, by kind. Thread-safe. */
 public final class Handlers {
   private final Map<String, TaskHandler> byKind = new ConcurrentHashMap<>();
   private final Runnable changed;
   private volatile Set<String> kinds = Set.of();
+  private volatile Map<String, Integer> ownSlots = Map.of();
 
   /**
    * @param changed a callback that runs after each registration
@@ -29,6 +34,11 @@ public final class Handlers {
   public synchronized void put(String kind, TaskHandler handler) {
     byKind.put(Task.checkKind(kind), handler);
     kinds = Set.copyOf(byKind.keySet());
+    ownSlots =
+        byKind.values().stream()
+            .flatMap(
+                it -> it instanceof KindHandler<?, ?> typed ? Stream.of(typed.kind()) : Stream.of())
+            .collect(Collectors.toUnmodifiableMap(Kind::name, Kind::concurrency));
     changed.run();
   }
 
@@ -39,5 +49,10 @@ public final class Handlers {
   /** Returns the kinds that this peer can run now. */
   public Set<String> kinds() {
     return kinds;
+  }
+
+  /** Returns the number of slots of each kind that has its own. */
+  Map<String, Integer> ownSlots() {
+    return ownSlots;
   }
 }

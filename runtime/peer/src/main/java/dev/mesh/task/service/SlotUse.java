@@ -6,11 +6,12 @@ import dev.mesh.protocols.directory.Diagnosis.Finding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The state of a peer's {@link Slots} at one moment.
  *
- * @param configured the setting {@code mesh.tasks.slots}
+ * @param configured the setting {@code mesh.tasks.slots}, or the concurrency of a kind
  * @param offered the slots that the peer offers, beside those that were lent
  * @param lent the number of handlers that have lent their slots and have not ended
  * @param hung the id of the task of each thread that hangs
@@ -20,6 +21,14 @@ public record SlotUse(int configured, int offered, int lent, List<String> hung) 
 
   static SlotUse normal(int slots) {
     return new SlotUse(slots, slots, 0, List.of());
+  }
+
+  SlotUse plus(SlotUse other) {
+    return new SlotUse(
+        configured + other.configured,
+        offered + other.offered,
+        lent + other.lent,
+        Stream.concat(hung.stream(), other.hung.stream()).toList());
   }
 
   boolean isNormal() {

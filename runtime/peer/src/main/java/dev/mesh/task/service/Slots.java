@@ -35,7 +35,9 @@ public final class Slots {
   private static final Logger LOG = LoggerFactory.getLogger(Slots.class);
   private static final long GRACE_MILLIS = 2_000;
 
-  private final int slots;
+  private static final long IDLE_SECONDS = 60;
+
+  private int slots;
   private final int spareThreads;
   private final Deadlock deadlock;
   private final ThreadPoolExecutor threads;
@@ -55,7 +57,28 @@ public final class Slots {
     this.use = SlotUse.normal(slots);
     this.threads =
         new ThreadPoolExecutor(
-            slots, slots, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Slots::thread);
+            slots,
+            slots,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Slots::thread);
+  }
+
+  /** Returns further slots, for one kind. Their threads end when they have no work. */
+  Slots forKind(int count) {
+    Slots own = new Slots(count, spareThreads, deadlock.forOtherSlots());
+    own.threads.allowCoreThreadTimeOut(true);
+    return own;
+  }
+
+  /** Returns the state of these slots, after changing their number. */
+  synchronized SlotUse useWith(int count) {
+    if (count != slots) {
+      slots = count;
+      resize();
+    }
+    return use;
   }
 
   private static Thread thread(Runnable work) {

@@ -1,0 +1,35 @@
+package dev.mesh.client.worker;
+
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.workflow.Workflows;
+
+/**
+ * Gives a program outside the mesh its {@link Workflows}.
+ *
+ * <pre>{@code
+ * Kind<String, String> greet = Kind.of("greet", String.class, String.class);
+ * try (Workflows workflows = RemoteWorkflows.at("http://127.0.0.1:7070")) {
+ *   workflows.handle(greet, (name, steps) -> "hello " + name);
+ *   System.out.println(workflows.start(greet.task("Ada")).result());
+ * }
+ * }</pre>
+ *
+ * <p>Each handled kind gets a {@link RemoteWorker}, which keeps the JVM alive until it is closed.
+ */
+public final class RemoteWorkflows {
+  private RemoteWorkflows() {}
+
+  /** Uses these peers, one after the other, without a token. */
+  public static Workflows at(String... urls) {
+    return of(RemoteMesh.at(urls), WorkerOptions.DEFAULT);
+  }
+
+  /**
+   * Uses a client that may have credentials.
+   *
+   * @param options for each worker, except that the kind sets the concurrency
+   */
+  public static Workflows of(RemoteMesh mesh, WorkerOptions options) {
+    return RemoteDoor.of(mesh, options).workflows();
+  }
+}

@@ -1,0 +1,99 @@
+package dev.mesh.task.replay;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.json.MeshJson;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.steps.Checkpoint;
+import dev.mesh.task.steps.WrongVersion;
+import dev.mesh.wire.ExactJson;
+import dev.mesh.wire.JsonFields;
+import java.io.IOException;
+import java.util.Optional;
+
+/** The checkpoints of a run's open steps. They share one note, a JSON object. Thread-safe. */
+final class Checkpoints {
+  static final int MAX_BYTES = 32 * 1024;
+
+  private static final ObjectMapper MAPPER = ExactJson.newMapper();
+
+  private final Outbox outbox;
+  private final RunHost host;
+
+  /** The JSON of each value as a text, so that no number is changed; null until {@link #load}. */
+  private ObjectNode byStep;
+
+  private boolean hasWarned;
+
+  Checkpoints(Outbox outbox, RunHost host) {
+    this.outbox = outbox;
+    this.host = host;
+  }
+
+  /** Returns the checkpoint of a step. Call this on the handler's thread. */
+  synchronized Checkpoint of(String step, RunHistory history) {
+    load(history);
+    return new Checkpoint() {
+      @Override
+      public <T> Optional<T> load(Class<T> type) {
+        try {
+          return find(step).map(json -> MeshJson.read(Bytes.utf8(json).toArray(), type));
+        } catch (IllegalArgumentException e) {
+          throw new WrongVersion(
+              "step '%s' cannot use its checkpoint: %s".formatted(step, e.getMessage()));
+        }
+      }
+
+      @Override
+      public void save(Object value) throws InterruptedException {
+        put(step, Bytes.wrap(MeshJson.write(value)).asUtf8());
+        outbox.sendResults();
+      }
+    };
+  }
+
+  /** Also drops the checkpoints of the steps that have ended. */
+  private void load(RunHistory history) {
+    if (byStep == null) {
+      byStep = JsonNodeFactory.instance.objectNode();
+      history
+          .find(StepNames.CHECKPOINTS)
+          .ifPresent(it -> byStep.setAll((ObjectNode) parse(it.value())));
+    }
+    byStep
+        .properties()
+        .removeIf(it -> history.has(it.getKey()) || history.has(StepNames.FAILED + it.getKey()));
+  }
+
+  private static JsonNode parse(Bytes note) {
+    try {
+      return MAPPER.readTree(note.toArray());
+    } catch (IOException e) {
+      throw new WrongVersion("another library has written the checkpoints: " + e.getMessage());
+    }
+  }
+
+  private synchronized Optional<String> find(String step) {
+    return Optional.ofNullable(byStep.path(step).textValue());
+  }
+
+  private synchronized void put(String step, String json) {
+    Bytes note = Bytes.wrap(JsonFields.compact(byStep.deepCopy().put(step, json)));
+    if (note.length() > MAX_BYTES) {
+      throw new PermanentFailure(
+          "with that of step '%s', the checkpoints have %d bytes, more than %d; save only a position"
+              .formatted(step, note.length(), MAX_BYTES));
+    }
+    byStep.put(step, json);
+    if (host.takesNotes()) {
+      outbox.addResult(StepNames.CHECKPOINTS, note);
+    } else if (!hasWarned) {
+      hasWarned = true;
+      host.warn("peers of 0.3 store no checkpoints, so step '%s' may begin afresh".formatted(step));
+    }
+  }
+}

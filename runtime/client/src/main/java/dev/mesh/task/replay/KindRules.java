@@ -1,0 +1,64 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Backoff;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Attempts;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.task.failure.FailureEntries;
+import dev.mesh.task.failure.UnreadableFailure;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Kind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** What a typed kind adds to a run's history: its policy, and the exception for a parent. */
+record KindRules(Kind<?, ?> kind) {
+  static final int MAX_FAILURE_BYTES = 8 * 1024;
+
+  /** A run that ends sooner needs no report of its kind's time-out. */
+  private static final long POLICY_LINGER_MILLIS = 50;
+
+  <T> Step<T> withRetries(Step<T> step) {
+    return step.withDefaults(kind.retries(), kind.backoff().first(), kind.backoff().longest());
+  }
+
+  private Bytes policy() {
+    Backoff pauses = new Backoff(kind.backoff().first(), kind.backoff().longest());
+    long timeout = kind.timeout().map(Duration::toMillis).orElse(0L);
+    return new Attempts(kind.retries(), timeout, Optional.of(pauses)).toNote();
+  }
+
+  /** Tells the ledger the kind's time-out, or that it no longer has the noted one. */
+  void announce(RunHistory history, Outbox outbox) {
+    Optional<Bytes> noted = history.find(StepNames.POLICY).map(RunHistory.Entry::value);
+    if (noted.map(it -> !it.equals(policy())).orElse(kind.timeout().isPresent())) {
+      outbox.addLater(StepNames.POLICY, policy(), POLICY_LINGER_MILLIS);
+    }
+  }
+
+  /** Returns the notes that go with a failure: the retries, and for a child its exception. */
+  List<StepRequest> notesFor(RunInput task, Optional<Throwable> thrown) {
+    Stream<StepRequest> failure =
+        thrown.stream()
+            .filter(it -> it instanceof Exception && task.id().contains(":"))
+            .map(it -> Bytes.utf8(task.token() + " " + StoredFailures.toJson(it).asUtf8()))
+            .filter(it -> it.length() <= MAX_FAILURE_BYTES)
+            .map(it -> Outbox.store(StepNames.FAILURE, it));
+    return Stream.concat(Stream.of(Outbox.store(StepNames.POLICY, policy())), failure).toList();
+  }
+
+  /** Returns the exception of a failed child, if the history has it and this code knows it. */
+  static Optional<Throwable> causeOf(String child, RunHistory history, ClassLoader loader) {
+    int ended = history.positionOf(StepNames.ENDED + child);
+    try {
+      return history
+          .find(StepNames.CAUSE + child)
+          .filter(it -> it.position() == ended - 1)
+          .map(it -> FailureEntries.read(it.value(), loader));
+    } catch (UnreadableFailure ofOtherProgram) {
+      return Optional.empty();
+    }
+  }
+}

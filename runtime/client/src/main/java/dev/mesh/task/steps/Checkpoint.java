@@ -1,0 +1,15 @@
+package dev.mesh.task.steps;
+
+import java.util.Optional;
+
+/** How far a long step has come, for its next try. Thread-safe. */
+public interface Checkpoint {
+  /** Returns the value that this step has saved last, in any try; empty if there is none. */
+  <T> Optional<T> load(Class<T> type);
+
+  /**
+   * Stores a value as JSON, and returns when a majority has it. The checkpoints of a task's open
+   * steps may have 32 KiB together.
+   */
+  void save(Object value) throws InterruptedException;
+}

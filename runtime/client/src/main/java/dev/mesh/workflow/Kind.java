@@ -1,0 +1,123 @@
+package dev.mesh.workflow;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.Task;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * A kind of tasks: its name, the types of its payloads and results, and its policy.
+ *
+ * <pre>{@code
+ * record Order(String customer, int cents) {}
+ * Kind<Order, String> order = Kind.of("order", Order.class, String.class).retries(5);
+ * mesh.workflows().handle(order, (it, steps) -> "thanks, " + it.customer());
+ * String receipt = mesh.workflows().start(order.task(new Order("Ada", 4200))).result();
+ * }</pre>
+ *
+ * <p>Values are JSON, except that a {@code byte[]} travels as it is; {@code Void} stands for none.
+ * The policy is that of the kind which the handler was registered with, whoever has submitted the
+ * task. Immutable: the methods that take a value return a copy, or throw {@link
+ * InvalidTaskException}.
+ */
+public final class Kind<P, R> {
+  private static final int RETRIES = 10;
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
+  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+  private static final int CONCURRENCY = 64;
+  private static final int MAX_CONCURRENCY = 10_000;
+
+  final TypeReference<P> payloadType;
+  final TypeReference<R> resultType;
+
+  /** Holds and checks the name, the retries, the back-off and the time-out. */
+  private final Task policy;
+
+  private final int concurrency;
+
+  private Kind(
+      TypeReference<P> payloadType, TypeReference<R> resultType, Task policy, int concurrency) {
+    this.payloadType = Objects.requireNonNull(payloadType);
+    this.resultType = Objects.requireNonNull(resultType);
+    this.policy = policy;
+    this.concurrency = concurrency;
+  }
+
+  /**
+   * Returns a kind with 10 retries, pauses from 200 ms to 30 s, no time-out, and 64 tasks at a time
+   * at each worker.
+   *
+   * @param name 1 to 100 characters of {@code [A-Za-z0-9._-]}
+   */
+  public static <P, R> Kind<P, R> of(String name, Class<P> payload, Class<R> result) {
+    return of(name, Values.<P>referenceTo(payload), Values.<R>referenceTo(result));
+  }
+
+  /** Returns a kind with generic types, such as a list of records. */
+  public static <P, R> Kind<P, R> of(
+      String name, TypeReference<P> payload, TypeReference<R> result) {
+    Task policy = Task.of(name).retries(RETRIES).backoff(FIRST_PAUSE, LONGEST_PAUSE);
+    return new Kind<>(payload, result, policy, CONCURRENCY);
+  }
+
+  /** Sets the retries of a task, and of each step that names none: 0 to 100. */
+  public Kind<P, R> retries(int count) {
+    return with(policy.retries(count));
+  }
+
+  /** Sets the pause before the first retry, which doubles up to {@code longest}. */
+  public Kind<P, R> backoff(Duration first, Duration longest) {
+    return with(policy.backoff(first, longest));
+  }
+
+  /** Fails a run of the handler that takes longer than this. Its waits do not count. */
+  public Kind<P, R> timeout(Duration limit) {
+    return with(policy.timeout(limit));
+  }
+
+  /** Sets how many tasks of this kind a worker runs at a time: 1 to 10,000. */
+  public Kind<P, R> concurrency(int count) {
+    if (count < 1 || count > MAX_CONCURRENCY) {
+      throw new InvalidTaskException(
+          "the concurrency %d of kind '%s' is not in 1 to %d"
+              .formatted(count, name(), MAX_CONCURRENCY));
+    }
+    return new Kind<>(payloadType, resultType, policy, count);
+  }
+
+  private Kind<P, R> with(Task next) {
+    return new Kind<>(payloadType, resultType, next, concurrency);
+  }
+
+  /** Returns a task of this kind with a random id. */
+  public TypedTask<R> task(P payload) {
+    return new TypedTask<>(this, Task.of(name()).payload(Values.write(payload)));
+  }
+
+  public String name() {
+    return policy.kind();
+  }
+
+  public int retries() {
+    return policy.retries();
+  }
+
+  public Task.Backoff backoff() {
+    return policy.timing().backoff().orElseThrow();
+  }
+
+  public Optional<Duration> timeout() {
+    return policy.timing().timeout();
+  }
+
+  public int concurrency() {
+    return concurrency;
+  }
+
+  @Override
+  public String toString() {
+    return name();
+  }
+}

@@ -1,0 +1,39 @@
+package dev.mesh.workflow;
+
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.TaskContext;
+import dev.mesh.task.TaskHandler;
+import java.lang.reflect.Type;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apiguardian.api.API;
+
+/** A {@link Handler} in the form that workers run. */
+@API(status = API.Status.INTERNAL)
+public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implements TaskHandler {
+  /** A run that can follow the rules of a typed kind. */
+  public interface Run extends Steps {
+    /** Switches to these rules. Call this before the first step. */
+    void follow(Kind<?, ?> kind);
+  }
+
+  public KindHandler {
+    Objects.requireNonNull(kind);
+    Objects.requireNonNull(handler);
+  }
+
+  @Override
+  public CompletionStage<byte[]> handle(TaskContext task) throws Exception {
+    Run run = (Run) task;
+    run.follow(kind);
+    Type type = kind.payloadType.getType();
+    P payload = Values.isJson(type) ? run.payloadAs(type) : Values.read(run.payload(), type);
+    R result = handler.run(payload, run);
+    try {
+      return CompletableFuture.completedStage(Values.write(result));
+    } catch (IllegalArgumentException e) {
+      throw new PermanentFailure("the handler has returned, but the mesh " + e.getMessage());
+    }
+  }
+}

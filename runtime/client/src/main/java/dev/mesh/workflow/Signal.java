@@ -1,0 +1,43 @@
+package dev.mesh.workflow;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.task.Task;
+import java.util.Objects;
+
+/** The name of a signal and the type of its values, for the sender and the handler. */
+public final class Signal<T> {
+  private final TypeReference<T> type;
+  private final String name;
+
+  private Signal(String name, TypeReference<T> type) {
+    this.name = Task.checkStep(name);
+    this.type = Objects.requireNonNull(type);
+  }
+
+  /**
+   * Returns a signal. With the type {@code Void}, it has no value.
+   *
+   * @param name 1 to 100 characters of {@code [A-Za-z0-9._-]}
+   */
+  public static <T> Signal<T> of(String name, Class<T> type) {
+    return new Signal<>(name, Values.referenceTo(type));
+  }
+
+  /** Returns a signal with a generic type, such as a list of records. */
+  public static <T> Signal<T> of(String name, TypeReference<T> type) {
+    return new Signal<>(name, type);
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public TypeReference<T> type() {
+    return type;
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

@@ -1,0 +1,167 @@
+package dev.mesh.workflow;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.TasksException.Code;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * A started task. A handle holds nothing but the id, so any program can get one from {@link
+ * Workflows#task}. Calls fail with {@link TasksException}; a task goes on if a wait for it fails.
+ * Thread-safe.
+ */
+public final class TaskHandle<R> {
+  private final Door door;
+  private final Kind<?, R> kind;
+  private final String id;
+
+  TaskHandle(Door door, Kind<?, R> kind, String id) {
+    this.door = door;
+    this.kind = kind;
+    this.id = id;
+  }
+
+  public String id() {
+    return id;
+  }
+
+  /**
+   * Waits for the result.
+   *
+   * @throws TasksException with {@code NOT_COMPLETED} if the task fails, expires or is cancelled
+   */
+  public R result() {
+    return resultOf(join(door.blocking().awaitEnd(id)));
+  }
+
+  /** Waits like {@link #result()}, for at most {@code timeout}. */
+  public R result(Duration timeout) throws TimeoutException {
+    TaskView task = join(door.blocking().await(id, timeout.isNegative() ? Duration.ZERO : timeout));
+    if (!task.status().terminal()) {
+      throw new TimeoutException(
+          "task '%s' is still %s after %s%s; wait again, or cancel it"
+              .formatted(
+                  id,
+                  task.status().text(),
+                  timeout,
+                  task.why().map(" (%s)"::formatted).orElse("")));
+    }
+    return resultOf(task);
+  }
+
+  public CompletionStage<R> resultAsync() {
+    return door.awaitEnd(id).thenApply(this::resultOf);
+  }
+
+  private R resultOf(TaskView task) {
+    if (task.status() != TaskStatus.COMPLETED) {
+      throw new TasksException(
+          Code.NOT_COMPLETED,
+          "task '%s' has ended as %s%s"
+              .formatted(id, task.status().text(), task.error().map(": "::concat).orElse("")));
+    }
+    return read("result", task.result().orElseThrow(), kind.resultType.getType());
+  }
+
+  @SuppressWarnings("TypeParameterUnusedInFormals")
+  private <T> T read(String what, Bytes value, Type type) {
+    try {
+      return Values.read(value.toArray(), type);
+    } catch (IllegalArgumentException e) {
+      throw new TasksException(
+          Code.INVALID,
+          "the %s of task '%s' has another type: %s".formatted(what, id, e.getMessage()));
+    }
+  }
+
+  /** Sends a signal. The handler gets the signals of one name in their order. */
+  public <T> void signal(Signal<T> signal, T value) {
+    signal(signal, value, UUID.randomUUID().toString());
+  }
+
+  /**
+   * Sends a signal once for each {@code signalId}, so that it is safe to send it again.
+   *
+   * @param signalId 1 to 100 characters of {@code [A-Za-z0-9._-]}
+   */
+  public <T> void signal(Signal<T> signal, T value, String signalId) {
+    join(
+        door.blocking()
+            .signal(id, signal.name(), Task.checkSignalId(signalId), Values.write(value)));
+  }
+
+  public <T> CompletionStage<Void> signalAsync(Signal<T> signal, T value) {
+    return signalAsync(signal, value, UUID.randomUUID().toString());
+  }
+
+  public <T> CompletionStage<Void> signalAsync(Signal<T> signal, T value, String signalId) {
+    return door.signal(id, signal.name(), Task.checkSignalId(signalId), Values.write(value))
+        .thenRun(() -> {});
+  }
+
+  /**
+   * Cancels the task and its children. A handler with steps then cleans up as {@code ID:cleanup}.
+   */
+  public void cancel() {
+    join(door.blocking().cancel(id));
+  }
+
+  public CompletionStage<Void> cancelAsync() {
+    return door.cancel(id).thenRun(() -> {});
+  }
+
+  /** Returns what the handler has published last; empty if it has published nothing. */
+  public <T> Optional<T> state(Class<T> type) {
+    return stateOf(view(), type);
+  }
+
+  public <T> CompletionStage<Optional<T>> stateAsync(Class<T> type) {
+    return viewAsync().thenApply(task -> stateOf(task, type));
+  }
+
+  private <T> Optional<T> stateOf(TaskView task, Class<T> type) {
+    return task.state().map(json -> read("state", json, type));
+  }
+
+  /** Returns the task as it is now: its status, why it waits, and its steps. */
+  public TaskView view() {
+    return join(door.blocking().await(id, Duration.ZERO));
+  }
+
+  public CompletionStage<TaskView> viewAsync() {
+    return door.await(id, Duration.ZERO);
+  }
+
+  @Override
+  public String toString() {
+    return id;
+  }
+
+  /** Waits for a stage, and throws its failure itself. */
+  @SuppressWarnings("UnusedException") // the wrapper says nothing
+  static <T> T join(CompletionStage<T> stage) {
+    try {
+      return stage.toCompletableFuture().get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new TasksException(
+          Code.UNAVAILABLE, "the thread was interrupted; the call may still take effect", false);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof Error error) {
+        throw error;
+      }
+      throw e.getCause() instanceof RuntimeException known
+          ? known
+          : new IllegalStateException(e.getCause());
+    }
+  }
+}

@@ -1,0 +1,53 @@
+package dev.mesh.workflow;
+
+import dev.mesh.task.Task;
+import java.time.Duration;
+import java.util.function.UnaryOperator;
+
+/**
+ * A task of a {@link Kind}, which knows the type of its result. Immutable: the methods that take a
+ * value return a copy.
+ */
+public final class TypedTask<R> {
+  final Kind<?, R> kind;
+  private final Task task;
+
+  TypedTask(Kind<?, R> kind, Task task) {
+    this.kind = kind;
+    this.task = task;
+  }
+
+  /** Sets the id. It is safe to start the same task again: the mesh runs it once. */
+  public TypedTask<R> id(String id) {
+    return with(it -> it.id(id));
+  }
+
+  /** Overrides the kind's retries for this task, but not for its steps. */
+  public TypedTask<R> retries(int count) {
+    // A task that names no pauses and no retries leaves both to its kind.
+    Task.Backoff pauses = task.timing().backoff().orElse(kind.backoff());
+    return with(it -> it.retries(count).backoff(pauses.first(), pauses.longest()));
+  }
+
+  /** Overrides the kind's pauses for this task, but not for its steps. */
+  public TypedTask<R> backoff(Duration first, Duration longest) {
+    int count =
+        task.retries() > 0 || task.timing().backoff().isPresent() ? task.retries() : kind.retries();
+    return with(it -> it.retries(count).backoff(first, longest));
+  }
+
+  /** Overrides the kind's time-out. */
+  public TypedTask<R> timeout(Duration limit) {
+    return with(it -> it.timeout(limit));
+  }
+
+  /** Sets any other field, as in {@code with(it -> it.priority(5).group("night"))}. */
+  public TypedTask<R> with(UnaryOperator<Task> change) {
+    return new TypedTask<>(kind, change.apply(task));
+  }
+
+  /** Returns the task for the calls that take no types, such as schedules and batches. */
+  public Task untyped() {
+    return task;
+  }
+}

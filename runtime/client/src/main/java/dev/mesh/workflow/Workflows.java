@@ -1,0 +1,40 @@
+package dev.mesh.workflow;
+
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Handles and starts typed tasks: at a peer, outside the mesh, or in a test.
+ *
+ * <pre>{@code
+ * Kind<String, String> greet = Kind.of("greet", String.class, String.class);
+ * try (Workflows workflows = mesh.workflows()) {
+ *   workflows.handle(greet, (name, steps) -> "hello " + name);
+ *   System.out.println(workflows.start(greet.task("Ada")).result());
+ * }
+ * }</pre>
+ *
+ * <p>Calls block, and throw {@link TasksException} itself. Each has a form with a stage, whose name
+ * ends with {@code Async}. Thread-safe.
+ */
+public interface Workflows extends AutoCloseable {
+  /** Runs the tasks of a kind here from now on. Replaces an earlier handler of that name. */
+  <P, R> void handle(Kind<P, R> kind, Handler<P, R> handler);
+
+  /**
+   * Submits a task, and returns when a majority has stored it. If the mesh has the same task
+   * already, this returns its handle; another task with that id is a {@code CONFLICT}.
+   */
+  <R> TaskHandle<R> start(TypedTask<R> task);
+
+  <R> CompletionStage<TaskHandle<R>> startAsync(TypedTask<R> task);
+
+  /** Returns the handle of a task that anybody has started. This asks the mesh nothing. */
+  <R> TaskHandle<R> task(Kind<?, R> kind, String id);
+
+  /**
+   * Lets the running handlers finish, and stops what runs them: the peer of {@code Mesh.start}, or
+   * the worker outside the mesh. A peer in a borrowed actor system goes on.
+   */
+  @Override
+  void close();
+}

@@ -1,0 +1,42 @@
+package dev.mesh;
+
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.Tasks;
+import dev.mesh.workflow.Door;
+import dev.mesh.workflow.KindHandler;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+
+/** The calls of {@link Mesh#workflows}. */
+record PeerDoor(Tasks tasks, Runnable closing) implements Door {
+  @Override
+  public void handle(KindHandler<?, ?> handler) {
+    tasks.handle(handler.kind().name(), handler);
+  }
+
+  @Override
+  public CompletionStage<?> enqueue(Task task) {
+    return tasks.enqueue(task);
+  }
+
+  @Override
+  public CompletionStage<TaskView> await(String id, Duration wait) {
+    return tasks.await(id, wait);
+  }
+
+  @Override
+  public CompletionStage<?> signal(String id, String name, String signalId, byte[] value) {
+    return tasks.queueSignal(id, name, signalId, value);
+  }
+
+  @Override
+  public CompletionStage<?> cancel(String id) {
+    return tasks.cancel(id);
+  }
+
+  @Override
+  public void close() {
+    closing.run();
+  }
+}
