@@ -160,11 +160,14 @@ final class ApiWalk {
     return result instanceof Optional<?> optional ? optional.orElseThrow() : result;
   }
 
-  /** Leaves out {@code Mesh.state}, which shows the peer's internals. */
+  /**
+   * Leaves out {@code Mesh.state}, which shows the peer's internals, and the typed layer on its
+   * tasks.
+   */
   private static List<Method> methodsOf(Class<?> type) {
     return Stream.of(type.getMethods())
         .filter(it -> !Modifier.isStatic(it.getModifiers()))
-        .filter(it -> type != Mesh.class || !it.getName().equals("state"))
+        .filter(it -> type != Mesh.class || !Set.of("state", "workflows").contains(it.getName()))
         .toList();
   }
 

@@ -19,19 +19,24 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Workflows;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -108,6 +113,19 @@ class StarterTest {
       return "signalled";
     }
 
+    @MeshHandler(
+        value = "flaky",
+        retries = 2,
+        backoff = {"1ms", "${never.set:2ms}"},
+        timeout = "1m",
+        concurrency = 3)
+    int flaky(TaskContext task) throws IOException {
+      if (task.attempt() < 3) {
+        throw new IOException("503");
+      }
+      return task.attempt();
+    }
+
     @MeshHandler("sum")
     CompletionStage<Line> sum(List<Line> lines) {
       return CompletableFuture.completedStage(
@@ -163,6 +181,27 @@ class StarterTest {
         .until(
             () -> SPANS.getFinishedSpanItems().stream().map(SpanData::getName).toList(),
             List.of("wait advised", "run advised")::equals);
+  }
+
+  @Test
+  void anAnnotationsPolicyHoldsForAnySubmitter() {
+    Kind<Void, Integer> flaky = Kind.of("flaky", Void.class, Integer.class);
+    assertEquals(3, context.getBean(Workflows.class).start(flaky.task(null)).result());
+  }
+
+  @Test
+  void aTypedKindRefusesAStepInsideATransaction() {
+    String message =
+        assertThrows(CompletionException.class, () -> run(Task.of("typed"))).getMessage();
+    assertTrue(message.contains("the step 'insert' is inside a transaction"), message);
+    assertFalse(TransactionalHandlers.ROWS.contains("typed"));
+  }
+
+  @Test
+  void registersTheHandlersOfBeansElsewhere() {
+    Set<String> kinds = new HashSet<>();
+    MeshHandlers.register((kind, handler) -> kinds.add(kind), new Advised(), new Application());
+    assertEquals(Set.of("advised", "flaky", "sticky", "sum", "bytes", "refuse"), kinds);
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.mesh.spring;
 
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.TaskContext;
+import dev.mesh.workflow.Steps;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,5 +108,11 @@ class TransactionalHandlers {
     steps.step(
         "insert", Boolean.class, () -> transaction.execute(it -> WRITTEN.get().add("inside")));
     steps.sleep(MOMENT);
+  }
+
+  @MeshHandler("typed")
+  @Transactional
+  public void typed(Steps steps) throws Exception {
+    steps.step("insert", () -> write("typed"));
   }
 }

@@ -287,6 +287,11 @@ final class DeskFixture {
     turn();
   }
 
+  void receive(WorkerReport report) {
+    desk.receive(report, 0.5, moment());
+    turn();
+  }
+
   /** Gives back a task that the worker has not started. */
   void giveBack(WorkerId worker, AwardedTask award) {
     List<Returned> returned = List.of(new Returned(award.id(), award.token(), "busy"));

@@ -34,6 +34,8 @@ final class SimulatedPeer {
   private final List<SimulatedReplica> replicas;
   private final Set<String> kinds = new HashSet<>(Set.of(Plan.WORK, Plan.OTHER, Plan.NOTIFY));
 
+  private final Set<AwardId> inOwnSlots = new HashSet<>();
+
   /** The tasks that wait for a slot. */
   private final Deque<AwardedTask> queue = new ArrayDeque<>();
 
@@ -77,6 +79,7 @@ final class SimulatedPeer {
             replicas.size(), 1 << 20, world.callers::nextNumber, world.callers::finished);
     worker =
         new Worker(new WorkerId(id, incarnation), world.scenario.slots(), 1 << 20, replicas.size());
+    worker.updateOwnSlots(ownSlots());
     worker.offer(kinds, Set.of(), true, 1);
     world.ledgers.forEach(ledger -> ledger.announceTo(this));
   }
@@ -180,12 +183,32 @@ final class SimulatedPeer {
   /** Starts the runs that have a slot, and sends the calls and reports. */
   private void flush() {
     queue.addAll(worker.takeAwards());
-    while (runs.size() < world.scenario.slots() && !queue.isEmpty()) {
-      start(queue.remove());
+    for (Optional<AwardedTask> next = nextWithSlot(); next.isPresent(); next = nextWithSlot()) {
+      queue.remove(next.get());
+      start(next.get());
     }
     for (SimulatedLedger ledger : world.ledgers) {
       leaderOf(ledger).ifPresent(leader -> flush(ledger, leader));
     }
+  }
+
+  /** After each second restart, one kind has slots of its own. */
+  private Map<String, Integer> ownSlots() {
+    boolean hasOwn = world.scenario.level2At() == 0 && incarnation % 2 == 0;
+    return hasOwn ? Map.of(Plan.OTHER, 2) : Map.of();
+  }
+
+  private Optional<AwardedTask> nextWithSlot() {
+    inOwnSlots.retainAll(runs.keySet());
+    boolean hasShared = runs.size() - inOwnSlots.size() < world.scenario.slots();
+    boolean hasOwn = inOwnSlots.size() < ownSlots().getOrDefault(Plan.OTHER, 0);
+    return hasShared || hasOwn
+        ? queue.stream().filter(it -> usesOwnSlots(it) ? hasOwn : hasShared).findFirst()
+        : Optional.empty();
+  }
+
+  private boolean usesOwnSlots(AwardedTask award) {
+    return ownSlots().containsKey(award.content().readKind());
   }
 
   private void flush(SimulatedLedger ledger, PeerId leader) {
@@ -219,6 +242,9 @@ final class SimulatedPeer {
         new WorkerId(id, incarnation), world.ledgerOf(run.id()).checks.awardOf(award).worker);
     worker.started(run, world.moment().wall(), world.now());
     runs.put(run, handler);
+    if (usesOwnSlots(award)) {
+      inOwnSlots.add(run);
+    }
     handler.start();
   }
 

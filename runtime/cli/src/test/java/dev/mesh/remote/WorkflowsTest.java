@@ -1,0 +1,198 @@
+package dev.mesh.remote;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.Mesh;
+import dev.mesh.MeshOfOne;
+import dev.mesh.cli.client.Ports;
+import dev.mesh.client.worker.RemoteWorkflows;
+import dev.mesh.task.Task;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.TaskHandle;
+import dev.mesh.workflow.Workflows;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The same typed program at a started peer and outside the mesh. */
+class WorkflowsTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+  private static Mesh mesh;
+  private static Map<String, Workflows> doors;
+
+  static final class OutOfStock extends Exception {
+    private static final long serialVersionUID = 1L;
+    final int missing;
+
+    OutOfStock(int missing) {
+      this.missing = missing;
+    }
+  }
+
+  @BeforeAll
+  static void start(@TempDir Path folder) {
+    int port = Ports.free();
+    mesh = Mesh.builder(folder).httpPort(port).set("mesh.tasks.slots", 1).start();
+    doors =
+        Map.of("peer", mesh.workflows(), "outside", RemoteWorkflows.at("http://127.0.0.1:" + port));
+  }
+
+  @AfterAll
+  static void stop() {
+    doors.get("outside").close();
+    doors.get("peer").close();
+    assertTrue(mesh.system().whenTerminated().isCompleted());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"peer", "outside"})
+  void aParentGetsItsChildsExceptionAndASignal(String door) throws Exception {
+    Workflows workflows = doors.get(door);
+    Kind<Integer, Void> pack = Kind.of("pack-" + door, Integer.class, Void.class).retries(1);
+    Kind<Integer, String> order = Kind.of("order-" + door, Integer.class, String.class);
+    Signal<String> decided = Signal.of("decided", String.class);
+    AtomicInteger tries = new AtomicInteger();
+    workflows.handle(
+        pack,
+        (count, steps) -> {
+          throw new OutOfStock(count + tries.incrementAndGet());
+        });
+    workflows.handle(
+        order,
+        (count, steps) -> {
+          try {
+            steps.run(pack.task(count));
+            return "packed";
+          } catch (OutOfStock e) {
+            steps.publish(e.missing);
+            return steps.signal(decided) + " " + e.missing;
+          }
+        });
+
+    TaskHandle<String> task = workflows.start(order.task(10).id(door));
+    await().atMost(TIMEOUT).until(() -> task.state(Integer.class), Optional.of(12)::equals);
+    assertThrows(TimeoutException.class, () -> task.result(Duration.ofMillis(1)));
+    CompletionStage<String> result = task.resultAsync();
+    task.signal(decided, "wait for");
+    assertEquals("wait for 12", result.toCompletableFuture().get());
+
+    assertEquals(
+        TasksException.Code.CONFLICT, codeOf(() -> workflows.start(order.task(11).id(door))));
+    assertEquals(TasksException.Code.NOT_FOUND, codeOf(workflows.task(order, "unknown")::result));
+    assertEquals(
+        TasksException.Code.NOT_COMPLETED,
+        codeOf(workflows.task(pack, door + ":pack-" + door)::result));
+  }
+
+  private static TasksException.Code codeOf(Runnable call) {
+    return assertThrows(TasksException.class, call::run).code();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"peer", "outside"})
+  void aKindRunsAsManyAtATimeAsItsConcurrencySays(String door) throws Exception {
+    Workflows workflows = doors.get(door);
+    Kind<Void, Integer> wide = Kind.of("wide-" + door, Void.class, Integer.class);
+    AtomicInteger running = new AtomicInteger();
+    CountDownLatch gate = new CountDownLatch(1);
+    workflows.handle(
+        wide,
+        (none, steps) -> {
+          int together = running.incrementAndGet();
+          gate.await();
+          running.decrementAndGet();
+          return together;
+        });
+    List<CompletableFuture<Integer>> results =
+        Stream.generate(
+                () ->
+                    workflows
+                        .startAsync(wide.task(null))
+                        .thenCompose(TaskHandle::resultAsync)
+                        .toCompletableFuture())
+            .limit(100)
+            .toList();
+    try {
+      await().atMost(TIMEOUT).until(running::get, it -> it >= 64);
+      mesh.tasks().submit(Task.of("echo")).toCompletableFuture().get(); // the shared slot is free
+    } finally {
+      gate.countDown();
+    }
+    assertEquals(64, Collections.max(results.stream().map(CompletableFuture::join).toList()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"peer", "outside"})
+  void aStepThatHangsInASocketTimesOutAndGoesOnFromItsCheckpoint(String door) throws Exception {
+    Workflows workflows = doors.get(door);
+    Kind<Void, Integer> load = Kind.of("load-" + door, Void.class, Integer.class);
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        Socket socket = new Socket(silent.getInetAddress(), silent.getLocalPort())) {
+      Step.Resumable<Integer> work =
+          checkpoint -> {
+            Optional<Integer> row = checkpoint.load(Integer.class);
+            if (row.isPresent()) {
+              return row.get();
+            }
+            checkpoint.save(4_200);
+            return socket.getInputStream().read();
+          };
+      workflows.handle(
+          load,
+          (none, steps) ->
+              steps.step(
+                  Step.resumable("rows", Integer.class, work).timeout(Duration.ofMillis(500))));
+      assertEquals(4_200, workflows.start(load.task(null)).result(TIMEOUT));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"peer", "outside"})
+  void theKindsPolicyHoldsForAnUntypedSubmitter(String door) throws Exception {
+    Workflows workflows = doors.get(door);
+    Kind<Void, Integer> hangs = Kind.of("hangs-" + door, Void.class, Integer.class);
+    workflows.handle(
+        hangs.timeout(Duration.ofSeconds(1)),
+        (none, steps) -> {
+          new CountDownLatch(steps.attempt() == 1 ? 1 : 0).await();
+          return steps.attempt();
+        });
+    assertTrue(
+        mesh.tasks().submit(Task.of(hangs.name())).toCompletableFuture().get().as(Integer.class)
+            > 1);
+  }
+
+  @Test
+  void closingLeavesABorrowedActorSystemAlone(@TempDir Path folder) {
+    try (MeshOfOne app = MeshOfOne.start(folder, "")) {
+      app.mesh().close();
+      app.mesh().workflows().close();
+      assertEquals(app.mesh(), app.mesh().ready().toCompletableFuture().join());
+    }
+  }
+}
