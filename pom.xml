@@ -199,6 +199,7 @@
               <sourceFileInclude>dev/mesh/task/steps/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/testkit/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/testkit/workflow/*.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/workflow/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/persistence/ReplicatedLogException.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/persistence/replicated/JournalRefusedException.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/persistence/replicated/ReplicatedReadJournal.java</sourceFileInclude>
@@ -237,6 +238,9 @@
               <sourceFileExclude>dev/mesh/testkit/ChildJvm.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/PeerLogs.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/PeerProcess.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/workflow/Door.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/workflow/KindHandler.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/workflow/Values.java</sourceFileExclude>
             </sourceFileExcludes>
           </configuration>
         </plugin>

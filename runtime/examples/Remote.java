@@ -1,20 +1,25 @@
 // A program that is not a peer. It needs only dev.mesh:mesh-client. With a running peer:
 //   java -cp 'runtime/cli/target/lib/*' runtime/examples/Remote.java http://127.0.0.1:7070
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.concurrent.CompletableFuture.completedStage;
 
 import dev.mesh.client.RemoteMesh;
-import dev.mesh.client.worker.RemoteWorker;
-import dev.mesh.task.Task;
-import dev.mesh.task.TaskContext;
+import dev.mesh.client.worker.RemoteWorkflows;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.TaskHandle;
+import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 
 public class Remote {
   public record Order(String customer, int cents) {}
 
-  static String ship(Order order, TaskContext steps) throws Exception {
+  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class);
+  static final Signal<String> ADDRESS = Signal.of("address", String.class);
+
+  static String ship(Order order, Steps steps) throws Exception {
     String payment = steps.step("charge", String.class, () -> order.cents() + " cents");
-    String address = new String(steps.signal("address"), UTF_8);
+    String address = steps.signal(ADDRESS);
     steps.step("ship", () -> System.out.println("shipping to " + address));
     return order.customer() + " has paid " + payment;
   }
@@ -27,11 +32,11 @@ public class Remote {
     }
     System.out.println(new String(mesh.get("hashes", "hello").orElseThrow(), UTF_8));
 
-    try (RemoteWorker worker = RemoteWorker.of(mesh)) {
-      worker.handle("order", Order.class, in -> completedStage(ship(in.payload(), in.task())));
-      String id = mesh.submit(Task.of("order", new Order("Ada", 4200)).retries(3));
-      mesh.signal(id, "address", "London".getBytes(UTF_8));
-      System.out.println(mesh.result(id, Duration.ofMinutes(1)).as(String.class));
+    try (Workflows workflows = RemoteWorkflows.at(urls)) {
+      workflows.handle(ORDER, Remote::ship);
+      TaskHandle<String> order = workflows.start(ORDER.task(new Order("Ada", 4200)));
+      order.signal(ADDRESS, "London");
+      System.out.println(order.result());
     }
   }
 }

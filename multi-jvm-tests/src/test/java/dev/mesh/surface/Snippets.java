@@ -1,5 +1,6 @@
 package dev.mesh.surface;
 
+
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -29,7 +30,9 @@ final class Snippets {
       import static java.nio.charset.StandardCharsets.UTF_8;
       import static org.junit.jupiter.api.Assertions.*;
       import com.fasterxml.jackson.databind.DeserializationFeature;
+      import java.nio.file.Path;
       import java.time.*;
+      import java.util.List;
       import java.util.concurrent.*;
       import org.apache.pekko.actor.typed.ActorSystem;
       import org.apache.pekko.persistence.query.*;
@@ -37,6 +40,7 @@ final class Snippets {
       abstract class Examples {
         ActorSystem<Void> system;
         Mesh mesh;
+        Workflows workflows;
         MeshException failure;
         abstract static class Counter implements ReplicatedMachine {
           static Counter empty() { return null; }

@@ -1,8 +1,6 @@
 package shop;
 
-import dev.mesh.Mesh;
-import dev.mesh.task.Task;
-import java.util.concurrent.CompletionStage;
+import dev.mesh.workflow.Workflows;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
@@ -11,19 +9,21 @@ import shop.Orders.Order;
 
 @RestController
 class OrderRoutes {
-  private final Mesh mesh;
+  private final Workflows workflows;
 
-  OrderRoutes(Mesh mesh) {
-    this.mesh = mesh;
+  OrderRoutes(Workflows workflows) {
+    this.workflows = workflows;
   }
 
   @PostMapping("/orders/{id}")
-  CompletionStage<String> place(@PathVariable String id, @RequestBody Order order) {
-    return mesh.tasks().enqueue(Task.of("order", order).id(id)).thenApply(done -> "placed");
+  String place(@PathVariable String id, @RequestBody Order order) {
+    workflows.start(Orders.ORDER.task(order).id(id));
+    return "placed";
   }
 
   @PostMapping("/orders/{id}/payment")
-  CompletionStage<String> pay(@PathVariable String id) {
-    return mesh.tasks().signal(id, "paid", new byte[0]).thenApply(done -> "paid");
+  String pay(@PathVariable String id) {
+    workflows.task(Orders.ORDER, id).signal(Orders.PAID, null, "payment");
+    return "paid";
   }
 }

@@ -1,12 +1,17 @@
 package shop;
 
 import dev.mesh.spring.MeshHandler;
-import dev.mesh.task.DurableSteps;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Steps;
 import org.springframework.stereotype.Component;
 
 @Component
 class Orders {
   record Order(String item, int count) {}
+
+  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class);
+  static final Signal<Void> PAID = Signal.of("paid", Void.class);
 
   private final Warehouse warehouse;
 
@@ -14,10 +19,10 @@ class Orders {
     this.warehouse = warehouse;
   }
 
-  @MeshHandler(value = "order", stickyCancel = true)
-  String fulfil(Order order, DurableSteps steps) throws Exception {
+  @MeshHandler(value = "order", retries = 5)
+  String fulfil(Order order, Steps steps) throws Exception {
     String parcel = steps.step("pack", String.class, () -> warehouse.pack(order));
-    steps.signal("paid");
+    steps.signal(PAID);
     return "shipped " + parcel;
   }
 

@@ -96,6 +96,18 @@ final class Cases {
               NO_PEER),
           cheap("handlers that run at a peer", HandlerTrials::slots),
           new HeldBy(
+              "besides these, handlers of a typed kind",
+              "WorkflowsTest#aKindRunsAsManyAtATimeAsItsConcurrencySays",
+              "its own test meets the bound at a peer"),
+          new HeldBy(
+              "a child's exception for its parent",
+              "TypedKindsTest#aParentGetsNoExceptionThatIsTooLargeOrOfAnEarlierRun",
+              NO_PEER),
+          new HeldBy(
+              "the checkpoints of a task's open steps",
+              "TypedKindsTest#checkpointsHaveABoundThatEndedStepsDoNotUse",
+              NO_PEER),
+          new HeldBy(
               "threads that hang, or wait for a task, without a slot",
               "DurableStepsTest#hungThreadsLoseTheirSlotsUpToTheBound",
               "each hung thread keeps its slot for seconds"),
