@@ -44,6 +44,7 @@ final class Routes {
     awaitTasks();
     workOnTasks();
     reportWithClaims();
+    reportTogether();
     new WorkflowRoutes(peer).use();
     FailureRoutes.use(peer, samples);
     changeTasks();
@@ -139,6 +140,49 @@ final class Routes {
       assertEquals(List.of(first.get("id")), refusal.get("refused").findValues("id"));
       assertEquals("completed", status(second));
     }
+  }
+
+  private void reportTogether() {
+    submit("{'id':'r1','kind':'together'}");
+    submit("{'id':'r2','kind':'together'}");
+    String session = session();
+    String claim = "{'worker':'w','kinds':['together'],'max':2,'session':'%s'}";
+    peer.call("POST /v1/work")
+        .header("Mesh-Session", "mine")
+        .json(claim.formatted(session))
+        .expect(400);
+    peer.ok("DELETE /v1/sessions/{id=%s}".formatted(session));
+    peer.call("POST /v1/work")
+        .header("Mesh-Session", "kept")
+        .json(claim.formatted(session))
+        .expect(409);
+    String one =
+        "{'worker':'w','kinds':['together'],'wait':'60s','session':'%s'}".formatted(session());
+    JsonNode first =
+        peer.call("POST /v1/work").header("Mesh-Session", "kept").json(one).expect(200).get(0);
+    JsonNode second = peer.ok("POST /v1/work", one).get(0);
+    String steps =
+        "{'id':%s,'token':%s,'steps':[{'name':'a','value':'1'}]}"
+            .formatted(first.get("id"), first.get("token"));
+    String result = "{'id':%s,'token':%s,'result':'b'}";
+    String reports = "{'running':[" + steps + "],'results':[%s]}";
+    String route = "POST /v1/work/reports";
+    peer.call(route)
+        .json(reports.formatted(result.formatted(first.get("id"), first.get("token"))))
+        .expect(400);
+    JsonNode refusal =
+        peer.call(route)
+            .json(reports.formatted(result.formatted(second.get("id"), 999_999)))
+            .expect(409);
+    assertEquals(List.of(second.get("id")), refusal.get("refused").findValues("id"));
+    String read =
+        "GET /v1/tasks/{id=%s}/steps?token=%s"
+            .formatted(first.get("id").asText(), first.get("token"));
+    assertEquals("1", unrecorded.ok(read).at("/steps/0/value").asText());
+    peer.ok(route, reports.formatted(result.formatted(second.get("id"), second.get("token"))));
+    assertEquals(List.of("running", "completed"), List.of(status(first), status(second)));
+    peer.ok(
+        route, "{'results':[%s]}".formatted(result.formatted(first.get("id"), first.get("token"))));
   }
 
   private String status(JsonNode task) {

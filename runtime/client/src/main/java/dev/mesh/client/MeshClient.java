@@ -217,8 +217,13 @@ public final class MeshClient {
 
   /** Posts JSON like {@link #write}, and returns the answer as JSON. */
   public JsonNode postOnce(String path, JsonNode body) {
+    return postOnce(path, Map.of(), body);
+  }
+
+  /** Posts JSON like {@link #write}, with further headers. */
+  public JsonNode postOnce(String path, Map<String, String> headers, JsonNode body) {
     BodyPublisher content = BodyPublishers.ofString(ExactJson.text(body));
-    return json(send(new Call("POST", path, Duration.ZERO, JSON, content, Map.of(), false)));
+    return json(send(new Call("POST", path, Duration.ZERO, JSON, content, headers, false)));
   }
 
   /**

@@ -30,10 +30,14 @@ import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The routes for external workers, written in any language. A worker claims (leases) tasks with
@@ -58,6 +62,7 @@ final class WorkRoutes {
   List<Route> routes() {
     return List.of(
         Route.post("/v1/work", this::work),
+        Route.post("/v1/work/reports", this::reports),
         Route.post("/v1/tasks/{id}/steps", this::storeSteps),
         Route.get("/v1/tasks/{id}/steps", this::readSteps)
             .taking("token", "from")
@@ -74,13 +79,36 @@ final class WorkRoutes {
   private CompletionStage<Response> work(Call call) {
     Claiming.Request request = Wire.parse("a claim", call.json(), Claiming.Request.class);
     Claim claim = claim(call.caller(), request);
-    List<Result> results = results(request.results());
+    return recordAll(call, results(request.results()), () -> claim(claim, call));
+  }
+
+  private CompletionStage<Response> reports(Call call) {
+    Claiming.Reports reports = Wire.parse("the reports", call.json(), Claiming.Reports.class);
+    checkCount("running", reports.running());
+    List<Result> all =
+        Stream.concat(
+                reports.running().stream().map(it -> stepsOf(it.id(), it.steps())),
+                results(reports.results()).stream())
+            .toList();
+    Set<String> ids = new HashSet<>();
+    for (Result report : all) {
+      if (!ids.add(report.id())) {
+        throw Problem.invalid(
+            "task '%.200s' has two reports, which would have no order; send the second after the answer"
+                .formatted(report.id()));
+      }
+    }
+    return recordAll(call, all, () -> CompletableFuture.completedStage(reported(Optional.empty())));
+  }
+
+  private CompletionStage<Response> recordAll(
+      Call call, List<Result> results, Supplier<CompletionStage<Response>> then) {
     return Stages.each(results, result -> record(call.caller(), result))
         .thenApply(refusals -> refusals.stream().flatMap(Optional::stream).toList())
         .thenCompose(
             refusals ->
                 refusals.isEmpty()
-                    ? claim(claim, call)
+                    ? then.get()
                     : CompletableFuture.completedStage(refuse(refusals)));
   }
 
@@ -89,17 +117,29 @@ final class WorkRoutes {
     // A client that has closed only its half of the connection still gets what is there at once.
     Optional<CompletionStage<?>> abandoned =
         claim.maxWait().isZero() ? Optional.empty() : Optional.of(call.exchange().abandoned());
-    return claims
-        .claimRuns(claim, abandoned)
+    Optional<String> session = call.header(Claiming.SESSION_HEADER);
+    if (session.filter(it -> !it.equals(Claiming.KEPT) || claim.session().isEmpty()).isPresent()) {
+      throw Problem.invalid(
+          "the header Mesh-Session is '%.60s'; send it only as 'kept', with a claim that has a session"
+              .formatted(session.get()));
+    }
+    return (session.isPresent()
+            ? claims.claimRunsUnderKeptSession(claim, abandoned)
+            : claims.claimRuns(claim, abandoned))
         .thenCompose(runs -> ClaimJson.write(claims, runs))
         .thenApply(tasks -> JsonResponses.ok(JsonNodeFactory.instance.arrayNode().addAll(tasks)));
   }
 
-  private List<Result> results(List<Claiming.Result> all) {
+  private static void checkCount(String field, List<?> all) {
     if (all.size() > MAX_RESULTS) {
       throw Problem.invalid(
-          "'results' has %d entries; send at most %d at a time".formatted(all.size(), MAX_RESULTS));
+          "'%s' has %d entries; send at most %d at a time"
+              .formatted(field, all.size(), MAX_RESULTS));
     }
+  }
+
+  private List<Result> results(List<Claiming.Result> all) {
+    checkCount("results", all);
     return all.stream().map(it -> resultOf(it.id(), it.report())).toList();
   }
 
@@ -188,9 +228,12 @@ final class WorkRoutes {
 
   private CompletionStage<Response> storeSteps(Call call) {
     NewSteps steps = Wire.parse("a report of steps", call.json(), NewSteps.class);
-    RunOutput output = new RunOutput(Outcome.STEP, Bytes.EMPTY, steps.requests(mesh.now()));
-    return report(call.caller(), new Result(call.path("id"), steps.token(), output))
-        .thenApply(WorkRoutes::reported);
+    return report(call.caller(), stepsOf(call.path("id"), steps)).thenApply(WorkRoutes::reported);
+  }
+
+  private Result stepsOf(String id, NewSteps steps) {
+    return new Result(
+        id, steps.token(), new RunOutput(Outcome.STEP, Bytes.EMPTY, steps.requests(mesh.now())));
   }
 
   private static Response reported(Optional<TaskView> task) {

@@ -45,9 +45,9 @@ final class CallHandler {
     this.awards = parts.awards();
     this.replies = parts.replies();
     this.waiters = new Waiters(replies::answer);
-    this.submissions = new Submissions(desk, state, parts, waiters);
-    this.workflows = new WorkflowCalls(desk, state, parts, submissions);
     this.claims = new Claims(state, parts.queue(), replies::answer);
+    this.submissions = new Submissions(desk, state, parts, waiters, claims);
+    this.workflows = new WorkflowCalls(desk, state, parts, submissions);
     this.cleanupWaiters = new CleanupWaiters(state, this::get);
     this.groupWaiters = new TaskGroupWaiters(state, replies::answer);
   }

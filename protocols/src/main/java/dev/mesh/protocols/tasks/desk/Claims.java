@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.activity.RecentClaims;
+import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -23,7 +24,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Handles claims: requests for tasks from programs outside the mesh. These programs run tasks that
@@ -48,6 +51,20 @@ final class Claims {
     long bytes;
   }
 
+  /** A claim that has tasks, but no answer yet. */
+  private record Served(Waiting claim, Batch batch) {
+    boolean hasRoom() {
+      return batch.uncommitted < claim.claim().wanted().max() && batch.bytes < MAX_ANSWER_BYTES;
+    }
+  }
+
+  /**
+   * The program that gets a new task with its submission.
+   *
+   * @param committed takes the awarded task, or empty if the submission was refused
+   */
+  record Winner(WorkerId worker, Consumer<Optional<TaskRecord>> committed) {}
+
   private final LedgerState state;
   private final TaskQueue queue;
   private final BiConsumer<PeerId, Answer> answers;
@@ -60,6 +77,11 @@ final class Claims {
 
   /** The claims without an answer, oldest first. */
   private final List<Waiting> waiting = new ArrayList<>();
+
+  /** The claims that get tasks with the submissions of one entry, and that entry. */
+  private final List<Served> served = new ArrayList<>();
+
+  private Optional<Draft> servedBy = Optional.empty();
 
   private final RecentClaims recent = new RecentClaims();
 
@@ -209,10 +231,38 @@ final class Claims {
     }
   }
 
+  /**
+   * Chooses the oldest claim for a new task that no peer has taken. The award then needs no entry
+   * of its own.
+   *
+   * @param draft the entry of the submission; a claim takes further tasks only from the same one
+   */
+  Optional<Winner> choose(TaskSpec spec, long bytes, Draft draft) {
+    if (!servedBy.equals(Optional.of(draft))) {
+      served.clear();
+    }
+    Optional<Served> chosen =
+        Stream.concat(served.stream(), waiting.stream().map(it -> new Served(it, new Batch())))
+            .filter(it -> it.hasRoom() && queue.isNextFor(it.claim().claim(), spec))
+            .findFirst();
+    return chosen.map(
+        it -> {
+          WorkerId worker = it.claim().claim().worker();
+          if (awarding.add(worker)) {
+            waiting.remove(it.claim());
+            served.add(it);
+            servedBy = Optional.of(draft);
+          }
+          it.batch().uncommitted++;
+          it.batch().bytes += bytes;
+          return new Winner(worker, task -> committed(it.claim(), it.batch(), task));
+        });
+  }
+
   /** Awards tasks to a program, and returns whether there were any. */
   private boolean assign(Waiting it) {
     Batch batch = new Batch();
-    while (batch.uncommitted < it.claim().wanted().max() && batch.bytes < MAX_ANSWER_BYTES) {
+    while (new Served(it, batch).hasRoom()) {
       Optional<Position> next = queue.nextFor(it.claim()).map(Place::position);
       if (next.isEmpty()) {
         break;

@@ -13,7 +13,9 @@ import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -27,11 +29,16 @@ final class Submissions {
   private final Desk.Parts parts;
   private final Waiters waiters;
   private final Replies replies;
+  private final Claims claims;
 
   /** How often each id is submitted in entries that are not committed yet. */
   private final Map<String, Integer> uncommitted = new HashMap<>();
 
-  Submissions(Desk desk, LedgerState state, Desk.Parts parts, Waiters waiters) {
+  /** For each kind, the uncommitted tasks without a worker. No claim gets a later one first. */
+  private final Map<String, Integer> unplaced = new HashMap<>();
+
+  Submissions(Desk desk, LedgerState state, Desk.Parts parts, Waiters waiters, Claims claims) {
+    this.claims = claims;
     this.desk = desk;
     this.state = state;
     this.parts = parts;
@@ -117,16 +124,32 @@ final class Submissions {
     winner.ifPresent(it -> it.pledge(kind));
     parts.shares().addUncommitted(kind, bytes);
     Draft draft = desk.drafts().latest(workOf(call.content()));
-    draft.entry.submit(call.id(), call.content(), winner.map(WorkerAccount::id), isNew);
+    Optional<Claims.Winner> program =
+        winner.isEmpty() && !isKnown && !unplaced.containsKey(kind)
+            ? claims.choose(spec, bytes, draft)
+            : Optional.empty();
+    Optional<WorkerId> worker =
+        winner.map(WorkerAccount::id).or(() -> program.map(Claims.Winner::worker));
+    if (worker.isEmpty()) {
+      unplaced.merge(kind, 1, Integer::sum);
+    }
+    draft.entry.submit(call.id(), call.content(), worker, isNew);
     draft.then(
         verdict -> {
           uncommitted.computeIfPresent(call.id(), (id, count) -> count == 1 ? null : count - 1);
           parts.shares().addUncommitted(kind, -bytes);
           winner.ifPresent(it -> it.release(kind));
-          if (verdict == Verdict.DONE && winner.isPresent()) {
-            state
-                .heldTask(call.id())
-                .ifPresent(it -> winner.get().award(state.awardOf(it.record())));
+          Optional<TaskRecord> awarded =
+              verdict == Verdict.DONE && worker.isPresent()
+                  ? state.heldTask(call.id()).map(TaskRow::record)
+                  : Optional.empty();
+          if (winner.isPresent()) {
+            awarded.map(state::awardOf).ifPresent(winner.get()::award);
+          } else if (program.isPresent()) {
+            awarded.ifPresent(it -> desk.started(it.id(), desk.wall()));
+            program.get().committed().accept(awarded);
+          } else {
+            unplaced.computeIfPresent(kind, (any, count) -> count == 1 ? null : count - 1);
           }
           submitted(caller, call, spec, verdict);
         });

@@ -88,9 +88,30 @@ final class TaskQueue {
 
   /** Chooses the worker of a new task. Returns empty if the task has to wait for anything. */
   Optional<WorkerAccount> choose(String id, TaskSpec spec) {
-    boolean mayStart =
-        spec.notBefore() <= desk.wall() && spec.after().isEmpty() && spec.limit().isEmpty();
-    return mayStart && hasRoom() ? waiting.choose(id, spec.requirement()) : Optional.empty();
+    return mayStart(spec) ? waiting.choose(id, spec.requirement()) : Optional.empty();
+  }
+
+  private boolean mayStart(TaskSpec spec) {
+    return spec.notBefore() <= desk.wall()
+        && spec.after().isEmpty()
+        && spec.limit().isEmpty()
+        && hasRoom();
+  }
+
+  /** Returns whether a claim may have a new task, and no other task waits for that claim. */
+  boolean isNextFor(Claim claim, TaskSpec spec) {
+    String kind = Requirement.kindOf(spec.requirement());
+    return claim.wanted().kinds().contains(kind)
+        && claim.wanted().task().isEmpty()
+        && mayStart(spec)
+        && !state.isPaused(kind)
+        && accepts(claim, Requirement.fromBytes(spec.requirement()))
+        && nextFor(claim).isEmpty();
+  }
+
+  private static boolean accepts(Claim claim, Requirement requirement) {
+    return claim.wanted().accepts(requirement)
+        && !requirement.avoided().contains(claim.worker().peer().value());
   }
 
   /**
@@ -207,8 +228,7 @@ final class TaskQueue {
           .flatMap(TaskRow::turn)
           .filter(it -> it.position().due() <= it.line().time(desk.stamp()));
     }
-    return due(it -> wanted.accepts(it) && !it.avoided().contains(name), 1).stream()
-        .min(Place.BY_RANK);
+    return due(it -> accepts(claim, it), 1).stream().min(Place.BY_RANK);
   }
 
   /** Returns the first tasks of each line that wait only for a worker. */

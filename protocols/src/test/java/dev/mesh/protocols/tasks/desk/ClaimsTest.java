@@ -21,10 +21,13 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests claims: the calls with which programs outside the mesh ask for tasks to run. */
@@ -85,6 +88,38 @@ class ClaimsTest {
     desk.call(claim(Optional.empty(), 1, 10_000));
     desk.pass(10_000);
     assertEquals(List.of(), ids());
+  }
+
+  private void receive(String id, TaskSpec spec) {
+    desk.receive(new Call.Submit(desk.nextCall(), id, TaskContent.of(spec, Bytes.EMPTY), false));
+  }
+
+  private List<String> claimedByOneEntry() {
+    desk.entriesPerTurn = 1;
+    desk.turn();
+    desk.entriesPerTurn = Integer.MAX_VALUE;
+    return desk.claimed().stream().map(AwardedTask::id).toList();
+  }
+
+  @Test
+  void aWaitingClaimGetsNewTasksWithTheirSubmission() {
+    desk.call(claim(Optional.empty(), 2, 10_000));
+    Stream.of("t1", "t1", "t2", "t3").forEach(id -> receive(id, DeskFixture.spec().build()));
+    assertEquals(List.of("t1"), claimedByOneEntry()); // the repeated one has taken the second place
+    assertEquals(Phase.QUEUED, desk.view("t2").phase());
+    desk.call(claim(Optional.empty(), 5, 0));
+    desk.call(claim(Optional.empty(), 2, 10_000));
+    Stream.of("t4", "t5", "t6").forEach(id -> receive(id, DeskFixture.spec().build()));
+    assertEquals(List.of("t4", "t5"), claimedByOneEntry());
+  }
+
+  @Test
+  void aNewTaskDoesNotPassAnUncommittedOne() {
+    receive("first", DeskFixture.spec().build());
+    desk.receive(claim(Optional.empty(), 1, 10_000));
+    receive("second", DeskFixture.spec().build());
+    desk.turn();
+    assertEquals(List.of("first"), desk.claimed().stream().map(AwardedTask::id).toList());
   }
 
   @Test

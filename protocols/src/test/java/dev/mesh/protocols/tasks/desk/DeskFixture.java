@@ -344,7 +344,7 @@ final class DeskFixture {
     turn();
   }
 
-  private void turn() {
+  void turn() {
     answers = new ArrayList<>();
     orders = new HashMap<>();
     largestEntry = 0;

@@ -63,14 +63,18 @@ final class Programs {
     sessions.values().removeIf(it -> it.peer == peer);
   }
 
-  /** Makes a claim at each ledger that has tasks for programs, unless one is waiting there. */
+  /**
+   * Keeps a claim at each ledger with tasks for programs. Some wait for a task that is yet to come.
+   */
   void tick() {
     sessions.values().removeIf(it -> !it.isClaiming && it.runs == 0);
     if (world.hasFaults() && world.chance(Feature.PROGRAMS, 4)) {
       absentUntil = world.now() + 7_000;
     }
     for (ModelTask task : world.model.open) {
-      if (task.kind.equals(Plan.OUTSIDE) && !task.isHeld && world.now() >= absentUntil) {
+      if (task.kind.equals(Plan.OUTSIDE)
+          && (!task.isHeld || opened % 2 == 0)
+          && world.now() >= absentUntil) {
         SimulatedLedger ledger = world.ledgerOf(task.id);
         if (sessions.values().stream().noneMatch(it -> it.isClaiming && it.ledger == ledger)) {
           claim(ledger, task.id);

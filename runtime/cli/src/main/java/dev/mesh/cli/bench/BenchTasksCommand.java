@@ -10,6 +10,8 @@ import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Workflows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -33,6 +35,8 @@ public final class BenchTasksCommand implements Callable<Integer> {
   private static final int PEERS = 3;
   private static final int MAX_PEERS = 32;
   private static final int RUNS = 5;
+  private static final Kind<byte[], byte[]> OUTSIDE =
+      Kind.of("outside", byte[].class, byte[].class);
 
   /**
    * The number of task slots of each peer. One peer can run all tasks of a {@link FailoverRun}, so
@@ -86,11 +90,21 @@ public final class BenchTasksCommand implements Callable<Integer> {
   @Option(names = "--http", description = HttpRun.OPTION)
   private boolean http;
 
+  @Option(
+      names = "--remote",
+      description =
+          "Like --http, but the handler runs outside the mesh, in this process. It may have --steps.")
+  private boolean remote;
+
   @Option(names = "--secure", description = "Use mutual TLS between the peers, and for HTTP.")
   private boolean secure;
 
   @Override
   public Integer call() {
+    if (remote && (isSpread() || failover)) {
+      throw CliException.wrongUsage(
+          "--remote does not support --peers, --ledgers and --failover; leave them out");
+    }
     if (isSpread() && (http || failover)) {
       throw CliException.wrongUsage(
           "%s does not support --peers and --ledgers; leave them out"
@@ -127,16 +141,25 @@ public final class BenchTasksCommand implements Callable<Integer> {
     checkRange(spec, "--steps", steps, 0, Steps.MAX);
     checkRange(spec, "--peers", peers.orElse(PEERS), PEERS, MAX_PEERS);
     checkRange(spec, "--ledgers", ledgers.orElse(1), 1, LedgerId.MAX_COUNT);
-    if (http && steps > 0) {
+    if (http && !remote && steps > 0) {
       throw CliException.wrongUsage(
           "--http runs echo tasks, which have no steps; leave out --http or --steps " + steps);
     }
     String durability = "task and result each on disk at a majority of " + BenchMesh.REPLICAS;
-    BenchReport report = new BenchReport(Console.of(spec), "tasks", http, options, durability);
-    if (http) {
+    BenchReport report =
+        new BenchReport(
+            Console.of(spec),
+            remote ? "tasks-remote" : "tasks",
+            http || remote,
+            options,
+            durability);
+    if (http || remote) {
       return new HttpRun(report, secure)
           .measure(
-              client -> new HttpScripts.Tasks(client, options.payload, HttpScripts.WAIT),
+              remote ? this::handleOutside : none -> {},
+              client ->
+                  new HttpScripts.Tasks(
+                      remote ? OUTSIDE.name() : "echo", client, options.payload, HttpScripts.WAIT),
               report::print);
     }
     String settings =
@@ -155,6 +178,17 @@ public final class BenchTasksCommand implements Callable<Integer> {
       report.print(outcome);
       return outcome.exitCode();
     }
+  }
+
+  private void handleOutside(Workflows worker) {
+    worker.handle(
+        OUTSIDE,
+        (payload, task) -> {
+          for (int step = 0; step < steps; step++) {
+            task.step("nothing", () -> {});
+          }
+          return payload;
+        });
   }
 
   private int measure(LocalMesh mesh) {

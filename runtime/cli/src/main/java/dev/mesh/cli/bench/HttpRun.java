@@ -7,6 +7,10 @@ import dev.mesh.cli.bench.load.SteadyRun.Outcome;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.client.MeshClient;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.worker.RemoteWorkflows;
+import dev.mesh.client.worker.WorkerOptions;
+import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -43,10 +47,20 @@ final class HttpRun {
    * @param print prints the outcome
    */
   int measure(IntFunction<HttpScript> scripts, Consumer<Outcome> print) {
+    return measure(worker -> {}, scripts, print);
+  }
+
+  /** Runs the benchmark with handlers in this process, outside the mesh. */
+  int measure(
+      Consumer<Workflows> handlers, IntFunction<HttpScript> scripts, Consumer<Outcome> print) {
     BenchMesh.Peers peers = new BenchMesh.Peers(BenchMesh.REPLICAS, "");
     try (LocalMesh mesh = BenchMesh.prepare(LocalMesh.upCommand(), peers, secure, "")) {
       mesh.startAll(BenchMesh.READY_TIMEOUT);
-      return load(mesh, scripts, print);
+      RemoteMesh remote = new RemoteMesh(new MeshClient(mesh.urls(), mesh.credentials(), DEADLINE));
+      try (Workflows worker = RemoteWorkflows.of(remote, WorkerOptions.DEFAULT)) {
+        handlers.accept(worker);
+        return load(mesh, scripts, print);
+      }
     }
   }
 

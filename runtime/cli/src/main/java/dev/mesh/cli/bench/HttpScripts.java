@@ -19,13 +19,15 @@ final class HttpScripts {
 
   /** Submits {@code echo} tasks, and checks that each one completes with its own payload. */
   static final class Tasks implements HttpScript {
+    private final String kind;
     private final String target;
     private final int client;
     private final String padding;
     private long sent;
     private String payload = "";
 
-    Tasks(int client, int payloadBytes, Duration wait) {
+    Tasks(String kind, int client, int payloadBytes, Duration wait) {
+      this.kind = kind;
       this.target = "/v1/tasks?wait=" + wait.toSeconds() + "s";
       this.client = client;
       this.padding = "x".repeat(payloadBytes);
@@ -34,7 +36,7 @@ final class HttpScripts {
     @Override
     public Request next() {
       payload = (client + "-" + sent++ + padding).substring(0, padding.length());
-      String task = "{\"kind\":\"echo\",\"payload\":\"" + payload + "\"}";
+      String task = "{\"kind\":\"" + kind + "\",\"payload\":\"" + payload + "\"}";
       return new Request(HttpMethod.POST, target, task, 200);
     }
 

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(30)
 class HttpLoadTest {
   private static HttpScript tasks(int client) {
-    return new HttpScripts.Tasks(client, 16, Duration.ofSeconds(5));
+    return new HttpScripts.Tasks("echo", client, 16, Duration.ofSeconds(5));
   }
 
   private static HttpLoad load(List<HttpScript> scripts, FakePeer... peers) {

@@ -40,6 +40,7 @@ final class Claims {
   private final Slots slots;
   private final Sessions sessions;
   private final Strays strays;
+  private final Reports reports;
   private final Executor pool;
   private final Map<String, TaskHandler> handlers = new ConcurrentHashMap<>();
   private final Thread thread = new Thread(this::run, "mesh-worker-claims");
@@ -70,6 +71,7 @@ final class Claims {
     this.slots = slots;
     this.sessions = sessions;
     this.strays = new Strays(new RemoteMesh(client), sessions, slots);
+    this.reports = new Reports(client, pool);
     this.pool = pool;
     thread.setDaemon(false);
   }
@@ -162,7 +164,10 @@ final class Claims {
       }
     }
     try {
-      return waitingClient.postOnce(WORK, request(session, Optional.empty(), room, WAIT));
+      return waitingClient.postOnce(
+          WORK,
+          Map.of(Claiming.SESSION_HEADER, Claiming.KEPT),
+          request(session, Optional.empty(), room, WAIT));
     } finally {
       synchronized (this) {
         isAsking = false;
@@ -205,7 +210,7 @@ final class Claims {
     for (JsonNode json : tasks) {
       Claiming.Run claimed = Reply.of(json, Claiming.Run.class).value();
       RunInput task = input(claimed);
-      RemoteRun run = new RemoteRun(task, claimed.notes(), session, client, slots, pool);
+      RemoteRun run = new RemoteRun(task, claimed.notes(), session, client, reports, slots, pool);
       slots.add(run);
       if (!session.isAlive()) {
         run.stop();

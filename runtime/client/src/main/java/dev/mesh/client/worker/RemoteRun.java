@@ -43,13 +43,14 @@ final class RemoteRun implements RunHost {
   /** How long a request is repeated at most. After that, the worker gives the task back. */
   private static final long RETRY_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** The largest result that may go with a claim. */
+  /** The largest report that may share a request with others. */
   private static final int MAX_CARRIED_BYTES = 8 * 1024;
 
   private final RunInput task;
   private final boolean takesNotes;
   private final RemoteSession session;
   private final MeshClient client;
+  private final Reports reports;
   private final Slots slots;
   private final Executor pool;
   private final HandlerRun handlerRun;
@@ -75,12 +76,14 @@ final class RemoteRun implements RunHost {
       boolean takesNotes,
       RemoteSession session,
       MeshClient client,
+      Reports reports,
       Slots slots,
       Executor pool) {
     this.task = task;
     this.takesNotes = takesNotes;
     this.session = session;
     this.client = client;
+    this.reports = reports;
     this.slots = slots;
     this.pool = pool;
     this.handlerRun = new HandlerRun(task, this);
@@ -157,15 +160,18 @@ final class RemoteRun implements RunHost {
   }
 
   private Optional<Slots.Result> carriable(RunOutput report) {
-    int bytes =
-        report.output().length() + report.requests().stream().mapToInt(StepRequest::bytes).sum();
-    if (report.outcome() == Outcome.STEP || bytes > MAX_CARRIED_BYTES) {
+    if (report.outcome() == Outcome.STEP || !isSmall(report.output(), report.requests())) {
       return Optional.empty();
     }
     return Optional.of(new Slots.Result(this, report));
   }
 
-  /** Sends the end of the run in a request of its own. */
+  private static boolean isSmall(Bytes output, List<StepRequest> requests) {
+    return output.length() + requests.stream().mapToInt(StepRequest::bytes).sum()
+        <= MAX_CARRIED_BYTES;
+  }
+
+  /** Sends the end of the run, without a claim. */
   void deliver(RunOutput report) {
     try {
       if (report.outcome() != Outcome.STEP) {
@@ -199,7 +205,11 @@ final class RemoteRun implements RunHost {
 
   private void sendResult(RunOutput report) throws InterruptedException {
     try {
-      post("result", RunReport.of(token(), report));
+      RunReport end = RunReport.of(token(), report);
+      if (!isSmall(report.output(), report.requests())
+          || !reports.tryWithOthers(new Claiming.Result(id(), end))) {
+        post("result", end);
+      }
     } catch (ClientException | InvalidTaskException e) {
       if (!isInvalid(e)) {
         throw e;
@@ -286,7 +296,11 @@ final class RemoteRun implements RunHost {
   @Override
   public void store(List<StepRequest> requests) throws InterruptedException {
     try {
-      post("steps", NewSteps.of(token(), requests));
+      NewSteps steps = NewSteps.of(token(), requests);
+      if (!isSmall(Bytes.EMPTY, requests)
+          || !reports.tryWithOthers(new Claiming.Running(id(), steps))) {
+        post("steps", steps);
+      }
     } catch (ClientException | InvalidTaskException e) {
       throw stopAfter(e);
     }

@@ -29,7 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   // Claims gets the tasks, Slots counts them, and Sessions holds them. RemoteRun sends steps and
-  // results. Supervisor stops the runs that are no longer wanted.
+  // results, mostly through Reports. Supervisor stops the runs that are no longer wanted.
 
   /** After this time without an answer, a request goes to the next peer. */
   static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);

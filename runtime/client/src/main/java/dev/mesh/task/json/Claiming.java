@@ -13,6 +13,11 @@ import java.util.Set;
 /** What an outside worker asks for, and what it gets. {@link RunReport} has what it reports. */
 public final class Claiming {
 
+  /** With the value {@link #KEPT}, a claim need not renew its session. Peers of 0.3 ignore this. */
+  public static final String SESSION_HEADER = "Mesh-Session";
+
+  public static final String KEPT = "kept";
+
   private Claiming() {}
 
   /** A {@link TaskClaims.Claim}, with the results of earlier tasks. */
@@ -31,6 +36,14 @@ public final class Claiming {
   /** The end of a run that goes with a claim. */
   @Wire.Described(as = "a result", like = "{\"id\":\"t1\",\"token\":17,\"result\":\"done\"}")
   public record Result(@Wire.Required("\"t1\"") String id, @Wire.Flat RunReport report) {}
+
+  /** The new steps of a run that goes on. */
+  @Wire.Described(as = "a report of steps", like = "{\"id\":\"t1\",\"token\":17,\"steps\":[]}")
+  public record Running(@Wire.Required("\"t1\"") String id, @Wire.Flat NewSteps steps) {}
+
+  /** The reports of several runs. */
+  @Wire.Sparse
+  public record Reports(List<Running> running, List<Result> results) {}
 
   /** A claimed task, with the beginning of its history and the outcomes of its predecessors. */
   @Wire.Sparse

@@ -22,6 +22,10 @@ public interface StepClaims extends TaskClaims {
    */
   CompletionStage<List<Run>> claimRuns(Claim claim, Optional<CompletionStage<?>> abandoned);
 
+  /** Asks like {@link #claimRuns}, for a program that keeps the claim's session alive by itself. */
+  CompletionStage<List<Run>> claimRunsUnderKeptSession(
+      Claim claim, Optional<CompletionStage<?>> abandoned);
+
   /**
    * Records the end of a run, or only its requests. Fails with {@code CONFLICT} if the run is over,
    * and with {@code INVALID} if a name or a size breaks the rules of histories.

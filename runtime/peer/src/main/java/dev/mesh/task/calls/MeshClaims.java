@@ -101,6 +101,30 @@ final class MeshClaims implements StepClaims {
         .exceptionallyCompose(MeshClaims::translate);
   }
 
+  @Override
+  public CompletionStage<List<Run>> claimRunsUnderKeptSession(
+      Claim claim, Optional<CompletionStage<?>> gone) {
+    if (claim.session().isEmpty() || ledgers.refusal().isPresent()) {
+      return claimRuns(claim, gone);
+    }
+    // The renewal only shows whether the session lives, so the search need not wait for it.
+    String session = claim.session().get();
+    CompletionStage<Void> renewed = renewSession(session);
+    ClaimSearch search = new ClaimSearch(ledgers, claim, session);
+    CompletionStage<List<Run>> found = run(search, session, gone);
+    return renewed
+        .exceptionallyCompose(
+            failure -> {
+              search.abandon();
+              return found
+                  .thenCompose(tasks -> giveBack(search, tasks))
+                  .thenCompose(none -> CompletableFuture.failedStage(failure));
+            })
+        .thenCompose(alive -> found)
+        .thenCompose(tasks -> unlessGone(search, tasks, gone))
+        .exceptionallyCompose(MeshClaims::translate);
+  }
+
   /**
    * Keeps a new session alive while the claim waits. If the claim gets tasks, the claiming program
    * takes over the session; otherwise the session is closed.
@@ -125,19 +149,32 @@ final class MeshClaims implements StepClaims {
   private CompletionStage<List<Run>> claimUnder(
       String session, Claim claim, Optional<CompletionStage<?>> gone) {
     ClaimSearch search = new ClaimSearch(ledgers, claim, session);
-    CompletionStage<List<AwardedTask>> found = search.run();
-    gone.ifPresent(it -> it.thenRun(search::abandon));
-    return found
-        .thenApply(tasks -> tasks.stream().map(it -> runOf(it, session)).toList())
+    return run(search, session, gone)
         .thenCompose(
             tasks ->
                 renewSession(session)
                     .<List<Run>>handle((renewed, failure) -> hasEnded(failure) ? List.of() : tasks))
-        .thenCompose(
-            tasks ->
-                !tasks.isEmpty() && gone.filter(it -> it.toCompletableFuture().isDone()).isPresent()
-                    ? search.giveBack().thenApply(answer -> List.of())
-                    : CompletableFuture.completedStage(tasks));
+        .thenCompose(tasks -> unlessGone(search, tasks, gone));
+  }
+
+  private CompletionStage<List<Run>> run(
+      ClaimSearch search, String session, Optional<CompletionStage<?>> gone) {
+    CompletionStage<List<AwardedTask>> found = search.run();
+    gone.ifPresent(it -> it.thenRun(search::abandon));
+    return found.thenApply(tasks -> tasks.stream().map(it -> runOf(it, session)).toList());
+  }
+
+  private static CompletionStage<List<Run>> unlessGone(
+      ClaimSearch search, List<Run> tasks, Optional<CompletionStage<?>> gone) {
+    return gone.filter(it -> it.toCompletableFuture().isDone()).isPresent()
+        ? giveBack(search, tasks)
+        : CompletableFuture.completedStage(tasks);
+  }
+
+  private static CompletionStage<List<Run>> giveBack(ClaimSearch search, List<Run> tasks) {
+    return tasks.isEmpty()
+        ? CompletableFuture.completedStage(tasks)
+        : search.giveBack().thenApply(answer -> List.of());
   }
 
   private Run runOf(AwardedTask award, String session) {

@@ -1,0 +1,142 @@
+package dev.mesh.client.worker;
+
+import dev.mesh.client.MeshClient;
+import dev.mesh.task.json.Claiming;
+import dev.mesh.wire.Wire;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Sends the steps and the results of a worker's runs together: what comes during one request goes
+ * with the next. Thread-safe.
+ *
+ * <p>This only saves requests. After any failure, each run repeats its report by itself, and so
+ * gets its own answer.
+ */
+final class Reports {
+  private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
+  private static final int MAX_BATCH = 100;
+
+  /**
+   * How long a report waits for an earlier request, which may concern a ledger without a leader.
+   */
+  private static final long PATIENCE_MILLIS = 20;
+
+  /** How long the runs report singly after a failure. Peers of 0.3 refuse every such request. */
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final class Report {
+    final Record content;
+    final CountDownLatch answered = new CountDownLatch(1);
+    volatile boolean isRecorded;
+
+    Report(Record content) {
+      this.content = content;
+    }
+  }
+
+  private final MeshClient client;
+  private final Executor pool;
+
+  // Guarded by this object.
+  private final List<Report> waiting = new ArrayList<>();
+  private int senders;
+  private long pausedUntil = System.nanoTime();
+
+  Reports(MeshClient client, Executor pool) {
+    this.client = client;
+    this.pool = pool;
+  }
+
+  /**
+   * Returns whether the mesh has recorded a report. If not, the report may still have taken effect.
+   *
+   * @param content a {@link Claiming.Running} or a {@link Claiming.Result}
+   */
+  boolean tryWithOthers(Record content) throws InterruptedException {
+    Report report = new Report(content);
+    try {
+      if (!add(report)) {
+        return false;
+      }
+      if (!report.answered.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+        hurry(report);
+      }
+      report.answered.await(); // the request has a time-out
+      return report.isRecorded;
+    } catch (RejectedExecutionException closed) {
+      return false;
+    } finally {
+      if (report.answered.getCount() > 0) {
+        remove(report);
+      }
+    }
+  }
+
+  private synchronized boolean add(Report report) {
+    if (System.nanoTime() - pausedUntil < 0) {
+      return false;
+    }
+    waiting.add(report);
+    if (senders == 0) {
+      startSender();
+    }
+    return true;
+  }
+
+  private synchronized void remove(Report report) {
+    waiting.remove(report);
+  }
+
+  /** Starts a further sender for a report that still waits. */
+  private synchronized void hurry(Report report) {
+    if (waiting.contains(report)) {
+      startSender();
+    }
+  }
+
+  private void startSender() {
+    pool.execute(this::sendAll);
+    senders++;
+  }
+
+  private void sendAll() {
+    for (List<Report> batch = take(); !batch.isEmpty(); batch = take()) {
+      try {
+        client.postOnce(
+            "/v1/work/reports",
+            Wire.write(
+                new Claiming.Reports(
+                    only(Claiming.Running.class, batch), only(Claiming.Result.class, batch))));
+        batch.forEach(it -> it.isRecorded = true);
+      } catch (RuntimeException e) {
+        LOG.log(Level.DEBUG, "the runs report singly for a moment: {0}", e.getMessage());
+        pause();
+      } finally {
+        batch.forEach(it -> it.answered.countDown());
+      }
+    }
+  }
+
+  /** Returns the oldest reports. If there are none, the sender ends. */
+  private synchronized List<Report> take() {
+    List<Report> oldest = waiting.subList(0, Math.min(waiting.size(), MAX_BATCH));
+    List<Report> batch = List.copyOf(oldest);
+    oldest.clear();
+    senders -= batch.isEmpty() ? 1 : 0;
+    return batch;
+  }
+
+  private synchronized void pause() {
+    pausedUntil = System.nanoTime() + PAUSE_NANOS;
+  }
+
+  private static <T> List<T> only(Class<T> type, List<Report> batch) {
+    return batch.stream().map(it -> it.content).filter(type::isInstance).map(type::cast).toList();
+  }
+}
