@@ -12,9 +12,11 @@ import dev.mesh.client.lock.RemoteLease;
 import dev.mesh.client.lock.RemoteLock;
 import dev.mesh.client.worker.RemoteWorker;
 import dev.mesh.client.worker.WorkerOptions;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
@@ -24,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -291,7 +294,40 @@ abstract class WorkerCases extends RemoteFixture {
           });
       ids.forEach(id -> mesh.result(id, Duration.ofSeconds(5)));
       assertEquals(0, proxy.requests.stream().filter(it -> it.contains("/result ")).count());
-      assertEquals(10, proxy.requests.stream().filter(it -> it.contains("/steps ")).count());
+      assertEquals(10, proxy.requests.stream().filter(it -> it.contains("/reports ")).count());
+      workers.get(0).close();
+    }
+  }
+
+  @Test
+  void runsShareTheirRequestsAndSurviveALostAnswer() throws Exception {
+    int tasks = 150;
+    AtomicInteger worked = new AtomicInteger();
+    AtomicInteger answered = new AtomicInteger();
+    CountDownLatch started = new CountDownLatch(tasks);
+    List<String> ids =
+        IntStream.range(0, tasks).mapToObj(i -> mesh.submit(Task.of("together"))).toList();
+    try (Proxy proxy = new Proxy(url())) {
+      proxy.loses = answer -> answer.strip().equals("{}") && answered.incrementAndGet() == 5;
+      worker(
+          RemoteMesh.at(proxy.url()),
+          WorkerOptions.DEFAULT.concurrency(tasks),
+          "together",
+          steps -> {
+            started.countDown();
+            started.await();
+            for (String name : List.of("a", "b", "c")) {
+              steps.step(name, Integer.class, worked::incrementAndGet);
+            }
+            return completedStage(Bytes.utf8(steps.id()).toArray());
+          });
+      for (String id : ids) {
+        TaskResult result = mesh.result(id, Duration.ofMinutes(1));
+        assertEquals(List.of(id, 1), List.of(result.value().asUtf8(), result.attempt()));
+      }
+      assertEquals(3 * tasks, worked.get());
+      assertTrue(
+          proxy.requests.stream().anyMatch(it -> it.matches("/v1/work/reports (.*\"id\":){2}.*")));
       workers.get(0).close();
     }
   }
