@@ -142,7 +142,8 @@ public final class Mesh implements Extension, LockFactory, AutoCloseable {
    * start.
    */
   public Workflows workflows() {
-    return new PeerDoor(tasks, this::close).workflows();
+    return new PeerDoor(tasks, this::close, () -> system.whenTerminated().isCompleted())
+        .workflows();
   }
 
   private String waitReason() {

@@ -4,6 +4,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.libraries.Libraries;
+import dev.mesh.persistence.store.OpenStores;
+import dev.mesh.persistence.store.StoreException;
 import dev.mesh.security.MutualTls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -38,6 +41,8 @@ public final class MeshBuilder {
           "on");
 
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
+
+  private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
 
   private Config own = ConfigFactory.empty();
 
@@ -101,7 +106,7 @@ public final class MeshBuilder {
     ActorSystem<?> system =
         ActorSystem.create(Behaviors.empty(), "mesh", complete(withPort, loader));
     try {
-      Mesh mesh = Mesh.get(system).owningSystem();
+      Mesh mesh = onlyPeerOfItsFolder(system).owningSystem();
       if (isAlone) {
         awaitReady(mesh);
       }
@@ -110,6 +115,17 @@ public final class MeshBuilder {
       stop(system);
       throw e;
     }
+  }
+
+  /** The lock of a data folder keeps out only other processes. */
+  private static synchronized Mesh onlyPeerOfItsFolder(ActorSystem<?> system) {
+    String folder = system.settings().config().getString("mesh.data-dir");
+    if (OpenStores.isOpen(Path.of(folder))) {
+      throw new StoreException(
+          "data folder %s is in use by another peer of this JVM; close that one, or give this peer a folder of its own"
+              .formatted(folder));
+    }
+    return Mesh.get(system);
   }
 
   private static void awaitReady(Mesh mesh) {
@@ -144,8 +160,15 @@ public final class MeshBuilder {
   @API(status = API.Status.INTERNAL)
   public static void stop(ActorSystem<?> system) {
     if (!system.whenTerminated().isCompleted()) {
-      CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.unknownReason());
-      system.getWhenTerminated().toCompletableFuture().join();
+      // An actor that has thrown a fatal error may never stop, and its system then never ends.
+      CompletableFuture<Done> ended = system.getWhenTerminated().toCompletableFuture().copy();
+      CoordinatedShutdown.get(system)
+          .runAll(CoordinatedShutdown.unknownReason())
+          .whenComplete(
+              (done, failure) ->
+                  ended.completeOnTimeout(
+                      Done.done(), END_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+      ended.join();
     }
   }
 }

@@ -7,11 +7,17 @@ import dev.mesh.workflow.Door;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 
 /** The calls of {@link Mesh#workflows}. */
-record PeerDoor(Tasks tasks, Runnable closing) implements Door {
+record PeerDoor(Tasks tasks, Runnable closing, BooleanSupplier hasEnded) implements Door {
   @Override
   public void handle(KindHandler<?, ?> handler) {
+    if (hasEnded.getAsBoolean()) {
+      throw new IllegalStateException(
+          "this peer has ended, and cannot handle '%s'; start another one"
+              .formatted(handler.kind()));
+    }
     tasks.handle(handler.kind().name(), handler);
   }
 

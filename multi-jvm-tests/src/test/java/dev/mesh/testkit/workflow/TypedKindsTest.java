@@ -1,5 +1,6 @@
 package dev.mesh.testkit.workflow;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -49,6 +50,49 @@ class TypedKindsTest extends KitFixture {
     assertEquals(Optional.of(1), task.state(Integer.class));
     task.signal(PAID, 2);
     assertEquals("1 Optional[2] Optional.empty", workflows.task(PLAIN, "t").result());
+  }
+
+  @Test
+  void aStringMayComeWithoutQuotes() {
+    Signal<String> town = Signal.of("town", String.class);
+    Kind<String, String> both = Kind.of("both", String.class, String.class);
+    workflows.handle(both, (text, steps) -> text + "|" + steps.signal(town));
+    for (String text :
+        List.of("Ada", "", "19.90", "{\"a\":1}", "\"Ada\" said", "\"a\" or \"b\"", "\"")) {
+      String id = kit.submit(Task.of("both").payload(text.getBytes(UTF_8)));
+      kit.signal(id, "town", text.getBytes(UTF_8));
+      assertEquals(text + "|" + text, workflows.task(both, id).result());
+      TaskHandle<String> typed = workflows.start(both.task(text));
+      typed.signal(town, text);
+      assertEquals(text + "|" + text, typed.result());
+    }
+  }
+
+  @Test
+  void refusesWhatWouldBeChangedInSilence() {
+    Kind<byte[], byte[]> bytes = Kind.of("bytes", byte[].class, byte[].class);
+    assertThrows(IllegalArgumentException.class, () -> bytes.task(null));
+    workflows.handle(bytes, (any, steps) -> null);
+    workflows.start(bytes.task(new byte[0]).id("b"));
+    assertContains("null as a byte[]", error("b"));
+
+    workflows.handle(PLAIN, (none, steps) -> steps.run(PLAIN.task(null).id("mine")));
+    TaskHandle<String> task = start();
+    assertThrows(IllegalArgumentException.class, () -> task.signal(PAID, null));
+    assertContains("a child cannot have the id 'mine'", error("t"));
+  }
+
+  @Test
+  void theIdOfARepeatedChildIsThatOfTheLatest() {
+    Kind<Void, Void> child = Kind.of("child", Void.class, Void.class);
+    workflows.handle(
+        PLAIN,
+        (none, steps) ->
+            Stream.generate(() -> steps.start("c", child.task(null)))
+                .limit(3)
+                .map(any -> steps.childId("c"))
+                .collect(Collectors.joining(" ")));
+    assertEquals("t:c t:c.2 t:c.3", start().result());
   }
 
   @Test

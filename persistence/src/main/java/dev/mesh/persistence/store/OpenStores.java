@@ -98,6 +98,13 @@ public final class OpenStores {
     }
   }
 
+  /** Returns whether anything in this process has a lease of the store in {@code folder}. */
+  public static boolean isOpen(Path folder) {
+    synchronized (OPEN) {
+      return OPEN.containsKey(folder.toAbsolutePath().normalize());
+    }
+  }
+
   private static void release(Path folder) {
     Shared shared = OPEN.get(folder);
     shared.users--;

@@ -64,6 +64,13 @@ public final class StoreExtension implements Extension {
         throw new StoreException(
             "mesh.data-dir is not set; name the folder in which this peer keeps its data");
       }
+      if (OpenStores.isOpen(Path.of(folder))) {
+        system
+            .log()
+            .warning(
+                "Another actor system of this JVM uses the data folder {}. Unless that one is ending, the two will damage it; give each its own mesh.data-dir",
+                folder);
+      }
       OpenStores.Lease lease = OpenStores.acquire(Path.of(folder), StoreSettings.of(config));
       try {
         system.registerOnTermination(lease::close);

@@ -9,6 +9,7 @@ import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.client.worker.RemoteWorkflows;
+import dev.mesh.persistence.store.StoreException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Step;
@@ -21,6 +22,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -185,6 +188,35 @@ class WorkflowsTest {
     assertTrue(
         mesh.tasks().submit(Task.of(hangs.name())).toCompletableFuture().get().as(Integer.class)
             > 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"peer", "outside"})
+  void signalsWithStagesKeepTheirOrder(String door) {
+    Kind<Void, String> all = Kind.of("all-" + door, Void.class, String.class);
+    Signal<Integer> next = Signal.of("next", Integer.class);
+    TaskHandle<String> task = doors.get(door).start(all.task(null));
+    List<Integer> sent = IntStream.range(0, 30).boxed().toList();
+    sent.forEach(it -> task.signalAsync(next, it));
+    doors
+        .get(door)
+        .handle(
+            all,
+            (none, steps) -> {
+              List<Integer> taken = new ArrayList<>();
+              while (taken.size() < sent.size()) {
+                taken.add(steps.signal(next));
+              }
+              return taken.toString();
+            });
+    assertEquals(sent.toString(), task.result());
+  }
+
+  @Test
+  void refusesASecondPeerInTheSameFolder() {
+    Path used = Path.of(mesh.system().settings().config().getString("mesh.data-dir"));
+    String message = assertThrows(StoreException.class, () -> Mesh.start(used)).getMessage();
+    assertTrue(message.contains("in use by another peer of this JVM"), message);
   }
 
   @Test

@@ -19,9 +19,12 @@ public interface Door {
 
   /** Returns a task when it has ended. */
   default CompletionStage<TaskView> awaitEnd(String id) {
-    return await(id, longestWait())
-        .thenCompose(
-            it -> it.status().terminal() ? CompletableFuture.completedStage(it) : awaitEnd(id));
+    CompletableFuture<TaskView> turn;
+    do { // a blocking wait has ended already, and must not grow the stack
+      turn = await(id, longestWait()).toCompletableFuture();
+    } while (turn.isDone() && !turn.isCompletedExceptionally() && !turn.join().status().terminal());
+    return turn.thenCompose(
+        it -> it.status().terminal() ? CompletableFuture.completedStage(it) : awaitEnd(id));
   }
 
   /** Returns how long one of the waits of {@link #awaitEnd} takes. */

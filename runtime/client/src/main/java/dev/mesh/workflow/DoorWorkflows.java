@@ -1,6 +1,7 @@
 package dev.mesh.workflow;
 
 import dev.mesh.task.Task;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 
 /** Implements {@link Workflows} for any {@link Door}. */
@@ -23,7 +24,8 @@ record DoorWorkflows(Door door) implements Workflows {
 
   @Override
   public <R> TaskHandle<R> task(Kind<?, R> kind, String id) {
-    return new TaskHandle<>(door, kind, Task.checkId(id));
+    return new TaskHandle<>(
+        door, kind, Task.checkId(Objects.requireNonNull(id, "the task's id is null")));
   }
 
   @Override

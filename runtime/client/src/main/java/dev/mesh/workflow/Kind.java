@@ -58,7 +58,10 @@ public final class Kind<P, R> {
   /** Returns a kind with generic types, such as a list of records. */
   public static <P, R> Kind<P, R> of(
       String name, TypeReference<P> payload, TypeReference<R> result) {
-    Task policy = Task.of(name).retries(RETRIES).backoff(FIRST_PAUSE, LONGEST_PAUSE);
+    Task policy =
+        Task.of(Objects.requireNonNull(name, "the kind's name is null"))
+            .retries(RETRIES)
+            .backoff(FIRST_PAUSE, LONGEST_PAUSE);
     return new Kind<>(payload, result, policy, CONCURRENCY);
   }
 
@@ -93,7 +96,8 @@ public final class Kind<P, R> {
 
   /** Returns a task of this kind with a random id. */
   public TypedTask<R> task(P payload) {
-    return new TypedTask<>(this, Task.of(name()).payload(Values.write(payload)));
+    return new TypedTask<>(
+        this, Task.of(name()).payload(Values.write(payload, payloadType.getType())), false);
   }
 
   public String name() {

@@ -28,10 +28,14 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
     Run run = (Run) task;
     run.follow(kind);
     Type type = kind.payloadType.getType();
-    P payload = Values.isJson(type) ? run.payloadAs(type) : Values.read(run.payload(), type);
+    byte[] bytes = run.payload();
+    P payload =
+        Values.isJson(type) && !Values.isPlainText(bytes, type)
+            ? run.payloadAs(type)
+            : Values.read(bytes, type);
     R result = handler.run(payload, run);
     try {
-      return CompletableFuture.completedStage(Values.write(result));
+      return CompletableFuture.completedStage(Values.write(result, kind.resultType.getType()));
     } catch (IllegalArgumentException e) {
       throw new PermanentFailure("the handler has returned, but the mesh " + e.getMessage());
     }

@@ -10,7 +10,7 @@ public final class Signal<T> {
   private final String name;
 
   private Signal(String name, TypeReference<T> type) {
-    this.name = Task.checkStep(name);
+    this.name = Task.checkStep(Objects.requireNonNull(name, "the signal's name is null"));
     this.type = Objects.requireNonNull(type);
   }
 
@@ -26,6 +26,15 @@ public final class Signal<T> {
   /** Returns a signal with a generic type, such as a list of records. */
   public static <T> Signal<T> of(String name, TypeReference<T> type) {
     return new Signal<>(name, type);
+  }
+
+  byte[] write(T value) {
+    if (value == null && type.getType() != Void.class) {
+      throw new IllegalArgumentException(
+          "the value of signal '%s' is null; send a value, or give the signal the type Void"
+              .formatted(name));
+    }
+    return Values.write(value, type.getType());
   }
 
   public String name() {

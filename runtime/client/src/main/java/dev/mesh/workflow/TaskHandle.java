@@ -8,6 +8,9 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import java.lang.reflect.Type;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
@@ -20,6 +23,8 @@ import java.util.concurrent.TimeoutException;
  * Thread-safe.
  */
 public final class TaskHandle<R> {
+  private static final Duration LONGEST_TIMEOUT = Duration.ofDays(100 * 365);
+
   private final Door door;
   private final Kind<?, R> kind;
   private final String id;
@@ -35,7 +40,7 @@ public final class TaskHandle<R> {
   }
 
   /**
-   * Waits for the result.
+   * Waits for the result. That of a clean-up which has ended with the cancel is null.
    *
    * @throws TasksException with {@code NOT_COMPLETED} if the task fails, expires or is cancelled
    */
@@ -45,15 +50,17 @@ public final class TaskHandle<R> {
 
   /** Waits like {@link #result()}, for at most {@code timeout}. */
   public R result(Duration timeout) throws TimeoutException {
-    TaskView task = join(door.blocking().await(id, timeout.isNegative() ? Duration.ZERO : timeout));
+    Duration wait = Collections.min(List.of(timeout, LONGEST_TIMEOUT));
+    TaskView task = join(door.blocking().await(id, wait.isNegative() ? Duration.ZERO : wait));
     if (!task.status().terminal()) {
       throw new TimeoutException(
-          "task '%s' is still %s after %s%s; wait again, or cancel it"
+          "task '%s' is still %s after %s%s%s; wait again, or cancel it"
               .formatted(
                   id,
                   task.status().text(),
                   timeout,
-                  task.why().map(" (%s)"::formatted).orElse("")));
+                  task.why().map(" (%s)"::formatted).orElse(""),
+                  task.error().map(" (its last failure: %s)"::formatted).orElse("")));
     }
     return resultOf(task);
   }
@@ -69,7 +76,9 @@ public final class TaskHandle<R> {
           "task '%s' has ended as %s%s"
               .formatted(id, task.status().text(), task.error().map(": "::concat).orElse("")));
     }
-    return read("result", task.result().orElseThrow(), kind.resultType.getType());
+    Bytes result = task.result().orElseThrow();
+    boolean isCleanup = id.endsWith(":cleanup") && result.isEmpty();
+    return isCleanup ? null : read("result", result, kind.resultType.getType());
   }
 
   @SuppressWarnings("TypeParameterUnusedInFormals")
@@ -94,9 +103,7 @@ public final class TaskHandle<R> {
    * @param signalId 1 to 100 characters of {@code [A-Za-z0-9._-]}
    */
   public <T> void signal(Signal<T> signal, T value, String signalId) {
-    join(
-        door.blocking()
-            .signal(id, signal.name(), Task.checkSignalId(signalId), Values.write(value)));
+    join(door.blocking().signal(id, signal.name(), checked(signalId), signal.write(value)));
   }
 
   public <T> CompletionStage<Void> signalAsync(Signal<T> signal, T value) {
@@ -104,8 +111,11 @@ public final class TaskHandle<R> {
   }
 
   public <T> CompletionStage<Void> signalAsync(Signal<T> signal, T value, String signalId) {
-    return door.signal(id, signal.name(), Task.checkSignalId(signalId), Values.write(value))
-        .thenRun(() -> {});
+    return door.signal(id, signal.name(), checked(signalId), signal.write(value)).thenRun(() -> {});
+  }
+
+  private static String checked(String signalId) {
+    return Task.checkSignalId(Objects.requireNonNull(signalId, "the signal's id is null"));
   }
 
   /**

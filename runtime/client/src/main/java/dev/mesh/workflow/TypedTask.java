@@ -1,7 +1,9 @@
 package dev.mesh.workflow;
 
+import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 
 /**
@@ -12,14 +14,17 @@ public final class TypedTask<R> {
   final Kind<?, R> kind;
   private final Task task;
 
-  TypedTask(Kind<?, R> kind, Task task) {
+  private final boolean hasOwnId;
+
+  TypedTask(Kind<?, R> kind, Task task, boolean hasOwnId) {
+    this.hasOwnId = hasOwnId;
     this.kind = kind;
     this.task = task;
   }
 
   /** Sets the id. It is safe to start the same task again: the mesh runs it once. */
   public TypedTask<R> id(String id) {
-    return with(it -> it.id(id));
+    return with(it -> it.id(Objects.requireNonNull(id, "the task's id is null")));
   }
 
   /** Overrides the kind's retries for this task, but not for its steps. */
@@ -43,7 +48,17 @@ public final class TypedTask<R> {
 
   /** Sets any other field, as in {@code with(it -> it.priority(5).group("night"))}. */
   public TypedTask<R> with(UnaryOperator<Task> change) {
-    return new TypedTask<>(kind, change.apply(task));
+    Task changed = change.apply(task);
+    return new TypedTask<>(kind, changed, hasOwnId || !changed.id().equals(task.id()));
+  }
+
+  Task asChild() {
+    if (hasOwnId) {
+      throw new PermanentFailure(
+          "a child cannot have the id '%s', because its id is PARENT:NAME; leave the id out, and ask steps.childId(name)"
+              .formatted(task.id()));
+    }
+    return task;
   }
 
   /** Returns the task for the calls that take no types, such as schedules and batches. */

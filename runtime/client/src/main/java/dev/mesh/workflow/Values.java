@@ -3,6 +3,8 @@ package dev.mesh.workflow;
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.MeshJson;
 import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Objects;
 import org.apiguardian.api.API;
 
@@ -11,7 +13,15 @@ import org.apiguardian.api.API;
 public final class Values {
   private Values() {}
 
-  public static byte[] write(Object value) {
+  /**
+   * Writes a value.
+   *
+   * @throws IllegalArgumentException if it could not be read again
+   */
+  public static byte[] write(Object value, Type type) {
+    if (value == null && type == byte[].class) {
+      throw new IllegalArgumentException("cannot store null as a byte[]; use an empty array");
+    }
     return value instanceof byte[] bytes ? bytes.clone() : MeshJson.write(value);
   }
 
@@ -22,10 +32,33 @@ public final class Values {
    */
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   public static <T> T read(byte[] bytes, Type type) {
-    if (isJson(type)) {
+    if (isPlainText(bytes, type)) {
+      return (T) new String(bytes, StandardCharsets.UTF_8);
+    } else if (isJson(type)) {
       return MeshJson.read(bytes, type);
     }
     return type == byte[].class ? (T) bytes : null;
+  }
+
+  /**
+   * Returns whether a {@code String} has come without JSON's quotes, as HTTP and commands send it.
+   */
+  public static boolean isPlainText(byte[] bytes, Type type) {
+    if (type != String.class) {
+      return false;
+    }
+    String text = new String(bytes, StandardCharsets.UTF_8);
+    if (!Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8))) {
+      return false;
+    } else if (!text.startsWith("\"") && !text.equals("null")) {
+      return true;
+    }
+    try {
+      MeshJson.read(bytes, type);
+      return !text.stripTrailing().endsWith("\"") && !text.equals("null");
+    } catch (IllegalArgumentException noJson) {
+      return true;
+    }
   }
 
   public static boolean isJson(Type type) {

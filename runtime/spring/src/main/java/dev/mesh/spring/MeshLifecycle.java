@@ -13,7 +13,9 @@ import io.opentelemetry.api.OpenTelemetry;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -62,6 +64,15 @@ final class MeshLifecycle implements SmartLifecycle {
     mesh.left().thenRun(() -> hasLeft = true);
     mesh.failed().thenAccept(this::onBroken);
     mesh.mustBeReplaced().thenAccept(this::onBroken);
+    // After a fatal error, the actor system begins to terminate, but may never get to its end.
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
+            "mesh-report-broken",
+            () -> {
+              onBroken("its actor system has terminated");
+              return CompletableFuture.completedStage(Done.done());
+            });
     system.getWhenTerminated().thenRun(() -> onBroken("its actor system has terminated"));
     if (system.settings().config().getList("mesh.seeds").isEmpty()) { // others may never come
       mesh.ready().toCompletableFuture().copy().completeOnTimeout(mesh, 1, TimeUnit.MINUTES).join();
@@ -84,7 +95,7 @@ final class MeshLifecycle implements SmartLifecycle {
   }
 
   private void onBroken(Object reason) {
-    if (isRunning) {
+    if (isRunning && !whyBroken.equals(reason.toString())) {
       whyBroken = reason.toString();
       LOG.error("The peer {} cannot go on; restart the application: {}", mesh.self(), whyBroken);
       AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);

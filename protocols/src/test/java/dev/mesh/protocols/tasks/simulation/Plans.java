@@ -79,7 +79,7 @@ final class Plans {
    */
   Plan child(Plan parent, Optional<String> sibling, boolean isOneOfMany) {
     List<String> after = new ArrayList<>();
-    if (world.chance(Feature.PREDECESSORS, 30)) {
+    if (world.chance(Feature.PREDECESSORS, 45)) {
       sibling.ifPresent(after::add);
       String earlier = rootId(parent.root - 1 - draws.below(3));
       if (draws.chance(40) && world.model.find(earlier).isPresent()) {

@@ -28,14 +28,19 @@ import java.util.stream.Stream;
  * @param waits runs the waits for ends, which must not hold up the other {@code calls}
  */
 record RemoteDoor(
-    RemoteMesh mesh, Workers workers, Executor calls, Executor waits, Duration longestWait)
+    RemoteMesh mesh,
+    Workers workers,
+    Executor calls,
+    Executor waits,
+    SignalOrder signals,
+    boolean isBlocking)
     implements Door {
   private static final int CALL_THREADS = 64;
   private static final int WAIT_THREADS = 256;
   private static final int MAX_QUEUED = 100_000;
   private static final long IDLE_SECONDS = 10;
 
-  /** After this time, a wait gives its thread to the next one in the queue. */
+  /** After this time, a wait notices a close, and gives its thread to the next one in the queue. */
   private static final Duration TURN = Duration.ofSeconds(5);
 
   /** The worker of each kind. */
@@ -84,7 +89,13 @@ record RemoteDoor(
   }
 
   static RemoteDoor of(RemoteMesh mesh, WorkerOptions options) {
-    return new RemoteDoor(mesh, new Workers(options), pool(CALL_THREADS), pool(WAIT_THREADS), TURN);
+    return new RemoteDoor(
+        mesh,
+        new Workers(options),
+        pool(CALL_THREADS),
+        pool(WAIT_THREADS),
+        new SignalOrder(MAX_QUEUED),
+        false);
   }
 
   private static Executor pool(int size) {
@@ -102,7 +113,12 @@ record RemoteDoor(
 
   @Override
   public Door blocking() {
-    return new RemoteDoor(mesh, workers, Runnable::run, Runnable::run, Door.super.longestWait());
+    return new RemoteDoor(mesh, workers, Runnable::run, Runnable::run, signals, true);
+  }
+
+  @Override
+  public Duration longestWait() {
+    return TURN;
   }
 
   @Override
@@ -127,7 +143,13 @@ record RemoteDoor(
 
   @Override
   public CompletionStage<?> signal(String id, String name, String signalId, byte[] value) {
-    return call(calls, () -> mesh.queueSignal(id, name, signalId, value));
+    Supplier<CompletionStage<?>> send =
+        () -> call(calls, () -> mesh.queueSignal(id, name, signalId, value));
+    if (!isBlocking) {
+      return signals.add(id, send);
+    }
+    signals.awaitEarlier(id);
+    return send.get();
   }
 
   @Override

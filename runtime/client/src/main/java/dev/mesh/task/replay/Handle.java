@@ -30,6 +30,10 @@ record Handle<T>(StepCalls run, Awaitable awaitable, Function<Bytes, T> read)
             if (run.flow.wasSkipped(awaitable)) {
               throw new IllegalArgumentException(
                   "an earlier run could not read it, and has gone on");
+            } else if (run.rules.isPresent()
+                && shape.isPresent()
+                && Values.isPlainText(json.toArray(), type)) {
+              return Values.read(json.toArray(), type);
             }
             T value = MeshJson.read(json.toArray(), type);
             if (shape.map(run.types::hasChanged).orElse(true)) {

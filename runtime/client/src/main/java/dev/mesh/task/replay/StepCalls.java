@@ -16,6 +16,7 @@ import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
@@ -36,6 +37,9 @@ import java.util.function.Function;
  * calls come one after the other. {@link Flow} has the rules for replaying and waiting.
  */
 abstract class StepCalls implements KindHandler.Run {
+  /** Begins the key under which the uses of a repeated name are counted. */
+  private static final String AGAIN = "again ";
+
   static final String OVERLAP =
       "the handler uses its steps on two threads at once, or inside a step; use one step after the"
           + " other, or let start() run them in parallel";
@@ -135,7 +139,7 @@ abstract class StepCalls implements KindHandler.Run {
 
   private String unique(String prefix, String name) {
     if (rules.isPresent() && names.contains(prefix + name)) {
-      String uses = "again " + prefix + name;
+      String uses = AGAIN + prefix + name;
       return unique(prefix, name + "." + counts.merge(uses, 2, (last, any) -> last + 1));
     } else if (!names.add(prefix + Task.checkStep(name))) {
       throw end.refuse(
@@ -187,7 +191,9 @@ abstract class StepCalls implements KindHandler.Run {
 
   private byte[] bytesOf(Object result, Type type) {
     try {
-      return rules.isPresent() && type == byte[].class ? (byte[]) result : MeshJson.write(result);
+      return rules.isPresent() && type == byte[].class
+          ? Values.write(result, type)
+          : MeshJson.write(result);
     } catch (IllegalArgumentException e) {
       throw new StepRunner.UnusableResult("the mesh " + e.getMessage());
     }
@@ -272,9 +278,16 @@ abstract class StepCalls implements KindHandler.Run {
     }
     Awaitable next = awaitableSignal(signal.name());
     Pending<T> value = Handle.typed(this, next, signal.type().getType());
-    return signalWithin(signal.name(), next, timeout).isPresent()
-        ? Optional.ofNullable(value.get())
-        : Optional.empty();
+    if (signalWithin(signal.name(), next, timeout).isEmpty()) {
+      return Optional.empty();
+    }
+    T sent = value.get();
+    if (sent == null) {
+      throw end.refuse(
+          "the signal '%s' is null, which would pass for a time-out; send a value"
+              .formatted(signal));
+    }
+    return Optional.of(sent);
   }
 
   private Optional<byte[]> signalWithin(String name, Awaitable signal, Duration timeout) {
@@ -347,7 +360,9 @@ abstract class StepCalls implements KindHandler.Run {
   }
 
   @Override
-  public String childId(String name) {
+  public String childId(String given) {
+    Integer uses = counts.get(AGAIN + StepNames.CHILD + given);
+    String name = uses == null ? given : given + "." + uses;
     String start = StepNames.START + StepNames.CHILD + name;
     return quietCall(
         () -> {
