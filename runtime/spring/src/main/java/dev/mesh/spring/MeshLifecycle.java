@@ -13,11 +13,11 @@ import io.opentelemetry.api.OpenTelemetry;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.BootstrapSetup;
-import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +33,7 @@ final class MeshLifecycle implements SmartLifecycle {
 
   private final ConfigurableApplicationContext context;
   private final ActorSystem<?> system;
+  private final CompletableFuture<Void> guardianStopped = new CompletableFuture<>();
   final Mesh mesh;
   private volatile boolean isRunning;
   private volatile String whyBroken = "";
@@ -46,13 +47,25 @@ final class MeshLifecycle implements SmartLifecycle {
     Config config = MeshProperties.toConfig(context.getEnvironment(), context.getClassLoader());
     ActorSystemSetup setup =
         ActorSystemSetup.create(BootstrapSetup.create(config), new TracingSetup(() -> telemetry));
-    system = ActorSystem.create(Behaviors.empty(), "mesh", setup);
+    system = ActorSystem.create(guardian(), "mesh", setup);
     try {
       mesh = Mesh.get(system);
     } catch (RuntimeException e) {
       stop();
       throw e;
     }
+  }
+
+  /** The guardian stops first. After a fatal error, the actor system may never get to its end. */
+  private Behavior<Void> guardian() {
+    return Behaviors.receive(Void.class)
+        .onSignal(
+            PostStop.class,
+            stop -> {
+              guardianStopped.complete(null);
+              return Behaviors.same();
+            })
+        .build();
   }
 
   @Override
@@ -64,16 +77,9 @@ final class MeshLifecycle implements SmartLifecycle {
     mesh.left().thenRun(() -> hasLeft = true);
     mesh.failed().thenAccept(this::onBroken);
     mesh.mustBeReplaced().thenAccept(this::onBroken);
-    // After a fatal error, the actor system begins to terminate, but may never get to its end.
-    CoordinatedShutdown.get(system)
-        .addTask(
-            CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
-            "mesh-report-broken",
-            () -> {
-              onBroken("its actor system has terminated");
-              return CompletableFuture.completedStage(Done.done());
-            });
-    system.getWhenTerminated().thenRun(() -> onBroken("its actor system has terminated"));
+    guardianStopped
+        .minimalCompletionStage()
+        .thenRun(() -> onBroken("its actor system has terminated"));
     if (system.settings().config().getList("mesh.seeds").isEmpty()) { // others may never come
       mesh.ready().toCompletableFuture().copy().completeOnTimeout(mesh, 1, TimeUnit.MINUTES).join();
     }
@@ -95,7 +101,7 @@ final class MeshLifecycle implements SmartLifecycle {
   }
 
   private void onBroken(Object reason) {
-    if (isRunning && !whyBroken.equals(reason.toString())) {
+    if (isRunning) {
       whyBroken = reason.toString();
       LOG.error("The peer {} cannot go on; restart the application: {}", mesh.self(), whyBroken);
       AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);

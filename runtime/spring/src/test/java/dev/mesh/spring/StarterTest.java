@@ -233,7 +233,7 @@ class StarterTest {
   @Test
   void findsTheHandlersThatDeclareATransactionWithWrites() {
     assertEquals(
-        List.of("commits", "fails", "plain", "waits"),
+        List.of("commits", "fails", "plain", "typed", "waits"),
         Stream.of(TransactionalHandlers.class.getMethods())
             .filter(it -> Transactions.isDeclared(it, TransactionalHandlers.class))
             .map(Method::getName)
