@@ -27,10 +27,9 @@ public record Attempts(int retries, long timeoutMillis, Optional<Backoff> backof
   /** Returns the note of a kind's policy: the retries, the time-out and the two pauses, in ms. */
   public Bytes toNote() {
     Backoff pauses = backoff.orElseThrow();
-    return Bytes.utf8(
-        "%s %s %s %s"
-            .formatted(
-                retries, timeoutMillis, pauses.first().toMillis(), pauses.longest().toMillis()));
+    long first = pauses.first().toMillis();
+    long longest = pauses.longest().toMillis();
+    return Bytes.utf8(retries + " " + timeoutMillis + " " + first + " " + longest);
   }
 
   /** Reads the note of a kind's policy; empty if it is malformed. */
