@@ -1,6 +1,5 @@
 package dev.mesh.surface;
 
-
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

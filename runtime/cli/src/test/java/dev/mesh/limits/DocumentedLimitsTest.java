@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class DocumentedLimitsTest {
   private static final List<String> MODULES =
-      List.of("protocols", "runtime/client", "runtime/peer", "runtime/cli");
+      List.of("multi-jvm-tests", "protocols", "runtime/client", "runtime/peer", "runtime/cli");
 
   private final List<Row> rows = Row.readAll();
 
