@@ -1,5 +1,6 @@
 package dev.mesh;
 
+import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -39,6 +40,11 @@ record PeerDoor(Tasks tasks, Runnable closing, BooleanSupplier hasEnded) impleme
   @Override
   public CompletionStage<?> cancel(String id) {
     return tasks.cancel(id);
+  }
+
+  @Override
+  public CompletionStage<KeyStatus> key(String name) {
+    return tasks.key(name);
   }
 
   @Override

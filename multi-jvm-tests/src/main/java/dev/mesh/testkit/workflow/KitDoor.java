@@ -1,5 +1,6 @@
 package dev.mesh.testkit.workflow;
 
+import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.workflow.Door;
@@ -39,6 +40,17 @@ record KitDoor(WorkflowKit kit) implements Door {
   @Override
   public CompletionStage<?> cancel(String id) {
     return now(() -> kit.cancel(id));
+  }
+
+  @Override
+  public CompletionStage<KeyStatus> key(String name) {
+    return now(() -> kit.key(name));
+  }
+
+  @Override
+  public Door forOtherThread() {
+    throw new UnsupportedOperationException(
+        "the kit has no threads, and so no outbox; test the outbox with Mesh.start");
   }
 
   @Override

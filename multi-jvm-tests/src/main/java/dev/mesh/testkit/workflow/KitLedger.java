@@ -37,6 +37,7 @@ class KitLedger {
   private Desk desk;
   private long nowMillis;
   private long calls;
+private Bytes lastEntry = Bytes.EMPTY;
 
   /** Creates a ledger with the default back-off of a mesh. */
   KitLedger(long nowMillis, long retentionMillis) {
@@ -77,7 +78,9 @@ class KitLedger {
     return state;
   }
 
-  final Desk desk() {
+  final Bytes lastEntry() { return lastEntry; }
+
+final Desk desk() {
     return desk;
   }
 
@@ -98,7 +101,8 @@ class KitLedger {
 
   final void commit() {
     for (Optional<Bytes> entry = desk.takeEntry(); entry.isPresent(); entry = desk.takeEntry()) {
-      desk.committed(state.apply(entry.get(), level(), List.of()));
+      lastEntry = entry.get();
+desk.committed(state.apply(entry.get(), level(), List.of()));
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.mesh.testkit.workflow;
 
+import dev.mesh.protocols.Bytes;
+
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
@@ -83,7 +85,13 @@ final class KitWorker {
 
   /** Runs the next task that is due, until it waits or ends. Returns false if there is none. */
   boolean runNext() {
-    Call.Wanted wanted = new Call.Wanted(handlers.keySet(), capabilities, Optional.empty(), 1);
+Bytes before = ledger.lastEntry();
+// A task with several limits gets its first permits only once a worker has asked for it.
+return claimAndRun() || (!before.equals(ledger.lastEntry()) && claimAndRun());
+}
+
+private boolean claimAndRun() {
+Call.Wanted wanted = new Call.Wanted(handlers.keySet(), capabilities, Optional.empty(), 1);
     Answer answer =
         ledger.call(
             number -> {

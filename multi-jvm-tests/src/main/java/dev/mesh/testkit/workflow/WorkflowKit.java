@@ -1,5 +1,7 @@
 package dev.mesh.testkit.workflow;
 
+import dev.mesh.task.KeyStatus;
+
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
@@ -146,7 +148,13 @@ public final class WorkflowKit implements HandlerRegistry {
     return find(number -> new Call.Retry(number, Task.checkId(id)));
   }
 
-  private TaskView find(LongFunction<Call> call) {
+  /** Lets a blocked key go on without its failed head, see {@link Tasks#skip}. */
+public TaskView skip(String id) { return find(number -> new Call.Skip(number, Task.checkId(id))); }
+
+/** Returns the state, the head and the queue of a key. */
+public KeyStatus key(String name) { return TaskViews.key(call(number -> new Call.GetKey(number, Task.checkKey(name)))); }
+
+private TaskView find(LongFunction<Call> call) {
     return TaskViews.of(((Answer.Found) call(call)).task(), true);
   }
 

@@ -6,9 +6,11 @@ import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.ledger.Counts;
+import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TenantUse;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -183,6 +185,19 @@ public sealed interface Answer {
   /** A task with the beginning of its payload. */
   record Preview(String id, String kind, int priority, Bytes payload) {}
 
+  record FoundKey(long call, KeyView key) implements Answer {}
+
+  /**
+   * The blocked keys and the largest tenants of a ledger.
+   *
+   * @param blockers the ids of the failed heads of the first blocked keys
+   */
+  record Backlogs(long call, long blockedKeys, List<String> blockers, List<TenantUse> tenants)
+      implements Answer {
+    /** The most entries in each list. */
+    public static final int MAX = 100;
+  }
+
   record FoundGroup(long call, TaskGroup group) implements Answer {}
 
   /**
@@ -205,7 +220,11 @@ public sealed interface Answer {
     /** The ledger has too many open tasks, and accepts more when some have ended. */
     FULL,
     /** The task names a predecessor that the ledger does not know. */
-    NO_PREDECESSOR
+    NO_PREDECESSOR,
+    /** The ledger does not have the previous task of a {@link Call.SubmitAfter}. */
+    OVERTAKEN,
+    /** The task's key has no room for it. Unlike {@link #FULL}, this is final. */
+    KEY_FULL
   }
 
   /**

@@ -81,7 +81,27 @@ public sealed interface Call {
   }
 
   /**
-   * Asks for the state of a task. The ledger answers when the task has ended, or after {@code
+   * Submits a task with a key, unless it has overtaken the caller's previous task for that key.
+   * This and the next three calls need level 2.
+   */
+  record SubmitAfter(Submit submit, String previous) implements Change {
+    @Override
+    public long number() {
+      return submit.number();
+    }
+  }
+
+  /** Asks for the state and the queue of a key. */
+  record GetKey(long number, String key) implements Read {}
+
+  /** Lets the key of a failed task go on without that task. */
+  record Skip(long number, String id) implements SealedChange {}
+
+  /** Asks for the blocked keys and the largest tenants. */
+  record GetBacklogs(long number) implements Read {}
+
+  /**
+   * * Asks for the state of a task. The ledger answers when the task has ended, or after {@code
    * waitMillis}.
    *
    * @param withPayload whether the answer has the task's payload. No other answer has it

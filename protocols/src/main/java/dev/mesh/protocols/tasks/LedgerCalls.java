@@ -89,6 +89,7 @@ public final class LedgerCalls {
   private final NavigableMap<Long, WorkerId> emptyClaims = new TreeMap<>();
 
   private final RefusedCalls refused = new RefusedCalls();
+  private final KeyOrder keys = new KeyOrder();
   private final List<Call> toRepeat = new ArrayList<>();
   private int underWay; // the number of calls in flight
   private long bytesUnderWay;
@@ -96,6 +97,9 @@ public final class LedgerCalls {
 
   /** Queues a call. */
   public void add(Call call) {
+    if (call instanceof Call.Submit it) {
+      keys.add(it);
+    }
     enqueue(call);
     queuedBytes += bytesOf(call);
   }
@@ -106,7 +110,7 @@ public final class LedgerCalls {
 
   /** Returns the number of calls that are not sent yet. */
   int queued() {
-    return queued.size() + refused.size();
+    return queued.size() + refused.size() + keys.parked();
   }
 
   /** Returns the size of the calls that are queued or in flight. */
@@ -118,6 +122,8 @@ public final class LedgerCalls {
   public static int bytesOf(Call call) {
     if (call instanceof Call.Submit submit) {
       return submit.content().length();
+    } else if (call instanceof Call.SubmitAfter it) {
+      return bytesOf(it.submit());
     } else if (call instanceof Call.Signal signal) {
       return signal.value().length();
     } else if (call instanceof Call.Deliver deliver) {
@@ -144,6 +150,7 @@ public final class LedgerCalls {
     while (underWay < MAX_UNDER_WAY && bytesUnderWay < MAX_BYTES_UNDER_WAY && !queued.isEmpty()) {
       next.add(send(queued.pollFirstEntry().getValue(), now));
     }
+    next.replaceAll(keys::forLedger);
     return next;
   }
 
@@ -187,10 +194,20 @@ public final class LedgerCalls {
     }
     refused.passed(answer.call()).forEach(this::enqueue);
     if (answer instanceof Answer.Refused it
+        && it.reason() == Reason.OVERTAKEN
+        && (open.taken || goesOn(open))) {
+      return false;
+    }
+    if (answer instanceof Answer.Refused it
         && it.reason() == Reason.NO_PREDECESSOR
         && (open.taken || isAfterOpenSubmission(open.call))) {
       return false; // the task overtook its predecessor, but is accepted by now or will be resent
-    } else if (open.untilEnd && !isEnd(answer)) {
+    }
+    boolean mayReturn =
+        answer instanceof Answer.Refused it
+            && (it.reason() == Reason.OVERTAKEN || it.reason() == Reason.KEY_FULL);
+    keys.remove(answer.call(), !mayReturn).forEach(this::enqueue);
+    if (open.untilEnd && !isEnd(answer)) {
       taken(open);
       return false;
     } else if (open.isRepeated && open.call.needsSeal()) {
@@ -199,6 +216,19 @@ public final class LedgerCalls {
     }
     forget(answer.call());
     return true;
+  }
+
+  /** Returns whether a task that has overtaken another of its key will be sent again. */
+  private boolean goesOn(Open open) {
+    KeyOrder.Fate fate = keys.overtook(open.call.number());
+    if (fate != KeyOrder.Fate.FAILED) {
+      forget(open.call.number());
+      queuedBytes += bytesOf(open.call);
+    }
+    if (fate == KeyOrder.Fate.SEND_AGAIN) {
+      enqueue(open.call);
+    }
+    return fate != KeyOrder.Fate.FAILED;
   }
 
   /** Replaces an answered call by its seal. */
@@ -289,7 +319,11 @@ public final class LedgerCalls {
   public void giveUp(long number) {
     forget(number);
     Optional<Call> waiting =
-        refused.remove(number).or(() -> Optional.ofNullable(queued.remove(number)));
+        refused
+            .remove(number)
+            .or(() -> Optional.ofNullable(queued.remove(number)))
+            .or(() -> keys.findParked(number));
+    keys.remove(number, false).forEach(this::enqueue);
     queuedBytes -= waiting.map(LedgerCalls::bytesOf).orElse(0);
   }
 

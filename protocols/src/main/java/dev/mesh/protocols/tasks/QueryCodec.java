@@ -5,13 +5,15 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.tasks.Call.Filter;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.ledger.Counts;
+import dev.mesh.protocols.tasks.ledger.KeyView;
+import dev.mesh.protocols.tasks.ledger.TenantUse;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The part of {@link TaskCodec} for lists and counts. */
+/** The part of {@link TaskCodec} for lists, counts and keys. */
 final class QueryCodec {
   /**
    * The prefix of a capability among the kinds of a {@link Call.ListReady}. The prefix alone says
@@ -91,5 +93,33 @@ final class QueryCodec {
   private static Answer.KindCounts readKind(BinaryReader in) {
     return new Answer.KindCounts(
         in.text(), Counts.readFrom(in), in.i64(), Double.longBitsToDouble(in.i64()), in.i64());
+  }
+
+  static void addKeyCalls(Forms<Call> forms) {
+    forms.add(
+        34,
+        Call.GetKey.class,
+        (it, out) -> out.text(it.key()),
+        (n, in) -> new Call.GetKey(n, in.text()));
+    forms.add(
+        35,
+        Call.Skip.class,
+        (it, out) -> out.text(it.id()),
+        (n, in) -> new Call.Skip(n, in.text()));
+    forms.add(36, Call.GetBacklogs.class, (it, out) -> {}, (n, in) -> new Call.GetBacklogs(n));
+  }
+
+  static void addKeyAnswers(Forms<Answer> forms) {
+    forms.add(
+        32,
+        Answer.FoundKey.class,
+        (it, out) -> it.key().writeTo(out),
+        (n, in) -> new Answer.FoundKey(n, KeyView.readFrom(in)));
+    forms.add(
+        33,
+        Answer.Backlogs.class,
+        (it, out) ->
+            out.i64(it.blockedKeys()).texts(it.blockers()).list(it.tenants(), TenantUse::writeTo),
+        (n, in) -> new Answer.Backlogs(n, in.i64(), in.texts(), in.list(TenantUse::readFrom)));
   }
 }

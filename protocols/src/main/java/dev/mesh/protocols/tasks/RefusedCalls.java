@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks;
 
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
 final class RefusedCalls {
   private static final long PROBE_EVERY_MILLIS = 50;
 
-  /** The calls by kind and number. Signals have the empty kind. */
+  /** The calls by kind (with its tenant) and number. Signals have the empty kind. */
   private final Map<String, NavigableMap<Long, Call>> byKind = new HashMap<>();
 
   /** The kinds of the probes that are under way, by their numbers. */
@@ -30,8 +31,12 @@ final class RefusedCalls {
   void add(Call call, long now) {
     probeAt = byKind.isEmpty() ? now + PROBE_EVERY_MILLIS : probeAt;
     probes.remove(call.number());
-    String kind = call instanceof Call.Submit submit ? submit.content().readKind() : "";
+    String kind = call instanceof Call.Submit submit ? shareOf(submit.content()) : "";
     byKind.computeIfAbsent(kind, any -> new TreeMap<>()).put(call.number(), call);
+  }
+
+  private static String shareOf(TaskContent task) {
+    return task.readKind() + task.readQueueing().tenant().map(it -> " " + it.name()).orElse("");
   }
 
   /** Passes on the oldest call of each kind that has no probe under way, if it is time. */

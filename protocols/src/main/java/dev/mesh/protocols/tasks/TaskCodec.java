@@ -58,14 +58,16 @@ public final class TaskCodec {
 
   private static Forms<Call> calls() {
     Forms<Call> forms = new Forms<>("call", Call::number);
+    forms.add(1, Call.Submit.class, TaskCodec::writeSubmit, TaskCodec::readSubmit);
     forms.add(
-        1,
-        Call.Submit.class,
+        33,
+        Call.SubmitAfter.class,
         (it, out) -> {
-          it.content().writeTo(out.text(it.id()));
-          out.flag(it.untilEnd());
+          writeSubmit(it.submit(), out);
+          out.text(it.previous());
         },
-        (n, in) -> new Call.Submit(n, in.text(), TaskContent.readFrom(in), in.flag()));
+        (n, in) -> new Call.SubmitAfter(readSubmit(n, in), in.text()));
+    QueryCodec.addKeyCalls(forms);
     forms.add(
         2,
         Call.Get.class,
@@ -172,6 +174,15 @@ public final class TaskCodec {
     return forms;
   }
 
+  private static void writeSubmit(Call.Submit it, BinaryWriter out) {
+    it.content().writeTo(out.text(it.id()));
+    out.flag(it.untilEnd());
+  }
+
+  private static Call.Submit readSubmit(long number, BinaryReader in) {
+    return new Call.Submit(number, in.text(), TaskContent.readFrom(in), in.flag());
+  }
+
   private static void writeClaim(Call.Claim it, BinaryWriter out) {
     Wanted wanted = it.wanted();
     it.worker().writeTo(out);
@@ -251,6 +262,7 @@ public final class TaskCodec {
         Answer.History.class,
         (it, out) -> out.list(it.steps(), Steps.Step::writeTo).flag(it.isCut()),
         (n, in) -> new Answer.History(n, in.list(Steps.Step::readFrom), in.flag()));
+    QueryCodec.addKeyAnswers(forms);
     forms.add(12, Answer.Sealed.class, (it, out) -> {}, (n, in) -> new Answer.Sealed(n));
     forms.add(30, Answer.Groups.class, TaskCodec::writeGroups, TaskCodec::readGroups);
     forms.add(

@@ -1,5 +1,7 @@
 package dev.mesh.cli;
 
+import dev.mesh.cli.task.SerialCommand;
+
 import dev.mesh.cli.client.Arguments;
 import dev.mesh.cli.client.ByteWriter;
 import dev.mesh.cli.client.CliException;
@@ -83,7 +85,7 @@ public final class Main implements Runnable {
               ScheduleCommand.class,
               TaskGroupCommand.class,
               PauseCommand.class,
-              PauseCommand.Resume.class,
+              PauseCommand.Resume.class,SerialCommand.class, SerialCommand.Skip.class, SerialCommand.Tenants.class,
               KvCommand.class,
               LockCommand.class,
               LocksCommand.class,

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.json.MeshJson;
+import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskDetails;
@@ -15,6 +16,7 @@ import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.json.NewTask;
+import dev.mesh.task.json.TransactionWarning;
 import java.net.URI;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -57,6 +59,7 @@ public record RemoteMesh(MeshClient client) {
 
   /** Submits a task, and returns its id once a majority has stored it. */
   public String submit(String kind, byte[] payload) {
+    TransactionWarning.check(kind);
     ObjectNode task = MeshClient.MAPPER.createObjectNode();
     String id = UUID.randomUUID().toString();
     calls().submit(task.put("id", id).put("kind", kind).put("payloadBase64", payload));
@@ -68,6 +71,7 @@ public record RemoteMesh(MeshClient client) {
    * task again; a different task under the same id fails with the code {@code conflict}.
    */
   public String submit(Task task) {
+    TransactionWarning.check(task.kind());
     calls().submit(NewTask.write(task));
     return task.id();
   }
@@ -79,6 +83,7 @@ public record RemoteMesh(MeshClient client) {
    * @return why tasks were refused, by their ids; empty if a majority has stored all
    */
   public Map<String, ClientException> submitAll(List<Task> tasks) {
+    tasks.forEach(it -> TransactionWarning.check(it.kind()));
     List<ObjectNode> all = tasks.stream().map(NewTask::write).toList();
     Map<String, ClientException> refused = new LinkedHashMap<>();
     for (int first = 0, end; first < all.size(); first = end) {
@@ -102,6 +107,7 @@ public record RemoteMesh(MeshClient client) {
 
   /** Submits a task and waits like {@link #result}. A short task needs only one request. */
   public TaskResult run(Task task, Duration timeout) {
+    TransactionWarning.check(task.kind());
     long startNanos = System.nanoTime();
     TaskView view = calls().submit(NewTask.write(task), TaskCalls.nextWait(timeout, 0)).value();
     Duration rest = timeout.minusNanos(System.nanoTime() - startNanos);
@@ -175,6 +181,16 @@ public record RemoteMesh(MeshClient client) {
   /** Runs a failed task again, and returns its new state; see {@link Tasks#retry}. */
   public TaskView retry(String id) {
     return calls().retryOnce(id).value();
+  }
+
+  /** Lets a blocked key go on without its failed head; see {@link Tasks#skip}. */
+  public TaskView skip(String id) {
+    return calls().skip(id).value();
+  }
+
+  /** Returns the state, the head and the queue of a key; see {@link Task#key}. */
+  public KeyStatus key(String name) {
+    return calls().key(name).value();
   }
 
   /** Returns the present state of a task, with its payload and its times. */

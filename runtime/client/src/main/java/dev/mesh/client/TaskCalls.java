@@ -1,6 +1,8 @@
 package dev.mesh.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.task.KeyStatus;
+import dev.mesh.task.Task;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskSearch;
@@ -124,6 +126,25 @@ public record TaskCalls(MeshClient client) {
 
   private static String parameter(String start, Optional<String> value) {
     return value.map(it -> start + Urls.encode(it)).orElse("");
+  }
+
+  // ---- keys and tenants
+
+  public Reply<KeyStatus> key(String name) {
+    return Reply.of(
+        client.get("/v1/serial-keys/" + Urls.encode(Task.checkKey(name))), KeyStatus.class);
+  }
+
+  public Reply<Answers.BlockedKeys> blockedKeys() {
+    return Reply.of(client.get("/v1/blocked-keys"), Answers.BlockedKeys.class);
+  }
+
+  public Reply<TaskView> skip(String id) {
+    return view(post(path(id) + "/skip"));
+  }
+
+  public Reply<Answers.Tenants> tenants() {
+    return Reply.of(client.get("/v1/tenants"), Answers.Tenants.class);
   }
 
   // ---- groups and kinds

@@ -23,7 +23,8 @@ import java.util.UUID;
  * <p>Immutable: {@link #of} makes a task with defaults, and the methods that take a value return a
  * copy with that value. The id is part of the task, so it is safe to submit the same task again.
  *
- * @param id 1 to 200 characters of {@code [A-Za-z0-9._:-]}
+ * @param id 1 to 200 characters of {@code [A-Za-z0-9._:~-]}. That of a task with a key begins with
+ *     {@code KEY~}, which is added if need be
  * @param kind names the handler that runs the task: 1 to 100 characters of {@code [A-Za-z0-9._-]}
  * @param payload the handler's input, at most {@code mesh.tasks.max-payload} bytes
  * @param peer which peer may run the task
@@ -167,6 +168,16 @@ public record Task(
     public Limit {
       TaskChecks.checkLimit(key, max, per);
     }
+
+    /** Returns a limit on how many tasks run at the same time. */
+    public static Limit of(String key, int max) {
+      return new Limit(key, max, Optional.empty());
+    }
+
+    /** Returns a limit on how many tasks start within a period. */
+    public static Limit of(String key, int max, Duration per) {
+      return new Limit(key, max, Optional.of(per));
+    }
   }
 
   /**
@@ -175,11 +186,12 @@ public record Task(
    * @throws InvalidTaskException if a value is invalid; the message gives the value and its bounds
    */
   public Task {
-    checkId(id);
+    id = checkId(metadata.turns().idWithKey(checkId(id)));
     checkKind(kind);
     TaskChecks.checkRange("priority", priority, -MAX_PRIORITY, MAX_PRIORITY);
     TaskChecks.checkRange("retries", retries, 0, MAX_RETRIES);
     TaskChecks.checkDerivedIds(id, peer, relations);
+    TaskChecks.checkTurns(metadata.turns(), peer, relations);
     metadata = metadata.withTrace(relations.traceparent(), relations.tracestate());
   }
 
@@ -395,7 +407,77 @@ public record Task(
   }
 
   /**
-   * Puts the task into a group. An application can wait until all tasks of a group have ended.
+   * Sets up to {@value Turns#MAX_LIMITS} limits, such as a tenant's cap and an API's rate. The task
+   * starts when it has a permit of each, and of its {@link #limit(String, int) limit}.
+   */
+  public Task limits(Limit... all) {
+    return turns(metadata.turns().withLimits(List.of(all)));
+  }
+
+  /**
+   * Gives the task a key. Tasks with the same key run one at a time and in order, whatever their
+   * kinds, and share a state. The id becomes {@code KEY~ID}.
+   *
+   * @param name 1 to 100 characters of {@code [A-Za-z0-9._-]}
+   */
+  public Task key(String name) {
+    return turns(metadata.turns().withKey(name));
+  }
+
+  /**
+   * Lets the task replace the debounced task of its key and kind, unless that one has started. The
+   * replaced task is cancelled. Call {@link #key} first, and {@link #notBefore} for a quiet time.
+   */
+  public Task debounce() {
+    return turns(metadata.turns().with(Turns.Mode.DEBOUNCE));
+  }
+
+  /**
+   * Lets the mesh cancel this task at once if a singleton of its key and kind is open. Call {@link
+   * #key} first.
+   */
+  public Task singleton() {
+    return turns(metadata.turns().with(Turns.Mode.SINGLETON));
+  }
+
+  /**
+   * Removes the state of the task's key once the key has been idle for this long. Call {@link #key}
+   * first.
+   */
+  public Task keyTtl(Duration idle) {
+    return turns(metadata.turns().withKeyTtl(idle));
+  }
+
+  /**
+   * Sets how long this child waits for its key while one of its ancestors holds another key; 60 s
+   * by default. It then fails without running, which ends a deadlock. Call {@link #key} first.
+   */
+  public Task keyWait(Duration longest) {
+    return turns(metadata.turns().withKeyWait(longest));
+  }
+
+  /** Names the task's tenant, with the weight 1. */
+  public Task tenant(String name) {
+    return tenant(name, 1);
+  }
+
+  /**
+   * Names the task's tenant. Waiting tasks are served in rounds between tenants. Children inherit
+   * the tenant.
+   *
+   * @param name 1 to 100 characters of {@code [A-Za-z0-9._-]}
+   * @param weight how many of the tenant's tasks a round takes, 1 to {@value Turns#MAX_WEIGHT}
+   */
+  public Task tenant(String name, int weight) {
+    return turns(metadata.turns().withTenant(name, weight));
+  }
+
+  private Task turns(Turns value) {
+    return metadata(metadata.with(value));
+  }
+
+  /**
+   * * Puts the task into a group. An application can wait until all tasks of a group have ended.
    *
    * @param name a name of your choice: 1 to 100 characters of {@code [A-Za-z0-9._-]}
    */
@@ -428,7 +510,8 @@ public record Task(
   /** Replaces the metadata, with its trace. */
   public Task metadata(TaskMetadata value) {
     Relations traced = relations.withTrace(value.traceparent(), value.tracestate());
-    return new Task(id, kind, payload, peer, priority, timing, traced, retries, value);
+    String own = metadata.turns().idWithoutKey(id);
+    return new Task(own, kind, payload, peer, priority, timing, traced, retries, value);
   }
 
   public static boolean isTraceparent(String text) {
@@ -463,6 +546,11 @@ public record Task(
   /** Returns {@code kind} if it is a valid name, or throws {@link InvalidTaskException}. */
   public static String checkKind(String kind) {
     return TaskChecks.checkName("kind", kind);
+  }
+
+  /** Returns {@code name} if it is valid for a key, or throws {@link InvalidTaskException}. */
+  public static String checkKey(String name) {
+    return TaskChecks.checkName("key", name);
   }
 
   /** Returns {@code name} if it is valid for a group, or throws {@link InvalidTaskException}. */

@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Checks the parts of a {@link Task}. Each check throws an {@link InvalidTaskException} that gives
@@ -28,9 +30,9 @@ final class TaskChecks {
   private TaskChecks() {}
 
   static String checkId(String id) {
-    if (!Names.isValid(id, MAX_ID_LENGTH, "._:-") && !isDerived(id)) {
+    if (!Names.isValid(id, MAX_ID_LENGTH, "._:~-") && !isDerived(id)) {
       throw new InvalidTaskException(
-          "task id '%s' is not 1 to 200 letters, digits, '.', '_', ':' or '-'; leave it out to get one"
+          "task id '%s' is not 1 to 200 letters, digits, '.', '_', ':', '~' or '-'; leave it out to get one"
               .formatted(brief(id)));
     }
     return id;
@@ -38,16 +40,16 @@ final class TaskChecks {
 
   /** Allows one character more than the longest id has, for the colon before a child's name. */
   static void checkIdPrefix(String start) {
-    if (!Names.isValid(start, MAX_DERIVED_ID_LENGTH + 1, "._:-")) {
+    if (!Names.isValid(start, MAX_DERIVED_ID_LENGTH + 1, "._:~-")) {
       throw new InvalidTaskException(
-          "no task id starts with '%s'; use only letters, digits, '.', '_', ':' or '-'"
+          "no task id starts with '%s'; use only letters, digits, '.', '_', ':', '~' or '-'"
               .formatted(brief(start)));
     }
   }
 
   /** The mesh derives ids by adding a colon and a suffix, so such ids may be longer. */
   private static boolean isDerived(String id) {
-    return Names.isValid(id, MAX_DERIVED_ID_LENGTH, "._:-") && id.contains(":");
+    return Names.isValid(id, MAX_DERIVED_ID_LENGTH, "._:~-") && id.contains(":");
   }
 
   static void checkTimeout(Duration timeout) {
@@ -130,6 +132,30 @@ final class TaskChecks {
       checkId(id + Task.NOTIFY_SUFFIX);
     }
     peer.agreement().ifPresent(it -> checkId(id + Agreement.LONGEST_RUN_SUFFIX));
+  }
+
+  static void checkKeyTime(String what, Duration time) {
+    if (time.compareTo(SHORTEST_PERIOD) < 0 || time.compareTo(Duration.ofDays(36_500)) > 0) {
+      throw new InvalidTaskException(
+          "the key's %s %s is not in 100 ms to 100 years".formatted(what, time));
+    }
+  }
+
+  static void checkTurns(Turns turns, Task.PeerChoice peer, Relations relations) {
+    if (peer.agreement().isPresent() && (turns.key().isPresent() || !turns.limits().isEmpty())) {
+      throw new InvalidTaskException(
+          "a verified task cannot have a key or several limits; start it as the child of a task that has them");
+    } else if (turns.limits().isEmpty()) {
+      return;
+    }
+    List<String> keys =
+        Stream.concat(relations.limit().stream(), turns.limits().stream())
+            .map(Task.Limit::key)
+            .toList();
+    if (Set.copyOf(keys).size() < keys.size()) {
+      throw new InvalidTaskException(
+          "the limits %s have one key twice; give each a key of its own".formatted(keys));
+    }
   }
 
   /** Returns the beginning of a text, for error messages. */

@@ -11,11 +11,14 @@ import org.apiguardian.api.API;
  *
  * @param traceparent the submitter's span, see {@link Task#traceparent(String)}
  * @param tracestate the vendors' data that goes with {@code traceparent}
+ * @param turns the task's key, tenant and further limits
  */
 @Wire.Sparse
-public record TaskMetadata(Optional<String> traceparent, Optional<String> tracestate) {
+public record TaskMetadata(
+    Optional<String> traceparent, Optional<String> tracestate, @Wire.Flat Turns turns) {
 
-  public static final TaskMetadata NONE = new TaskMetadata(Optional.empty(), Optional.empty());
+  public static final TaskMetadata NONE =
+      new TaskMetadata(Optional.empty(), Optional.empty(), Turns.NONE);
 
   @API(status = API.Status.INTERNAL)
   public TaskMetadata {
@@ -24,7 +27,12 @@ public record TaskMetadata(Optional<String> traceparent, Optional<String> traces
 
   /** Returns the same fields with another trace. */
   public TaskMetadata withTrace(Optional<String> parent, Optional<String> state) {
-    return new TaskMetadata(parent, state);
+    return new TaskMetadata(parent, state, turns);
+  }
+
+  /** Returns the same fields with other turns. */
+  public TaskMetadata with(Turns other) {
+    return new TaskMetadata(traceparent, tracestate, other);
   }
 
   /** Returns the fields that a repeated submission must have, too. Its span may differ. */

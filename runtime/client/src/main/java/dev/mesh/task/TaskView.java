@@ -181,10 +181,29 @@ public record TaskView(
 
   /** Returns the JSON of {@link DurableSteps#publish}, if there is any; empty in listings. */
   public Optional<Bytes> state() {
-    return output.steps().stream()
-        .filter(it -> it.name().equals(StepNames.STATE))
-        .map(Step::preview)
-        .findAny();
+    return entry(StepNames.STATE);
+  }
+
+  /** Returns the id of the task that this debounced one has replaced; empty in listings. */
+  public Optional<String> replaces() {
+    return entry(StepNames.REPLACES).map(Bytes::asUtf8);
+  }
+
+  /**
+   * Returns the id of the task for which this debounced task or singleton was cancelled; empty in
+   * listings.
+   */
+  public Optional<String> supersededBy() {
+    return entry(StepNames.SUPERSEDED).map(Bytes::asUtf8);
+  }
+
+  private Optional<Bytes> entry(String name) {
+    for (Step step : output.steps()) {
+      if (step.name().equals(name)) {
+        return Optional.of(step.preview());
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns the reason why the task, or its latest attempt, has failed. */

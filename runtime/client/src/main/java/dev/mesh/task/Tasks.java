@@ -84,7 +84,20 @@ public interface Tasks extends HandlerRegistry {
   CompletionStage<TaskView> retry(String id);
 
   /**
-   * Assigns a waiting task to the given peer, and returns the task. The assignment ignores the
+   * Lets a blocked key go on without its failed head, and returns that task. The task stays failed,
+   * and can no longer be retried. Fails with {@code CONFLICT} if the task blocks no key.
+   */
+  default CompletionStage<TaskView> skip(String id) {
+    return unsupported("skip");
+  }
+
+  /** Returns the state, the head and the queue of a key, without waiting for the key's tasks. */
+  default CompletionStage<KeyStatus> key(String name) {
+    return unsupported("key");
+  }
+
+  /**
+   * * Assigns a waiting task to the given peer, and returns the task. The assignment ignores the
    * task's placement, capabilities and start time. A task that is not waiting is left unchanged.
    * The stage fails with {@code CONFLICT} if the peer cannot run the task, if the task's kind is
    * paused, or if the task waits for another task, for a signal, or because of its {@link

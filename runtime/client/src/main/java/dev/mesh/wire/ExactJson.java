@@ -45,9 +45,15 @@ public final class ExactJson {
 
   /** Writes a tree as text that UTF-8 can hold: only lone surrogates become escapes. */
   public static String text(JsonNode tree) {
-    return LONE_SURROGATE
-        .matcher(tree.toString())
-        .replaceAll(it -> "\\\\u" + HexFormat.of().toHexDigits(it.group().charAt(0)));
+    String text = tree.toString();
+    for (int i = 0; i < text.length(); i++) { // far quicker than the pattern
+      if (Character.isSurrogate(text.charAt(i))) {
+        return LONE_SURROGATE
+            .matcher(text)
+            .replaceAll(it -> "\\\\u" + HexFormat.of().toHexDigits(it.group().charAt(0)));
+      }
+    }
+    return text;
   }
 
   /** Reads trees. The parser bounds their depth, and so the recursion. */

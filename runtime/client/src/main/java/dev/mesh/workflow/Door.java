@@ -1,5 +1,6 @@
 package dev.mesh.workflow;
 
+import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import java.time.Duration;
@@ -35,6 +36,13 @@ public interface Door {
   CompletionStage<?> signal(String id, String name, String signalId, byte[] value);
 
   CompletionStage<?> cancel(String id);
+
+  CompletionStage<KeyStatus> key(String name);
+
+  /** Returns these calls for a thread that works in the background. */
+  default Door forOtherThread() {
+    return this;
+  }
 
   /** Returns these calls for a thread that waits for each stage, and so may do the work itself. */
   default Door blocking() {

@@ -1,8 +1,12 @@
 package dev.mesh.workflow;
 
+import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
+import dev.mesh.task.json.TransactionWarning;
+import java.sql.SQLException;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import javax.sql.DataSource;
 
 /** Implements {@link Workflows} for any {@link Door}. */
 record DoorWorkflows(Door door) implements Workflows {
@@ -19,6 +23,7 @@ record DoorWorkflows(Door door) implements Workflows {
 
   @Override
   public <R> CompletionStage<TaskHandle<R>> startAsync(TypedTask<R> task) {
+    TransactionWarning.check(task.kind.name());
     return door.enqueue(task.untyped()).thenApply(stored -> task(task.kind, task.untyped().id()));
   }
 
@@ -26,6 +31,21 @@ record DoorWorkflows(Door door) implements Workflows {
   public <R> TaskHandle<R> task(Kind<?, R> kind, String id) {
     return new TaskHandle<>(
         door, kind, Task.checkId(Objects.requireNonNull(id, "the task's id is null")));
+  }
+
+  @Override
+  public KeyStatus key(String name) {
+    return TaskHandle.join(door.blocking().key(Task.checkKey(name)));
+  }
+
+  @Override
+  public CompletionStage<KeyStatus> keyAsync(String name) {
+    return door.key(Task.checkKey(name));
+  }
+
+  @Override
+  public TaskOutbox outbox(DataSource database) throws SQLException {
+    return new TaskOutbox(OutboxTable.open(database), door.forOtherThread());
   }
 
   @Override

@@ -46,10 +46,24 @@ public final class TypedTask<R> {
     return with(it -> it.timeout(limit));
   }
 
+  /** Gives the task a key, see {@link Task#key}. */
+  public TypedTask<R> key(String name) {
+    return with(it -> it.key(Objects.requireNonNull(name, "the task's key is null")));
+  }
+
+  /** Names the task's tenant, see {@link Task#tenant(String, int)}. */
+  public TypedTask<R> tenant(String name) {
+    return with(it -> it.tenant(Objects.requireNonNull(name, "the task's tenant is null")));
+  }
+
   /** Sets any other field, as in {@code with(it -> it.priority(5).group("night"))}. */
   public TypedTask<R> with(UnaryOperator<Task> change) {
     Task changed = change.apply(task);
-    return new TypedTask<>(kind, changed, hasOwnId || !changed.id().equals(task.id()));
+    return new TypedTask<>(kind, changed, hasOwnId || !ownId(changed).equals(ownId(task)));
+  }
+
+  private static String ownId(Task task) {
+    return task.metadata().turns().idWithoutKey(task.id());
   }
 
   Task asChild() {

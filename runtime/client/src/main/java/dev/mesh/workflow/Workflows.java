@@ -1,6 +1,9 @@
 package dev.mesh.workflow;
 
+import dev.mesh.task.KeyStatus;
+import java.sql.SQLException;
 import java.util.concurrent.CompletionStage;
+import javax.sql.DataSource;
 
 /**
  * Handles and starts typed tasks: at a peer, outside the mesh, or in a test.
@@ -13,8 +16,8 @@ import java.util.concurrent.CompletionStage;
  * }
  * }</pre>
  *
- * <p>Calls block, and throw {@link TasksException} itself. Each has a form with a stage, whose name
- * ends with {@code Async}. Thread-safe.
+ * <p>Calls block, and throw {@link dev.mesh.task.TasksException} itself. Each has a form with a
+ * stage, whose name ends with {@code Async}. Thread-safe.
  */
 public interface Workflows extends AutoCloseable {
   /** Runs the tasks of a kind here from now on. Replaces an earlier handler of that name. */
@@ -31,9 +34,20 @@ public interface Workflows extends AutoCloseable {
   /** Returns the handle of a task that anybody has started. This asks the mesh nothing. */
   <R> TaskHandle<R> task(Kind<?, R> kind, String id);
 
+  /** Returns the state, the head and the queue of a key, without waiting for the key's tasks. */
+  KeyStatus key(String name);
+
+  CompletionStage<KeyStatus> keyAsync(String name);
+
   /**
-   * Lets the running handlers finish, and stops what runs them: the peer of {@code Mesh.start}, or
-   * the worker outside the mesh. A peer in a borrowed actor system goes on.
+   * Opens the outbox in a database, and begins to submit its rows. Creates its table if that is
+   * missing. Close the outbox before these workflows.
+   */
+  TaskOutbox outbox(DataSource database) throws SQLException;
+
+  /**
+   * * Lets the running handlers finish, and stops what runs them: the peer of {@code Mesh.start},
+   * or the worker outside the mesh. A peer in a borrowed actor system goes on.
    */
   @Override
   void close();

@@ -6,6 +6,7 @@ import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.task.TaskCounts;
+import dev.mesh.task.json.Answers;
 import dev.mesh.task.schedule.rules.LateSchedule;
 import java.time.Duration;
 import java.time.Instant;
@@ -132,8 +133,24 @@ public final class AlertRules {
     return "'mesh tasks %s --status %s'".formatted(ShellWords.option("--kind", kind), status);
   }
 
+  public static Alerts ofKeys(Answers.BlockedKeys blocked) {
+    List<Alert> first =
+        blocked.keys().stream().limit(Alerts.MAX_OF_TYPE).map(AlertRules::blocked).toList();
+    return new Alerts(first, (int) blocked.count() - first.size(), List.of());
+  }
+
+  private static Alert blocked(Answers.BlockedKey it) {
+    return new Alert(
+        Alert.BLOCKED_KEY,
+        it.key(),
+        "key '%s' is blocked: its task '%s' has failed, and no later one runs"
+            .formatted(it.key(), it.head()),
+        "fix the cause, and then: mesh retry %1$s; or go on without that task: mesh skip %1$s"
+            .formatted(ShellWords.operand(it.head())));
+  }
+
   /**
-   * Words the late schedules.
+   * * Words the late schedules.
    *
    * @param count the number of all late schedules, of which {@code first} are the first
    */

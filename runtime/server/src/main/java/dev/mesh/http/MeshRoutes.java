@@ -48,7 +48,7 @@ final class MeshRoutes implements AutoCloseable {
                 new StatusRoutes(mesh).routes(),
                 new TaskGroupRoutes(mesh, settings).routes(),
                 new FailureRoutes(mesh).routes(),
-                new KindRoutes(mesh).routes(),
+                new KindRoutes(mesh).routes(),new TurnRoutes(mesh).routes(),
                 new ScheduleRoutes(mesh).routes(),
                 new DecisionRoutes(mesh, settings).routes(),
                 List.of(new McpRoute(mesh, threads).route(), new AgentsRoute(mesh).route()),

@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.ActivityReads;
+import dev.mesh.task.json.Answers;
 import dev.mesh.task.schedule.service.Reply;
 import dev.mesh.task.schedule.service.ScheduleClient;
 import java.time.Duration;
@@ -40,7 +41,8 @@ final class NodeAlerts {
 
   /** Leaves all those types unchecked whose facts come from the ledgers. */
   static final Alerts WORK_UNKNOWN =
-      Alerts.unknown(Alert.UNHANDLED, Alert.BACKLOG, Alert.LATE_SCHEDULE, Alert.FAILURES);
+      Alerts.unknown(
+          Alert.UNHANDLED, Alert.BLOCKED_KEY, Alert.BACKLOG, Alert.LATE_SCHEDULE, Alert.FAILURES);
 
   private record KindFacts(Map<String, KindActivity> activity, List<String> paused) {}
 
@@ -48,6 +50,8 @@ final class NodeAlerts {
   private final CachedRead<KindFacts> kinds = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<Reply.Late> schedules = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<FailureSample> failures = new CachedRead<>(MAX_AGE, System::nanoTime);
+
+  private final CachedRead<Answers.BlockedKeys> keys = new CachedRead<>(MAX_AGE, System::nanoTime);
 
   NodeAlerts(ServedPeer mesh) {
     this.mesh = mesh;
@@ -78,8 +82,17 @@ final class NodeAlerts {
     CompletionStage<Alerts> failed =
         sample(tasks, counts).thenApply(it -> AlertRules.ofFailures(it, mesh.now()));
     return ifQuick(ofKinds(tasks, counts), Alert.UNHANDLED, Alert.BACKLOG)
+        .thenCombine(ifQuick(ofKeys(counts), Alert.BLOCKED_KEY), Alerts::plus)
         .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
         .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
+  }
+
+  /** Only a failed task can block a key. */
+  private CompletionStage<Alerts> ofKeys(TaskCounts counts) {
+    long failed = counts.kinds().stream().mapToLong(it -> it.states().failed()).sum();
+    return failed == 0
+        ? CompletableFuture.completedStage(Alerts.NONE)
+        : keys.get(failed, () -> mesh.workLists().blockedKeys()).thenApply(AlertRules::ofKeys);
   }
 
   private static CompletionStage<Alerts> ifQuick(CompletionStage<Alerts> found, String... types) {

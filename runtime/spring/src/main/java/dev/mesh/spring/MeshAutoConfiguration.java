@@ -1,5 +1,15 @@
 package dev.mesh.spring;
 
+import javax.sql.DataSource;
+import java.sql.SQLException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.Statement;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+
 import dev.mesh.Mesh;
 import dev.mesh.workflow.Workflows;
 import org.springframework.boot.actuate.health.Health;
@@ -29,7 +39,15 @@ public class MeshAutoConfiguration {
   }
 
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(HealthIndicator.class)
+@ConditionalOnClass(JdbcTemplate.class)
+static class Jdbc {
+@Bean
+@Lazy // it creates a table, so only an application that asks for it gets it
+@ConditionalOnMissingBean
+MeshOutbox meshOutbox(MeshLifecycle peer, DataSource database) throws SQLException { return new MeshOutbox(peer.mesh.workflows(), database); }
+}
+
+@Configuration(proxyBeanMethods = false) @ConditionalOnClass(HealthIndicator.class)
   static class Boot3Health {
     @Bean
     HealthIndicator meshHealthIndicator(MeshLifecycle peer) {

@@ -8,6 +8,7 @@ import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.libraries.Libraries;
 import dev.mesh.peer.TracingSetup;
+import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.schedule.Schedule;
 import io.opentelemetry.api.OpenTelemetry;
 import java.util.Map;
@@ -44,6 +45,7 @@ final class MeshLifecycle implements SmartLifecycle {
     this.context = context;
     Libraries.checkPeer(); // Pekko would fail first, without naming the version
     context.getBeanProvider(ValueMapper.class).ifAvailable(MeshJson::use);
+    TransactionWarning.detectWith(Transactions::isOpen);
     Config config = MeshProperties.toConfig(context.getEnvironment(), context.getClassLoader());
     ActorSystemSetup setup =
         ActorSystemSetup.create(BootstrapSetup.create(config), new TracingSetup(() -> telemetry));

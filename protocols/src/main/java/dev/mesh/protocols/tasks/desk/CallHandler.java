@@ -34,6 +34,7 @@ final class CallHandler {
   private final Timers overdue = new Timers();
   private final Claims claims;
   private final WorkflowCalls workflows;
+  private final KeyCalls keys;
 
   /** The calls whose seals are not committed yet. */
   private final Set<String> sealing = new HashSet<>();
@@ -48,6 +49,7 @@ final class CallHandler {
     this.claims = new Claims(state, parts.queue(), replies::answer);
     this.submissions = new Submissions(desk, state, parts, waiters, claims);
     this.workflows = new WorkflowCalls(desk, state, parts, submissions);
+    this.keys = new KeyCalls(desk, state, replies);
     this.cleanupWaiters = new CleanupWaiters(state, this::get);
     this.groupWaiters = new TaskGroupWaiters(state, replies::answer);
   }
@@ -136,6 +138,14 @@ final class CallHandler {
   private void handle(PeerId caller, Call call) {
     if (call instanceof Call.Submit it) {
       submissions.submit(caller, it);
+    } else if (call instanceof Call.SubmitAfter it) {
+      submissions.submit(caller, it);
+    } else if (call instanceof Call.GetKey it) {
+      keys.get(caller, it);
+    } else if (call instanceof Call.GetBacklogs it) {
+      keys.getBacklogs(caller, it);
+    } else if (call instanceof Call.Skip it) {
+      keys.skip(caller, it);
     } else if (call instanceof Call.Get it) {
       get(caller, it);
     } else if (call instanceof Call.Cancel it) {
@@ -227,6 +237,10 @@ final class CallHandler {
       replies.find(caller, call, call.id());
     } else if (task.get().record().hasFailed()) {
       cancelFailed(caller, call, state.find(call.id()).orElseThrow());
+    } else if (task.get().isStandIn()) { // it stays open until its child has ended
+      parts
+          .chores()
+          .stop(task.get(), Status.CANCELLED, verdict -> replies.find(caller, call, call.id()));
     } else {
       waiters.add(call.id(), caller, call, true, Long.MAX_VALUE);
       parts.chores().stop(task.get(), Status.CANCELLED, verdict -> {});
@@ -268,6 +282,8 @@ final class CallHandler {
     Optional<TaskRow> failed = state.findBrief(call.id()).filter(it -> it.record().hasFailed());
     if (failed.isEmpty()) {
       replies.find(caller, call, call.id());
+    } else if (failed.get().hasPassed()) {
+      replies.refuse(caller, call, Reason.CONFLICT, KeyCalls.whyNoRetry(failed.get()));
     } else if (failed.get().record().content().isPayloadUnknown()) {
       String message =
           "task '%s' was migrated or discarded without its payload; submit it again under a new id"

@@ -122,7 +122,9 @@ final class Chores {
         it -> !state.isPaused(Requirement.kindOf(it)),
         ticket -> {
           String id = ticket.position().id();
-          if (uncommitted >= 2 * lotBytes()) {
+          if (uncommitted >= 2 * lotBytes()
+              || (!desk.hasAnyWorkerFor(ticket.line().requirement())
+                  && state.needsMorePermits(id))) {
             return false;
           } else if (state.rivalsOf(id).stream().anyMatch(it -> holdsBack(it, ticket))) {
             tickets.withhold(id);
@@ -197,9 +199,15 @@ final class Chores {
   }
 
   private void onTimer(Line line, TaskRow task, AfterCommit then) {
-    if (line.equals(Line.DEADLINES) || isBeingCancelled(task)) {
+    if (line.equals(Line.DEADLINES) || isBeingCancelled(task) || task.isStandIn()) {
       Status how = line.equals(Line.DEADLINES) ? Status.EXPIRED : Status.CANCELLED;
       stop(task, how, plus(task.weight() - LedgerBounds.TOUCH_BYTES, then));
+    } else if (line.isForRevisits()) {
+      int stateBytes =
+          task.spec().serial().map(it -> state.keys().state(it.key()).length()).orElse(0);
+      Draft draft = desk.drafts().latest(task, stateBytes);
+      draft.entry.revisit(task.id());
+      draft.then(plus((long) task.bytes() + stateBytes, then));
     } else {
       moveOn(task, plus(task.bytes(), then));
     }
@@ -211,6 +219,13 @@ final class Chores {
           "it did not run because task '%s', which it waits for, did not complete; retry that task first"
               .formatted(task.waits().failed().get());
       desk.endings().end(task, 0, new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()), then);
+    } else if (task.hasPassed()) {
+      desk.endings()
+          .end(
+              task,
+              0,
+              new End(Status.FAILED, Bytes.utf8(Obstacles.gaveUp(task, state)), 0, desk.wall()),
+              then);
     } else if (task.permit().isHeld()) {
       yieldPermit(task, then);
     } else {

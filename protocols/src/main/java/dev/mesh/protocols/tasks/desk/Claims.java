@@ -11,7 +11,6 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.activity.RecentClaims;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.Place;
-import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
@@ -263,14 +262,16 @@ final class Claims {
   private boolean assign(Waiting it) {
     Batch batch = new Batch();
     while (new Served(it, batch).hasRoom()) {
-      Optional<Position> next = queue.nextFor(it.claim()).map(Place::position);
+      Optional<Place> next = queue.nextFor(it.claim());
       if (next.isEmpty()) {
         break;
       }
       awarding.add(it.claim().worker());
       batch.uncommitted++;
-      batch.bytes += next.get().bytes();
-      queue.award(next.get(), it.claim().worker(), task -> committed(it, batch, task));
+      batch.bytes += next.get().position().bytes();
+      boolean isInTurn = it.claim().wanted().task().isEmpty() || !next.get().line().isFair();
+      queue.award(
+          next.get().position(), it.claim().worker(), isInTurn, task -> committed(it, batch, task));
     }
     return batch.uncommitted > 0;
   }

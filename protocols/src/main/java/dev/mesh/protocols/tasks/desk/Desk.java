@@ -26,6 +26,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +48,7 @@ import java.util.function.Supplier;
  *
  * <ul>
  *   <li>what a call does: {@link CallHandler};
- *   <li>whether a new task is accepted: {@link Submissions};
+ *   <li>whether a new task is accepted: {@link Submissions}; keys: {@link KeyCalls};
  *   <li>which tasks are next: {@link Queues};
  *   <li>which worker gets a task: {@link WaitingTasks}, or {@link Claims} for programs outside the
  *       mesh;
@@ -397,6 +398,11 @@ public final class Desk {
   /** Returns whether a peer of the mesh is away, or has not made its bid to this leader yet. */
   boolean missesPeer() {
     return workers.present().size() < ring.peers();
+  }
+
+  /** See {@link TaskQueue#awardNext}. */
+  void awardNext(TaskRow head) {
+    queue.awardNext(head.spec().serial().orElseThrow().key(), head.bytes(), calls.claims());
   }
 
   /** Notes the start of a held task's run, by the wall clock. */

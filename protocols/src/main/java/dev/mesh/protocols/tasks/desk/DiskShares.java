@@ -1,10 +1,14 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.Tenant;
+import dev.mesh.protocols.tasks.ledger.TenantUse;
 import dev.mesh.protocols.tasks.state.KindTable;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The disk space for the open tasks of a ledger. A kind may take {@value #PERCENT}% of the space
@@ -24,6 +28,9 @@ final class DiskShares {
 
   /** The size of submitted tasks that are not committed yet, by kind. */
   private final Map<String, Long> uncommitted = new HashMap<>();
+
+  /** The same by kind and tenant. */
+  private final Map<List<String>, Long> ofTenants = new HashMap<>();
 
   private long allUncommitted;
   private long capacity;
@@ -58,6 +65,23 @@ final class DiskShares {
   void addUncommitted(String kind, long bytes) {
     uncommitted.merge(kind, bytes, (before, more) -> before + more == 0 ? null : before + more);
     allUncommitted += bytes;
+  }
+
+  void addUncommitted(String kind, Optional<Tenant> tenant, long bytes) {
+    addUncommitted(kind, bytes);
+    tenant.ifPresent(
+        it ->
+            ofTenants.merge(
+                List.of(kind, it.name()),
+                bytes,
+                (before, more) -> before + more == 0 ? null : before + more));
+  }
+
+  /** Returns whether a tenant has room: it may take a share of what others leave of its kind's. */
+  boolean hasRoom(TenantUse tenant, long bytes) {
+    String kind = tenant.kind();
+    long own = tenant.bytes() + ofTenants.getOrDefault(List.of(kind, tenant.tenant()), 0L);
+    return own + bytes <= share(share((double) capacity, countedOfOthers(kind)), used(kind) - own);
   }
 
   long used(String kind) {

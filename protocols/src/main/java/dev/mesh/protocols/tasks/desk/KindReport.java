@@ -47,7 +47,7 @@ final class KindReport {
     Map<String, Long> waits = new HashMap<>();
     for (Line.Purpose purpose : List.of(Line.Purpose.WORKER, Line.Purpose.LIMIT)) {
       for (Place head : queues.of(purpose).due(any -> true)) {
-        long waited = head.line().time(now) - head.position().due();
+        long waited = head.waitMillis(now);
         waits.merge(Requirement.kindOf(head.line().requirement()), waited, Math::max);
       }
     }

@@ -13,9 +13,14 @@ import java.util.Optional;
 final class NameChecks {
   private NameChecks() {}
 
-  /** Returns why a report would lose signals, or would let its task wait for ever. */
+  /** Returns why a report would lose signals or a state, or would let its task wait for ever. */
   static Optional<String> refusal(Steps history, Result result) {
-    if (result.outcome() == Outcome.CONTINUED) {
+    if (!history.has(StepNames.KEY)
+        && result.commands().stream().anyMatch(it -> it.name().equals(StepNames.NEXT_KEY_STATE))) {
+      return Optional.of(
+          "'%s' sets the state of a key, but task '%s' has no key; submit it with 'serialKey'"
+              .formatted(StepNames.NEXT_KEY_STATE, result.id()));
+    } else if (result.outcome() == Outcome.CONTINUED) {
       return Continuation.fromBytes(result.output()).lastTaken().stream()
           .filter(it -> !history.has(it))
           .filter(it -> history.has(StepNames.signal(StepNames.signalOf(it), 1)))

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepNames;
@@ -8,7 +9,10 @@ import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.state.Holds;
+import dev.mesh.protocols.tasks.state.KeyRows;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.Seat;
+import dev.mesh.protocols.tasks.state.StandIns;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,8 +34,19 @@ final class Obstacles {
         Math.max(task.spec().notBefore(), retryAt > now.steady() ? retryAt + now.offset() : 0);
     Optional<Holds.Tally> holds =
         state.holds().on(task.id()).filter(any -> task.record().award().isEmpty());
-    if (task.isAbandoned()) {
-      return Optional.of("it is being cancelled with its parent");
+    if (task.isStandIn()) {
+      return Optional.of(
+          "it stands in for "
+              + StandIns.childOf(task.record())
+                  .map("task '%s'"::formatted)
+                  .orElse("a child with a key"));
+    } else if (task.isAbandoned()) {
+      return Optional.of(
+          task.seat().isUnwanted()
+              ? "it is being cancelled"
+              : "it is being cancelled with its parent");
+    } else if (task.seat().stage() == Seat.Stage.QUEUED) {
+      return Optional.of(key(task.spec().serial().orElseThrow().key(), state.keys()));
     } else if (!task.waits().tasks().isEmpty()) {
       return Optional.of(otherTasks(task));
     } else if (task.sleepsUntil() > now.steady()) {
@@ -47,11 +62,35 @@ final class Obstacles {
               .formatted(
                   String.join(", ", task.waits().unfit().workers()),
                   notes.get(notes.size() - 1).text()));
+    } else if (task.seat().heldPermits() < task.spec().queueing().firstLimits().size()) {
+      return Optional.of(
+          "it waits for a permit of limit '%s'"
+              .formatted(
+                  task.spec().queueing().firstLimits().get(task.seat().heldPermits()).key()));
     }
     return task.spec()
         .limit()
         .filter(any -> !state.hasPermitFor(task, now.steady()))
         .map(Obstacles::limit);
+  }
+
+  private static String key(String key, KeyRows keys) {
+    String head = keys.head(key).orElseThrow();
+    return keys.isBlocked(key)
+        ? "its key '%s' is blocked by the failed task '%s'; retry or skip that task"
+            .formatted(key, head)
+        : "it waits for its key '%s', which task '%s' has".formatted(key, head);
+  }
+
+  /** Returns the error of a child that has not got its key in time. */
+  static String gaveUp(TaskRow task, LedgerState state) {
+    Serial serial = task.spec().serial().orElseThrow();
+    return "it did not run: it has waited %d ms for the key '%s'%s, while its ancestors hold '%s', which may be a deadlock; call both keys from a task without a key, or allow a longer wait"
+        .formatted(
+            serial.waitMillis(),
+            serial.key(),
+            state.keys().head(serial.key()).map(", which task '%s' has"::formatted).orElse(""),
+            String.join("', '", serial.heldKeys()));
   }
 
   private static String cleanupWaits(Holds.Tally holds, Instant latest) {

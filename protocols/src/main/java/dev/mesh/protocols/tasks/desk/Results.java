@@ -327,6 +327,9 @@ final class Results {
     boolean isPermanent = result.outcome() == Outcome.PERMANENT_FAILURE;
     End end = new End(how, output, result.startedAt(), desk.wall(), isPermanent);
     desk.endings().end(task, result.token(), end, !result.commands().isEmpty(), then);
+    if (task.isHead() && how == Status.COMPLETED) {
+      desk.awardNext(task);
+    }
   }
 
   private void suspend(TaskRow task, Result result, Wait wait, AfterCommit then) {

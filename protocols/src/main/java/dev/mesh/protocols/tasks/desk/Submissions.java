@@ -10,11 +10,13 @@ import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.StandIns;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.time.Instant;
 import java.util.Comparator;
@@ -37,6 +39,9 @@ final class Submissions {
   /** For each kind, the uncommitted tasks without a worker. No claim gets a later one first. */
   private final Map<String, Integer> unplaced = new HashMap<>();
 
+  /** How many uncommitted tasks each key has. */
+  private final Map<String, Integer> joining = new HashMap<>();
+
   Submissions(Desk desk, LedgerState state, Desk.Parts parts, Waiters waiters, Claims claims) {
     this.claims = claims;
     this.desk = desk;
@@ -44,6 +49,21 @@ final class Submissions {
     this.parts = parts;
     this.waiters = waiters;
     this.replies = parts.replies();
+  }
+
+  void submit(PeerId caller, Call.SubmitAfter call) {
+    String id = call.submit().id();
+    if (uncommitted.containsKey(call.previous())
+        || state.isKnown(call.previous())
+        || uncommitted.containsKey(id)
+        || state.isKnown(id)) {
+      submit(caller, call.submit());
+    } else {
+      String message =
+          "task '%s' was not accepted, because task '%s' of the same key was not; submit both again, in their order"
+              .formatted(id, call.previous());
+      replies.refuse(caller, call, Reason.OVERTAKEN, message);
+    }
   }
 
   void submit(PeerId caller, Call.Submit call) {
@@ -80,6 +100,21 @@ final class Submissions {
     } else if (!shares.hasRoom(kind, bytes, 0)
         && !shares.hasRoom(kind, bytes, openAncestors(call.id()))) {
       return Optional.of(new Answer.Refused(call.number(), Reason.FULL, whyFull(kind)));
+    } else if (spec.serial()
+        .filter(it -> state.keys().waiting(it.key()) >= state.bounds().keyQueue())
+        .isPresent()) {
+      return Optional.of(
+          new Answer.Refused(
+              call.number(),
+              Reason.KEY_FULL,
+              StandIns.whyFull(spec.serial().get().key(), state.bounds())));
+    } else if (spec.tenant()
+        .filter(it -> !shares.hasRoom(state.tenants().get(kind, it.name()), bytes))
+        .isPresent()) {
+      String message =
+          "the open tasks of tenant '%s' fill its share of the disk for kind '%s'; submit again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
+              .formatted(spec.tenant().get().name(), kind);
+      return Optional.of(new Answer.Refused(call.number(), Reason.FULL, message));
     } else if (!parts.queues().hasLineFor(spec.requirement())) {
       String message =
           "tasks wait with %d combinations of kind, capabilities and priority; use fewer, or submit again when some tasks have ended"
@@ -120,24 +155,34 @@ final class Submissions {
     // An uncommitted entry may start a child with the same id, which has a colon.
     boolean isNew =
         uncommitted.merge(call.id(), 1, Integer::sum) == 1 && !isKnown && !call.id().contains(":");
-    Optional<WorkerAccount> winner = parts.queue().choose(call.id(), spec);
+    Optional<String> key = spec.serial().map(Serial::key);
+    boolean mayStart =
+        key.isEmpty()
+            || (joining.merge(key.get(), 1, Integer::sum) == 1
+                && state.keys().head(key.get()).isEmpty());
+    Optional<WorkerAccount> winner =
+        mayStart ? parts.queue().choose(call.id(), spec) : Optional.empty();
     winner.ifPresent(it -> it.pledge(kind));
-    parts.shares().addUncommitted(kind, bytes);
-    Draft draft = desk.drafts().latest(workOf(call.content()));
+    parts.shares().addUncommitted(kind, spec.tenant(), bytes);
+    int stateBytes =
+        key.filter(any -> mayStart).map(it -> state.keys().state(it).length()).orElse(0);
+    Draft draft = desk.drafts().latest(workOf(call.content()) + stateBytes);
     Optional<Claims.Winner> program =
-        winner.isEmpty() && !isKnown && !unplaced.containsKey(kind)
+        mayStart && winner.isEmpty() && !isKnown && !unplaced.containsKey(kind)
             ? claims.choose(spec, bytes, draft)
             : Optional.empty();
     Optional<WorkerId> worker =
         winner.map(WorkerAccount::id).or(() -> program.map(Claims.Winner::worker));
-    if (worker.isEmpty()) {
+    if (worker.isEmpty() && mayStart) {
       unplaced.merge(kind, 1, Integer::sum);
     }
     draft.entry.submit(call.id(), call.content(), worker, isNew);
     draft.then(
         verdict -> {
           uncommitted.computeIfPresent(call.id(), (id, count) -> count == 1 ? null : count - 1);
-          parts.shares().addUncommitted(kind, -bytes);
+          key.ifPresent(
+              it -> joining.computeIfPresent(it, (same, count) -> count == 1 ? null : count - 1));
+          parts.shares().addUncommitted(kind, spec.tenant(), -bytes);
           winner.ifPresent(it -> it.release(kind));
           Optional<TaskRecord> awarded =
               verdict == Verdict.DONE && worker.isPresent()
@@ -148,7 +193,7 @@ final class Submissions {
           } else if (program.isPresent()) {
             awarded.ifPresent(it -> desk.started(it.id(), desk.wall()));
             program.get().committed().accept(awarded);
-          } else {
+          } else if (mayStart) {
             unplaced.computeIfPresent(kind, (any, count) -> count == 1 ? null : count - 1);
           }
           submitted(caller, call, spec, verdict);
@@ -167,16 +212,28 @@ final class Submissions {
     } else if (verdict == Verdict.NO_PREDECESSOR) {
       replies.refuse(caller, call, Reason.NO_PREDECESSOR, noPredecessor(call.id(), spec.after()));
     } else {
-      boolean isOpen = state.findBrief(call.id()).filter(it -> it.record().isOpen()).isPresent();
-      if (isOpen && call.untilEnd()) {
+      Optional<TaskRow> open = state.findBrief(call.id()).filter(it -> it.record().isOpen());
+      // A task that has given way is cancelled in a moment, and that end is the answer.
+      boolean isDropped = open.filter(it -> it.seat().isUnwanted()).isPresent();
+      if (open.isPresent() && (call.untilEnd() || isDropped)) {
         waiters.add(call.id(), caller, call, verdict == Verdict.EXISTS, Long.MAX_VALUE);
       }
-      if (isOpen && verdict == Verdict.DONE) {
-        replies.answer(caller, new Answer.Taken(call.number()));
-      } else {
+      if (open.isEmpty() || (verdict != Verdict.DONE && !isDropped)) {
         replies.find(caller, call, call.id());
+      } else if (!isDropped) {
+        replies.answer(caller, taken(call, spec));
       }
     }
+  }
+
+  /** The answer to a debounced task is that task, because it names the one that it has replaced. */
+  private Answer taken(Call.Submit call, TaskSpec spec) {
+    return spec.serial().filter(it -> it.mode() == Serial.Mode.DEBOUNCE).isPresent()
+        ? new Answer.Found(
+            call.number(),
+            replies.view(state.find(call.id()).orElseThrow()).withoutPayload(),
+            false)
+        : new Answer.Taken(call.number());
   }
 
   private String noPredecessor(String id, Predecessors after) {

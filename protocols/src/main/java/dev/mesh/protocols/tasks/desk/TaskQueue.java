@@ -130,7 +130,7 @@ final class TaskQueue {
         (task, winner) -> {
           boolean hasRoom = hasRoom();
           if (hasRoom) {
-            award(task, winner, () -> {});
+            award(task, winner, true, () -> {});
           }
           return hasRoom;
         });
@@ -160,7 +160,7 @@ final class TaskQueue {
       return view(task).why();
     }
     pinned.add(id);
-    award(task.turn().orElseThrow(), worker.get(), then);
+    award(task.ownTurn().orElseThrow(), worker.get(), task.spec().tenant().isEmpty(), then);
     return Optional.empty();
   }
 
@@ -170,12 +170,34 @@ final class TaskQueue {
         .filter(it -> it.record().isOpen() && !it.record().isHeld() && !lines.isWithheld(id));
   }
 
-  private void award(Place task, WorkerAccount winner, Runnable then) {
+  /**
+   * Awards the next task of a key in the entry that ends the key's head, which saves one commit for
+   * each task. The state refuses the award if that end does not count.
+   */
+  void awardNext(String key, int stateBytes, Claims claims) {
+    TaskRow next = state.keys().next(key).flatMap(this::waitingTask).orElse(null);
+    Optional<Place> place = next == null ? Optional.empty() : next.ownTurn();
+    if (place.isEmpty()) {
+      return;
+    }
+    Optional<WorkerAccount> peer = choose(next.id(), next.spec());
+    Position position = place.get().position();
+    if (peer.isPresent()) {
+      award(place.get(), peer.get(), true, () -> {});
+    } else {
+      claims
+          .choose(next.spec(), (long) position.bytes() + stateBytes, desk.draft())
+          .ifPresent(it -> award(position, it.worker(), true, it.committed()));
+    }
+  }
+
+  private void award(Place task, WorkerAccount winner, boolean isInTurn, Runnable then) {
     String kind = Requirement.kindOf(task.line().requirement());
     winner.pledge(kind);
     award(
         task.position(),
         winner.id(),
+        isInTurn,
         awarded -> {
           winner.release(kind);
           awarded.map(state::awardOf).ifPresent(winner::award);
@@ -186,14 +208,20 @@ final class TaskQueue {
   /**
    * Records in the log that a task is awarded to a worker.
    *
+   * @param isInTurn false for a tenant's task that was chosen by its id
    * @param then the action to run when the award is committed. Its argument is the task, or empty
    *     if the state has refused the award
    */
-  void award(Position task, WorkerId winner, Consumer<Optional<TaskRecord>> then) {
+  void award(
+      Position task, WorkerId winner, boolean isInTurn, Consumer<Optional<TaskRecord>> then) {
     lines.withhold(task.id());
     awardingBytes += task.bytes();
     Draft draft = desk.drafts().latest(LedgerBounds.TOUCH_BYTES + task.bytes());
-    draft.entry.award(task.id(), winner);
+    if (isInTurn) {
+      draft.entry.award(task.id(), winner);
+    } else {
+      draft.entry.awardOutOfTurn(task.id(), winner);
+    }
     draft.then(
         verdict -> {
           lines.release(task.id());
@@ -226,7 +254,7 @@ final class TaskQueue {
           .filter(it -> it.permit().isShelved() || state.hasPermitFor(it, desk.now()))
           .filter(it -> !Requirement.fromBytes(it.requirement()).avoided().contains(name))
           .flatMap(TaskRow::turn)
-          .filter(it -> it.position().due() <= it.line().time(desk.stamp()));
+          .filter(it -> it.isDue(desk.stamp()));
     }
     return due(it -> accepts(claim, it), 1).stream().min(Place.BY_RANK);
   }

@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.Cleanups;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.StandIns;
 import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.List;
 import java.util.Optional;
@@ -58,7 +59,16 @@ final class WorkflowCalls {
     Optional<TaskRow> task = state.findBrief(call.id());
     String kind = task.map(TaskRow::kind).orElse("");
     int bytes = call.value().length();
-    if (task.filter(it -> it.record().isOpen() && !hasRoom(it, call)).isPresent()) {
+    if (task.filter(TaskRow::isStandIn).isPresent()) {
+      String child = StandIns.childOf(state.find(call.id()).orElseThrow().record()).orElse("");
+      replies.refuse(
+          caller,
+          call,
+          Reason.INVALID,
+          "task '%s' only stands in for a child with a key; send the signal to '%s'"
+              .formatted(call.id(), child));
+      return;
+    } else if (task.filter(it -> it.record().isOpen() && !hasRoom(it, call)).isPresent()) {
       replies.refuse(caller, call, Reason.FULL, submissions.whyFull(kind));
       return;
     }

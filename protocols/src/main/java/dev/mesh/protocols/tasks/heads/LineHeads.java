@@ -144,8 +144,9 @@ public final class LineHeads {
       head.remove(next.get());
       next = head.after(previous);
     }
-    long now = head.line().time(clock.stamp());
-    return next.filter(it -> it.due() <= now).map(it -> new Place(head.line(), it));
+    return next.map(it -> new Place(head.line(), it))
+        .filter(it -> it.isDue(clock.stamp()))
+        .map(rows::ranked);
   }
 
   /**

@@ -40,6 +40,18 @@ public interface Changes {
   /** Awards a waiting task, unless it sleeps or its limit is reached. */
   Verdict award(String id, WorkerId winner);
 
+  /** Works like {@link #award}, but does not move a fair line on. From level 2 on. */
+  Verdict awardOutOfTurn(String id, WorkerId winner);
+
+  /**
+   * Does what a time has made due for a task with a key, a tenant or several limits. From level 2
+   * on.
+   */
+  Verdict revisit(String id);
+
+  /** Takes its key from a failed task, so that the next task runs. From level 2 on. */
+  Verdict skip(String id);
+
   /** Records when the handler of a task with a rate limit has started, by the wall clock. */
   Verdict started(String id, long token, long startedAt);
 

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.ledger;
 
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.AWARD;
+import static dev.mesh.protocols.tasks.ledger.LedgerEntry.AWARD_OUT_OF_TURN;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.BOUND_RESULTS;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.CANCEL_FAILED;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.CANCEL_GROUP;
@@ -24,10 +25,12 @@ import static dev.mesh.protocols.tasks.ledger.LedgerEntry.REOPEN;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.REOPEN_BY_ID;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.RETRY;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.RETURN;
+import static dev.mesh.protocols.tasks.ledger.LedgerEntry.REVISIT;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.RUN_ENDED;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.SEAL;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.SHELVE;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.SIGNAL;
+import static dev.mesh.protocols.tasks.ledger.LedgerEntry.SKIP;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.STAMPED;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.STARTED;
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.STEP;
@@ -101,6 +104,10 @@ final class EntryReader {
         yield with(in.text(), (to, signalId) -> to.queueSignal(id, signal, signalId));
       }
       case RUN_ENDED -> with(in.i64(), (to, token) -> to.runEnded(id, token));
+      case AWARD_OUT_OF_TURN ->
+          with(worker(in.i32(), known), (to, winner) -> to.awardOutOfTurn(id, winner));
+      case REVISIT -> to -> to.revisit(id);
+      case SKIP -> to -> to.skip(id);
       case CANCEL_FAILED -> to -> to.cancelFailed(id);
       case OFFER_AGAIN -> to -> to.offerAgain(id);
       case REOPEN -> {

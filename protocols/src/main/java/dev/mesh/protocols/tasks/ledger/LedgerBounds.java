@@ -20,6 +20,7 @@ import dev.mesh.protocols.directory.Build;
  * @param pausedKinds the most kinds that are paused at once
  * @param pageWeight the weight at which a page of ended tasks is closed
  * @param droppedIds the most dropped tasks whose ids the ledger remembers
+ * @param keyQueue the number of tasks behind the head of a key at which further ones are refused
  */
 public record LedgerBounds(
     int historyEntries,
@@ -34,7 +35,8 @@ public record LedgerBounds(
     int lines,
     int pausedKinds,
     int pageWeight,
-    int droppedIds) {
+    int droppedIds,
+    int keyQueue) {
   /** The feature level from which replicas do all work that grows with a fan-out in lots. */
   public static final int LOTS_LEVEL = Build.LEVEL_2;
 
@@ -57,7 +59,8 @@ public record LedgerBounds(
           /* lines= */ 100_000,
           /* pausedKinds= */ 100,
           /* pageWeight= */ 64 * 1024,
-          /* droppedIds= */ 500_000);
+          /* droppedIds= */ 500_000,
+          /* keyQueue= */ 100_000);
 
   /** Returns the work of one lot, in bytes. */
   public long lotBytes() {

@@ -56,6 +56,9 @@ public final class LedgerEntry {
   static final int BOUND_RESULTS = 32;
   static final int RUN_ENDED = 33;
   static final int CANCEL_FAILED = 34;
+  static final int REVISIT = 35;
+  static final int SKIP = 36;
+  static final int AWARD_OUT_OF_TURN = 37;
 
   /** The first byte of a stamped entry. An unstamped one begins with its time, and so with 0. */
   static final int STAMPED = 1;
@@ -136,6 +139,19 @@ public final class LedgerEntry {
   public void award(String id, WorkerId winner) {
     int worker = number(winner);
     begin(AWARD, id).i32(worker);
+  }
+
+  public void awardOutOfTurn(String id, WorkerId winner) {
+    int worker = number(winner);
+    begin(AWARD_OUT_OF_TURN, id).i32(worker);
+  }
+
+  public void revisit(String id) {
+    begin(REVISIT, id);
+  }
+
+  public void skip(String id) {
+    begin(SKIP, id);
   }
 
   public void end(String id, long token, TaskRecord.End end) {

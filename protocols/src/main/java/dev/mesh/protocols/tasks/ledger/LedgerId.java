@@ -19,15 +19,19 @@ public record LedgerId(int number, int count) {
   }
 
   /**
-   * Returns the number of the ledger that keeps a task. Only the id up to its first colon counts,
-   * so a task shares its ledger with its children. Stored tasks depend on this function.
+   * Returns the number of the ledger that keeps a task. Only the id up to its first colon or {@link
+   * Serial#MARK} counts, so a task shares its ledger with its children and its key. Stored tasks
+   * depend on this function.
    */
   public static int numberOf(String id, int count) {
     if (count == 1) {
       return 0;
     }
-    int colon = id.indexOf(':');
-    return Math.floorMod(IdHash.of(colon < 0 ? id : id.substring(0, colon)).low(), count);
+    int end = 0;
+    while (end < id.length() && id.charAt(end) != ':' && id.charAt(end) != Serial.MARK) {
+      end++;
+    }
+    return Math.floorMod(IdHash.of(id.substring(0, end)).low(), count);
   }
 
   /** Returns whether this ledger keeps the task with this id. */

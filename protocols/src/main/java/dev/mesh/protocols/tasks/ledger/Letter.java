@@ -31,7 +31,40 @@ public sealed interface Letter {
    * @param place the task's place in its own ledger
    * @param steadyNow the sender's steady time, to which the times of the place refer
    */
-  record Ask(long ticket, Limit limit, Place place, long steadyNow) implements Letter {}
+  record Ask(long ticket, Limit limit, Place place, long steadyNow, Asker asker)
+      implements Letter {}
+
+  /**
+   * More about the task of an {@link Ask}. It needs level 2, unless it is {@link #PLAIN}.
+   *
+   * @param tenant present if the task's line is fair
+   * @param needsMore whether the task needs further permits after this one
+   */
+  record Asker(Optional<Tenant> tenant, boolean needsMore) {
+    public static final Asker PLAIN = new Asker(Optional.empty(), false);
+
+    public void writeTo(BinaryWriter out) {
+      out.optional(tenant, Tenant::writeTo).flag(needsMore);
+    }
+
+    public static Asker readFrom(BinaryReader in) {
+      return new Asker(in.optional(Tenant::readFrom), in.flag());
+    }
+  }
+
+  /** Submits a child to the ledger of its key. The spec names the caller. */
+  record Start(String task, TaskContent content) implements Letter {}
+
+  /** Cancels the task of a {@link Start}. */
+  record Stop(String task, String caller) implements Letter {}
+
+  /**
+   * Answers a {@link Start} or a {@link Stop}, when the task has ended and nothing of it works.
+   *
+   * @param cause the exception of a failed task, if its handler has noted one
+   */
+  record Returned(String task, String caller, TaskRecord.End end, Optional<Bytes> cause)
+      implements Letter {}
 
   /** Answers an {@link Ask}. */
   record Grant(long ticket, String task) implements Letter {}
@@ -67,9 +100,18 @@ public sealed interface Letter {
   int ASK = 4;
   int GRANT = 5;
   int RELEASE = 6;
+  int ASK_WITH_ASKER = 7;
+  int START = 8;
+  int STOP = 9;
+  int RETURNED = 10;
 
   /** Returns at least the size of the binary form. */
   default int bytes() {
+    if (this instanceof Start it) {
+      return MAX_BYTES + it.content().length();
+    } else if (this instanceof Returned it) {
+      return 2 * MAX_BYTES + it.end().output().length() + it.cause().map(Bytes::length).orElse(0);
+    }
     return MAX_BYTES + (this instanceof Ended it ? it.result().map(Bytes::length).orElse(0) : 0);
   }
 
@@ -82,9 +124,20 @@ public sealed interface Letter {
       out.u8(ENDED).text(it.task()).text(it.dependent()).flag(it.completed());
       out.optional(it.result(), (result, to) -> to.bytes(result));
     } else if (this instanceof Ask it) {
-      it.limit().writeTo(out.u8(ASK).i64(it.ticket()));
+      boolean isPlain = it.asker().equals(Asker.PLAIN);
+      it.limit().writeTo(out.u8(isPlain ? ASK : ASK_WITH_ASKER).i64(it.ticket()));
       it.place().writeTo(out);
       out.i64(it.steadyNow());
+      if (!isPlain) {
+        it.asker().writeTo(out);
+      }
+    } else if (this instanceof Start it) {
+      it.content().writeTo(out.u8(START).text(it.task()));
+    } else if (this instanceof Stop it) {
+      out.u8(STOP).text(it.task()).text(it.caller());
+    } else if (this instanceof Returned it) {
+      it.end().writeTo(out.u8(RETURNED).text(it.task()).text(it.caller()));
+      out.optional(it.cause(), (cause, to) -> to.bytes(cause));
     } else if (this instanceof Grant it) {
       out.u8(GRANT).i64(it.ticket()).text(it.task());
     } else if (this instanceof Release it) {
@@ -100,7 +153,18 @@ public sealed interface Letter {
       case WATCH -> new Watch(in.text(), in.text());
       case UNWATCH -> new Unwatch(in.text(), in.text());
       case ENDED -> new Ended(in.text(), in.text(), in.flag(), in.optional(BinaryReader::bytes));
-      case ASK -> new Ask(in.i64(), Limit.readFrom(in), Place.readFrom(in), in.i64());
+      case ASK, ASK_WITH_ASKER ->
+          new Ask(
+              in.i64(),
+              Limit.readFrom(in),
+              Place.readFrom(in),
+              in.i64(),
+              code == ASK ? Asker.PLAIN : Asker.readFrom(in));
+      case START -> new Start(in.text(), TaskContent.readFrom(in));
+      case STOP -> new Stop(in.text(), in.text());
+      case RETURNED ->
+          new Returned(
+              in.text(), in.text(), TaskRecord.End.readFrom(in), in.optional(BinaryReader::bytes));
       case GRANT -> new Grant(in.i64(), in.text());
       case RELEASE -> new Release(in.i64(), in.i64());
       default -> throw new BinaryReader.MalformedException("a letter has the unknown kind " + code);

@@ -21,6 +21,9 @@ public record Line(Purpose purpose, Bytes requirement, int priority, int shard, 
   /** The tasks that must end because of another task, or give up a permit or a restriction. */
   public static final Line CHORES = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 0, Timing.STEADY);
 
+  /** The tasks that need {@link Changes#revisit} at a steady time. */
+  public static final Line REVISITS = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 1, Timing.STEADY);
+
   /** What the leader does with the head of a line. The order is part of the binary form. */
   public enum Purpose {
     /** Awards the task to a worker. */
@@ -40,7 +43,11 @@ public record Line(Purpose purpose, Bytes requirement, int priority, int shard, 
     /** At a later time by the steady clock, see {@link Stamp}. */
     STEADY,
     /** At a later time by the wall clock. */
-    WALL
+    WALL,
+    /**
+     * At once, in the order of their tenants' rounds. A position has its round in place of a time.
+     */
+    FAIR
   }
 
   public Line with(Purpose other) {
@@ -53,7 +60,16 @@ public record Line(Purpose purpose, Bytes requirement, int priority, int shard, 
 
   /** Returns one line for all lines whose tasks have the same workers and the same clock. */
   public Line market() {
-    return new Line(purpose, requirement, 0, shard, timing == Timing.WALL ? timing : Timing.STEADY);
+    return new Line(
+        purpose, requirement, 0, shard, timing == Timing.AT_ONCE ? Timing.STEADY : timing);
+  }
+
+  public boolean isFair() {
+    return timing == Timing.FAIR;
+  }
+
+  public boolean isForRevisits() {
+    return with(Timing.STEADY).equals(REVISITS);
   }
 
   /** Returns the present time by the clock of this line. */

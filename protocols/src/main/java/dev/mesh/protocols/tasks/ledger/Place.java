@@ -20,7 +20,12 @@ public record Place(Line line, Position position) {
           .thenComparing(it -> it.position().id());
 
   public boolean isDue(Stamp now) {
-    return position.due() <= line.time(now);
+    return line.isFair() || position.due() <= line.time(now);
+  }
+
+  /** Returns for how long the task has been due; in a fair line, since its round began. */
+  public long waitMillis(Stamp now) {
+    return line.time(now) - (line.isFair() ? position.since() : position.due());
   }
 
   public Place with(Line.Purpose purpose) {

@@ -24,6 +24,10 @@ import java.util.List;
  *   <tr><td>note:policy</td><td>handler</td><td>see {@link Attempts#toNote}</td></tr>
  *   <tr><td>note:failure</td><td>handler</td><td>the token of a failed run, a space, and its exception</td></tr>
  *   <tr><td>note:checkpoints</td><td>handler</td><td>the checkpoints of its open steps</td></tr>
+ *   <tr><td>note:key</td><td>handler</td><td>the next state of the task's key; none removes the state</td></tr>
+ *   <tr><td>key:</td><td>ledger</td><td>the state of the key when the task got it; none if there was no state</td></tr>
+ *   <tr><td>replaces:, superseded:</td><td>ledger</td><td>the id of the task that this one has replaced, or gives way to</td></tr>
+ *   <tr><td>call:, returned:</td><td>ledger</td><td>in a stand-in, the id of its child, and the end of that child</td></tr>
  *   <tr><td>cause:X</td><td>ledger</td><td>right before ended:X, the exception that has ended that child</td></tr>
  *   <tr><td>start:X</td><td>handler</td><td>see {@link Started}</td></tr>
  *   <tr><td>sleep:N, timer:NAME, retry:NAME:N</td><td>ledger</td><td>none; the timer is over</td></tr>
@@ -78,6 +82,12 @@ public final class StepNames {
   public static final String FAILURE = NOTE + "failure";
   public static final String CHECKPOINTS = NOTE + "checkpoints";
   public static final String CAUSE = "cause:";
+  public static final String KEY = "key:";
+  public static final String NEXT_KEY_STATE = NOTE + "key";
+  public static final String REPLACES = "replaces:";
+  public static final String SUPERSEDED = "superseded:";
+  public static final String CALL = "call:";
+  public static final String RETURNED = "returned:";
 
   /** A request that adds no entry. It says that steps of the run may still work. */
   public static final String WORKING = NOTE + "working";
@@ -107,6 +117,8 @@ public final class StepNames {
           RETRIED,
           SIBLING,
           CAUSE,
+          KEY,
+          RETURNED,
           NOTE);
 
   /** Who writes an entry. Each author has room of its own in a history. */

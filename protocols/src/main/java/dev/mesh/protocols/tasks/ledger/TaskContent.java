@@ -58,6 +58,9 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
       sum.update(spec.attempts().timesToBytes().buffer());
     }
     sum.update(spec.metadata().buffer());
+    if (!spec.queueing().isEmpty()) {
+      sum.update(spec.queueing().toBytes().buffer());
+    }
     return sum.getValue();
   }
 
@@ -98,6 +101,15 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
   /** Returns the name of the task's group, if it has one. */
   public Optional<String> readGroup() {
     return TaskSpec.hasGroup(spec) ? readSpec().group() : Optional.empty();
+  }
+
+  public Queueing readQueueing() {
+    return TaskSpec.hasQueueing(spec) ? readSpec().queueing() : Queueing.NONE;
+  }
+
+  /** Returns the same payload and trace under another spec. */
+  public TaskContent with(TaskSpec other) {
+    return of(other, payload, readTrace());
   }
 
   public Bytes readMetadata() {

@@ -104,14 +104,14 @@ public record TaskRecord(
       this(status, output, startedAt, at, false);
     }
 
-    void writeTo(BinaryWriter out) {
+    public void writeTo(BinaryWriter out) {
       out.u8(isPermanent ? PERMANENT : STATUSES.indexOf(status))
           .bytes(output)
           .i64(startedAt)
           .i64(at);
     }
 
-    static End readFrom(BinaryReader in) {
+    public static End readFrom(BinaryReader in) {
       int code = in.u8();
       if (code != PERMANENT && code >= STATUSES.size()) {
         throw new BinaryReader.MalformedException(code + " is not the status of an ended task");

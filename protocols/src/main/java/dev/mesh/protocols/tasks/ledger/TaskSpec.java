@@ -30,7 +30,8 @@ public record TaskSpec(
     Predecessors after,
     Optional<Limit> limit,
     Optional<String> group,
-    Bytes metadata) {
+    Bytes metadata,
+    Queueing queueing) {
 
   private static final int FIXED_BYTES = 3 * Byte.BYTES + 2 * Long.BYTES + Integer.BYTES;
 
@@ -43,8 +44,7 @@ public record TaskSpec(
   private static final int TRACE_STATE = 16;
   private static final int TIMES = 32;
   private static final int METADATA = 64;
-  private static final int KNOWN_FLAGS =
-      METADATA | PREDECESSORS | LIMIT | GROUP | TRACE | TRACE_STATE | TIMES;
+  private static final int QUEUEING = 128;
 
   /** Creates the spec of a task without a time-out and with the mesh's back-off. */
   public TaskSpec(
@@ -65,7 +65,8 @@ public record TaskSpec(
         after,
         limit,
         group,
-        Bytes.EMPTY);
+        Bytes.EMPTY,
+        Queueing.NONE);
   }
 
   public int retries() {
@@ -80,7 +81,29 @@ public record TaskSpec(
   /** Returns the spec with other predecessors. */
   public TaskSpec with(Predecessors others) {
     return new TaskSpec(
-        requirement, priority, attempts, notBefore, deadline, others, limit, group, metadata);
+        requirement,
+        priority,
+        attempts,
+        notBefore,
+        deadline,
+        others,
+        limit,
+        group,
+        metadata,
+        queueing);
+  }
+
+  public TaskSpec with(Queueing other) {
+    return new TaskSpec(
+        requirement, priority, attempts, notBefore, deadline, after, limit, group, metadata, other);
+  }
+
+  public Optional<Serial> serial() {
+    return queueing.serial();
+  }
+
+  public Optional<Tenant> tenant() {
+    return queueing.tenant();
   }
 
   /** Returns the spec of the task that cleans up after this one. It is due at once. */
@@ -94,7 +117,8 @@ public record TaskSpec(
         Predecessors.NONE,
         limit,
         Optional.empty(),
-        metadata);
+        metadata,
+        queueing.forCleanup());
   }
 
   /**
@@ -110,6 +134,7 @@ public record TaskSpec(
             | (group.isPresent() ? GROUP : 0)
             | (attempts.hasTimes() ? TIMES : 0)
             | (metadata.isEmpty() ? 0 : METADATA)
+            | (queueing.isEmpty() ? 0 : QUEUEING)
             | (trace.isPresent() ? TRACE : 0)
             | (tracestate.isPresent() ? TRACE_STATE : 0));
     out.u8(priority).u8(retries()).i64(notBefore).i64(deadline).bytes(requirement);
@@ -124,6 +149,9 @@ public record TaskSpec(
     if (!metadata.isEmpty()) {
       out.bytes(metadata);
     }
+    if (!queueing.isEmpty()) {
+      out.bytes(queueing.toBytes());
+    }
     trace.ifPresent(it -> out.text(it.traceparent()).i64(it.submittedAtMillis()));
     tracestate.ifPresent(out::text);
     return out.done();
@@ -137,6 +165,10 @@ public record TaskSpec(
   /** Returns whether the task with this binary spec has a group, without reading the rest. */
   static boolean hasGroup(Bytes spec) {
     return (spec.at(0) & GROUP) != 0;
+  }
+
+  static boolean hasQueueing(Bytes spec) {
+    return (spec.at(0) & QUEUEING) != 0;
   }
 
   static boolean hasMetadata(Bytes spec) {
@@ -176,10 +208,6 @@ public record TaskSpec(
 
   static TaskSpec readFrom(BinaryReader in) {
     int flags = in.u8();
-    if ((flags & ~KNOWN_FLAGS) != 0) {
-      throw new BinaryReader.MalformedException(
-          "a task has the unknown flags " + (flags & ~KNOWN_FLAGS));
-    }
     int priority = (byte) in.u8();
     int retries = in.u8();
     long notBefore = in.i64();
@@ -193,7 +221,17 @@ public record TaskSpec(
     Attempts attempts =
         (flags & TIMES) == 0 ? Attempts.of(retries) : Attempts.readTimes(retries, in);
     Bytes metadata = (flags & METADATA) == 0 ? Bytes.EMPTY : in.bytes();
+    Queueing queueing = (flags & QUEUEING) == 0 ? Queueing.NONE : Queueing.fromBytes(in.bytes());
     return new TaskSpec(
-        requirement, priority, attempts, notBefore, deadline, after, limit, group, metadata);
+        requirement,
+        priority,
+        attempts,
+        notBefore,
+        deadline,
+        after,
+        limit,
+        group,
+        metadata,
+        queueing);
   }
 }

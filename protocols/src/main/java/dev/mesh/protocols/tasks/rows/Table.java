@@ -63,7 +63,27 @@ public enum Table {
   /** By task: the holds on its clean-up. */
   HOLD_TALLIES(45),
   /** By time and id: when the hold of a run is over. */
-  HOLD_ENDS(46);
+  HOLD_ENDS(46),
+  /** By key: its head and the size of its queue. */
+  KEYS(47),
+  /** By key: its state. */
+  KEY_STATES(48),
+  /** By key and number: the tasks behind the head. */
+  KEY_QUEUES(49),
+  /** By key, kind and mode: the task that a later one replaces, or gives way to. */
+  KEY_RIVALS(50),
+  /** By time and key: when the state of an idle key is removed. */
+  KEY_ENDS(51),
+  /** By key: a head that has failed. */
+  BLOCKED_KEYS(52),
+  /** By line: the present round of a fair line. */
+  ROUNDS(53),
+  /** By line and tenant: the last round of a tenant's waiting tasks. */
+  TENANT_ROUNDS(54),
+  /** By kind and tenant: the open tasks of a tenant. */
+  TENANTS(55),
+  /** By magnitude, kind and tenant: the same, largest first. */
+  TENANTS_BY_SIZE(56);
 
   private final byte code;
 

@@ -142,7 +142,8 @@ public final class Cleanups {
     history.add(
         (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count(), cancel);
     long notBefore = stopped.isHeld() ? entry.steady() + Holds.RUN_MILLIS : 0;
-    TaskRow cleanup = startingAt(task.with(Steps.of(history)), notBefore);
+    TaskRow cleanup =
+        state.keys.handOver(stopped.id(), startingAt(task.with(Steps.of(history)), notBefore));
     state.accept(cleanup);
     state.shared.acquire(cleanup, state.shared);
     return id;
@@ -186,7 +187,8 @@ public final class Cleanups {
   private boolean lacksCleanup(TaskRecord ended) {
     return isStop(ended.end().orElseThrow())
         && ended.content().hasPayload()
-        // With the results of predecessors in its history, a handler reports before its first step.
+        // With results or a state in its history, a handler reports before its first step.
+        && ended.content().readQueueing().serial().isEmpty()
         && ended.content().readSpec().after().isEmpty()
         && !ended.steps().has(StepNames.CLEANUP)
         && !ended.steps().has(StepNames.CANCEL)

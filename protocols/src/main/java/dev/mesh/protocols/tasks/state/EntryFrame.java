@@ -175,9 +175,19 @@ final class EntryFrame {
       entry.task = it.task();
       Optional<TaskRow> task = rules.open(it.task());
       entry.charge(task.map(TaskRow::bytes).orElse(0));
-      rules.change(
-          task.filter(asker -> asker.permit().ticket() == it.ticket()),
-          asker -> asker.with(asker.permit().granted(entry.steady())));
+      if (task.filter(asker -> asker.permit().ticket() == it.ticket()).isPresent()) {
+        rules.change(task, asker -> asker.with(asker.permit().granted(entry.steady())));
+      } else {
+        rules.change(
+            task.filter(asker -> !asker.seat().permits().isEmpty()),
+            asker -> state.firstLimits.granted(asker, it.ticket()));
+      }
+    } else if (letter instanceof Letter.Start it) {
+      state.standIns.receive(it);
+    } else if (letter instanceof Letter.Stop it) {
+      state.standIns.receive(it);
+    } else if (letter instanceof Letter.Returned it) {
+      state.standIns.receive(it);
     } else {
       throw new IllegalArgumentException("no rule for " + letter);
     }

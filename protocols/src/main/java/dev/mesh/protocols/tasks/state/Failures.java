@@ -10,7 +10,7 @@ import dev.mesh.protocols.tasks.rows.Table;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The failed tasks that a ledger keeps, oldest first. */
+/** The failed tasks that a ledger will drop, oldest first. A task that blocks its key is spared. */
 public final class Failures {
   private static final Key DROPPED = Table.COUNTERS.key().plus("failures");
 
@@ -52,13 +52,18 @@ public final class Failures {
   }
 
   void add(TaskRow failed) {
+    if (failed.isHead()) {
+      return;
+    }
     BinaryWriter out = new BinaryWriter(24).i64(failed.record().order()).i64(failed.since());
     rows.add(keyOf(failed), out.i32(failed.record().bytes()).done());
     firstPage = Math.min(firstPage, failed.page());
   }
 
   void remove(TaskRow failed) {
-    rows.delete(keyOf(failed));
+    if (!failed.isHead()) {
+      rows.delete(keyOf(failed));
+    }
   }
 
   /** Notes that a task was removed because of its age, or for its space. */

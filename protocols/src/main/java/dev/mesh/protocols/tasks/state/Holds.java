@@ -153,7 +153,11 @@ public final class Holds {
 
   /** Ends the hold of a task or of its run. */
   void release(String id) {
+    boolean isRun = isStopping(id);
     replace(id, Optional.empty());
+    if (isRun) {
+      state.keys.runEnded(id);
+    }
   }
 
   /** Counts the new hold first, so that no clean-up becomes due between the two. */

@@ -40,6 +40,7 @@ final class Invariants {
     checkGroups();
     checkLines();
     checkLimits();
+    new QueueInvariants(state, tasks).check();
     tasks.forEach(this::checkWatches);
   }
 
@@ -81,7 +82,7 @@ final class Invariants {
             .map(Failures.Failure::id)
             .collect(Collectors.toSet()),
         tasks.stream()
-            .filter(it -> it.record().hasFailed())
+            .filter(it -> it.record().hasFailed() && !it.isHead())
             .map(TaskRow::id)
             .collect(Collectors.toSet()));
   }
@@ -180,11 +181,11 @@ final class Invariants {
     }
   }
 
-  private static <T> void checkEqual(String what, T kept, T found) {
+  static <T> void checkEqual(String what, T kept, T found) {
     require(kept.equals(found), () -> "%s: %s, but should be %s".formatted(what, kept, found));
   }
 
-  private static void require(boolean holds, Supplier<String> otherwise) {
+  static void require(boolean holds, Supplier<String> otherwise) {
     if (!holds) {
       throw new IllegalStateException(otherwise.get());
     }

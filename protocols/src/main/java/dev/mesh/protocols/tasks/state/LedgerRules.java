@@ -105,7 +105,12 @@ final class LedgerRules implements Changes {
     if (state.unknownPredecessor(task).isPresent()) {
       return Verdict.NO_PREDECESSOR;
     }
-    state.accept(winner.isPresent() ? awarded(task, winner.get()) : task);
+    if (task.spec().serial().isPresent()) {
+      state.accept(task);
+      winner.ifPresent(it -> award(id, it)); // only if the task has got its key
+    } else {
+      state.accept(winner.isPresent() ? awarded(task, winner.get()) : task);
+    }
     return Verdict.DONE;
   }
 
@@ -124,6 +129,15 @@ final class LedgerRules implements Changes {
 
   @Override
   public Verdict award(String id, WorkerId winner) {
+    return award(id, winner, true);
+  }
+
+  @Override
+  public Verdict awardOutOfTurn(String id, WorkerId winner) {
+    return award(id, winner, false);
+  }
+
+  private Verdict award(String id, WorkerId winner, boolean isInTurn) {
     TaskRow task = open(id).orElse(null);
     if (task == null
         || (entry.isStamped && (task.record().isHeld() || task.isBlocked(entry.steady())))) {
@@ -135,7 +149,8 @@ final class LedgerRules implements Changes {
       }
       return Verdict.TOO_MANY;
     }
-    state.replace(task, awarded(entry.isStamped ? state.workflows.woken(task) : task, winner));
+    TaskRow next = entry.isStamped ? state.workflows.woken(task) : task;
+    state.replace(task, awarded(isInTurn ? next : next.with(next.seat().inRound(0)), winner));
     if (winner.isOutside()) {
       started(id, state.token, entry.wall()); // a claimed task starts at once
     }
@@ -146,7 +161,11 @@ final class LedgerRules implements Changes {
   public Verdict started(String id, long token, long startedAt) {
     Optional<TaskRow> task =
         state.heldTask(id).filter(it -> it.record().accepts(token) && it.awaitsStart());
-    return change(task, it -> state.limits.release(it, OptionalLong.of(startedAt)));
+    return change(
+        task,
+        it ->
+            state.limits.release(
+                state.firstLimits.started(it, startedAt), OptionalLong.of(startedAt)));
   }
 
   @Override
@@ -155,6 +174,13 @@ final class LedgerRules implements Changes {
     if (task == null || (token != 0 && runsAgainForSignal(task))) {
       return Verdict.STALE;
     }
+    Optional<End> actual =
+        task.isStandIn() && Cleanups.isStop(end) ? state.standIns.stop(task) : Optional.of(end);
+    actual.ifPresent(it -> end(task, token, it));
+    return actual.isPresent() ? Verdict.DONE : Verdict.STALE;
+  }
+
+  private void end(TaskRow task, long token, End end) {
     Status how = end.status();
     int page = state.ended.number();
     TaskRecord record =
@@ -164,7 +190,7 @@ final class LedgerRules implements Changes {
             : OldHistories.unmarked(task.record()).ended(end, state.bounds);
     // In data format 4, only a failed task kept its payload, and pages were closed accordingly.
     record = entry.isStamped || how == Status.FAILED ? record : record.withoutPayload();
-    TaskRow ended = state.markedIfOld(task.moved(record, entry.steady(), page));
+    TaskRow ended = state.markedIfOld(Keys.afterEnd(task, end).moved(record, entry.steady(), page));
     if (how == Status.FAILED) {
       state.replace(task, ended);
       state.failures.add(ended);
@@ -176,11 +202,23 @@ final class LedgerRules implements Changes {
         task, how == Status.FAILED ? 1 : 0, it -> it.plusOpen(-1).plusEnded(how, 1).endingOn(page));
     state.ended.add(record, task.kind(), entry.steady());
     state.watchers.ended(task, end);
+    state.keys.ended(task, end);
     countEnd(task, how, token != 0);
     if (entry.isStamped) {
       state.kinds.hourOf(task.kind()).ended(end, entry.steady());
     }
-    return Verdict.DONE;
+  }
+
+  @Override
+  public Verdict skip(String id) {
+    Optional<TaskRow> blocker = state.find(id).filter(it -> it.isHead() && it.record().hasFailed());
+    blocker.ifPresent(state.keys::skip);
+    return blocker.isPresent() ? Verdict.DONE : Verdict.STALE;
+  }
+
+  @Override
+  public Verdict revisit(String id) {
+    return change(open(id), task -> task);
   }
 
   @Override
@@ -202,6 +240,7 @@ final class LedgerRules implements Changes {
     state.ended.add(record, failed.kind(), entry.steady());
     state.watchers.opened(id);
     state.watchers.ended(failed, end);
+    state.keys.ended(failed, end);
     return Verdict.DONE;
   }
 
@@ -292,7 +331,9 @@ final class LedgerRules implements Changes {
 
   @Override
   public Verdict continueAsNew(String id, long token, Continuation next) {
-    return change(accepting(id, token), task -> state.workflows.continued(task.fit(), next));
+    return change(
+        accepting(id, token),
+        task -> state.workflows.continued(state.keys.continued(task.fit()), next));
   }
 
   @Override
@@ -348,13 +389,15 @@ final class LedgerRules implements Changes {
         state.ended.pageOf(id) != EndedTasks.UNKNOWN && !state.ended.hasCompleted(id);
     Optional<TaskRow> source =
         failed.or(() -> record.filter(any -> mayHaveFailed).map(it -> TaskRow.of(it, 0)));
-    if (source.isEmpty()) {
+    if (source.isEmpty() || source.get().hasPassed()) {
       return Verdict.STALE;
     }
     TaskRecord again = record.orElse(source.get().record()).reopened(state.order++, entry.wall());
     again = entry.isStamped ? again : again.waiting(Award.State.FAILED, Tries.NONE);
     TaskRow task = state.workflows.retried(source.get().moved(again, entry.steady(), 0).fit());
     task = state.dependencies.await(task, task.waits().tasks());
+    task = task.isStandIn() ? state.standIns.retried(task) : task;
+    state.keys.reopened(task);
     state.watchers.opened(id);
     if (failed.isPresent()) {
       state.failures.remove(failed.get());
@@ -400,6 +443,7 @@ final class LedgerRules implements Changes {
     state.groups.sweep(state.bounds.lot());
     state.limits.sweep(state.bounds.lot());
     state.holds.sweep();
+    state.keys.sweep();
     return Verdict.DONE;
   }
 

@@ -42,6 +42,8 @@ import java.util.function.Consumer;
  *       Limits};
  *   <li>children and continuing as new: {@link Workflows}, {@link Children}; signals: {@link
  *       Signals};
+ *   <li>keys: {@link Keys}, {@link StandIns}; tenants: {@link Rounds}; several limits: {@link
+ *       FirstLimits};
  *   <li>cancels: {@link Cleanups}, {@link Holds};
  *   <li>what is in the heap: {@link TaskTable};
  *   <li>lists: {@link TaskLists};
@@ -77,6 +79,12 @@ public final class LedgerState {
   final Workflows workflows;
   final Cleanups cleanups;
   final Holds holds;
+  final KeyRows keyRows;
+  final Keys keys;
+  final StandIns standIns;
+  final Rounds rounds;
+  final TenantTable tenants;
+  final FirstLimits firstLimits;
   private final EntryFrame frame;
 
   /** The number of tasks that the ledger has accepted. */
@@ -114,6 +122,12 @@ public final class LedgerState {
     workflows = new Workflows(this);
     cleanups = new Cleanups(this);
     holds = new Holds(this);
+    keyRows = new KeyRows(rows);
+    keys = new Keys(this);
+    standIns = new StandIns(this);
+    rounds = new Rounds(rows, entry);
+    tenants = new TenantTable(rows);
+    firstLimits = new FirstLimits(limits, entry);
     frame = new EntryFrame(this);
   }
 
@@ -182,14 +196,14 @@ public final class LedgerState {
   void accept(TaskRow task) {
     order++;
     watchers.opened(task.id());
-    add(dependencies.await(task, task.spec().after().tasks()));
+    add(dependencies.await(keys.accepted(task), task.spec().after().tasks()));
     groups.update(task, 0, group -> group.plusOpen(1));
     countOpened(task);
   }
 
   void add(TaskRow given) {
-    TaskRow task = markedIfOld(given);
-    tasks.add(completed(Optional.empty(), task));
+    TaskRow task = completed(Optional.empty(), markedIfOld(given));
+    tasks.add(task);
     kinds.add(task.kind(), task.record());
   }
 
@@ -201,8 +215,8 @@ public final class LedgerState {
   }
 
   void replace(TaskRow before, TaskRow given) {
-    TaskRow after = markedIfOld(given);
-    tasks.replace(before, completed(Optional.of(before), after));
+    TaskRow after = completed(Optional.of(before), markedIfOld(given));
+    tasks.replace(before, after);
     count(before, after);
   }
 
@@ -217,7 +231,7 @@ public final class LedgerState {
 
   /** Removes a task that has ended, and whose record goes to a page. */
   void moveToPage(TaskRow before, TaskRow after) {
-    limits.update(Optional.of(before), after);
+    queued(Optional.of(before), after);
     tasks.remove(before);
     dependencies.forget(before);
     children.forget(before);
@@ -239,7 +253,17 @@ public final class LedgerState {
   }
 
   private TaskRow completed(Optional<TaskRow> before, TaskRow after) {
-    return limits.update(before, entry.isStamped ? after : dependencies.fromRecord(after));
+    return queued(before, entry.isStamped ? after : dependencies.fromRecord(after));
+  }
+
+  /** Moves a changed task through the queues of its key, its tenant and its limits. */
+  private TaskRow queued(Optional<TaskRow> before, TaskRow after) {
+    if (after.spec().queueing().isEmpty()) {
+      return limits.update(before, after);
+    }
+    tenants.update(before, after);
+    return limits.update(
+        before, firstLimits.update(before, rounds.update(before, keys.update(after))));
   }
 
   private void count(TaskRow before, TaskRow after) {
@@ -324,6 +348,11 @@ public final class LedgerState {
     return limits.rivalsOf(ticket);
   }
 
+  /** Returns whether the task of a ticket needs further permits after that one. */
+  public boolean needsMorePermits(String ticket) {
+    return limits.needsMore(ticket);
+  }
+
   /** Returns the task group of this name; empty if the ledger keeps none of the group's tasks. */
   public Optional<TaskGroup> group(String name) {
     return groups.get(name);
@@ -362,6 +391,14 @@ public final class LedgerState {
 
   public Children children() {
     return children;
+  }
+
+  public KeyRows keys() {
+    return keyRows;
+  }
+
+  public TenantTable tenants() {
+    return tenants;
   }
 
   public Cleanups cleanups() {
@@ -410,7 +447,8 @@ public final class LedgerState {
   public boolean needsSweep(long now) {
     return !groups.over(1).isEmpty()
         || !limits.over(now, 1).isEmpty()
-        || !holds.over(now, 1).isEmpty();
+        || !holds.over(now, 1).isEmpty()
+        || !keyRows.over(now, 1).isEmpty();
   }
 
   /** Sets the listener to the lines, and tells it the places of the tasks in the heap. */

@@ -253,7 +253,7 @@ final class LimitKey {
   private boolean show(Asker task, int others, Stamp now, Set<Place> places) {
     long freeAt = freeAt(task.max(), others, now.steady());
     if (freeAt != NEVER) {
-      places.add(delayed(task.place(), freeAt, now));
+      places.add(delayed(Rounds.ranked(rows, task.place()), freeAt, now));
     }
     return freeAt != NEVER;
   }

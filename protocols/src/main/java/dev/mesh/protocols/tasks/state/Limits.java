@@ -41,18 +41,35 @@ final class Limits {
   private static final long SHELVED_MILLIS = Duration.ofDays(36_500).toMillis();
 
   /** The request of another ledger. Its id is in its place. */
-  record Ticket(int ledger, long number, String task, Limit limit, Place place, boolean isGranted) {
+  record Ticket(
+      int ledger,
+      long number,
+      String task,
+      Limit limit,
+      Place place,
+      boolean isGranted,
+      Letter.Asker asker) {
     Bytes toBytes() {
       BinaryWriter out = new BinaryWriter(128).u8(ledger).i64(number).text(task);
       limit.writeTo(out);
       place.writeTo(out);
-      return out.flag(isGranted).done();
+      out.flag(isGranted);
+      if (!asker.equals(Letter.Asker.PLAIN)) {
+        asker.writeTo(out);
+      }
+      return out.done();
     }
 
     static Ticket fromBytes(Bytes bytes) {
       BinaryReader in = new BinaryReader(bytes);
       return new Ticket(
-          in.u8(), in.i64(), in.text(), Limit.readFrom(in), Place.readFrom(in), in.flag());
+          in.u8(),
+          in.i64(),
+          in.text(),
+          Limit.readFrom(in),
+          Place.readFrom(in),
+          in.flag(),
+          in.hasMore() ? Letter.Asker.readFrom(in) : Letter.Asker.PLAIN);
     }
   }
 
@@ -60,6 +77,7 @@ final class Limits {
   private final CurrentEntry entry;
   private final Lines lines;
   private final Mail mail;
+  private final Rounds rounds;
   private final int maxShown;
 
   /** The keys that the current entry has used. */
@@ -73,6 +91,7 @@ final class Limits {
     this.entry = entry;
     this.lines = lines;
     this.mail = mail;
+    this.rounds = new Rounds(rows, entry);
     this.lastTicket = rows.get(LAST_TICKET).map(it -> new BinaryReader(it).i64()).orElse(0L);
   }
 
@@ -132,7 +151,7 @@ final class Limits {
   }
 
   /** Returns the latest wall time at which a run that is over can have started, if it did. */
-  private OptionalLong startOf(TaskRecord task) {
+  OptionalLong startOf(TaskRecord task) {
     boolean isReturned =
         task.isOpen() && task.award().orElseThrow().state() == Award.State.RETURNED;
     long startedAt = task.end().map(End::startedAt).filter(at -> at > 0).orElse(entry.wall());
@@ -146,18 +165,28 @@ final class Limits {
    */
   TaskRow release(TaskRow task, OptionalLong startedAt) {
     Limit limit = task.spec().limit().orElseThrow();
-    long freeIn = 0;
-    if (startedAt.isPresent()) {
-      long longestAgo = entry.steady() - task.permit().at();
-      long ago = entry.wall() - startedAt.getAsLong();
-      freeIn = limit.perMillis() - Math.max(0, Math.min(ago, longestAgo));
-    }
     if (isCountedHere(limit)) {
-      use(limit.key()).release(limit, freeIn, entry.steady());
+      use(limit.key()).release(limit, freeIn(limit, task.permit(), startedAt), entry.steady());
     } else {
-      mail.send(entry.ledger.homeOf(limit), new Letter.Release(task.permit().ticket(), freeIn));
+      releaseTicket(limit, task.permit(), startedAt);
     }
     return task.with(Permit.NONE);
+  }
+
+  void releaseTicket(Limit limit, Permit permit, OptionalLong startedAt) {
+    mail.send(
+        entry.ledger.homeOf(limit),
+        new Letter.Release(permit.ticket(), freeIn(limit, permit, startedAt)));
+  }
+
+  /** Returns how long a permit still counts. */
+  private long freeIn(Limit limit, Permit permit, OptionalLong startedAt) {
+    if (startedAt.isEmpty()) {
+      return 0;
+    }
+    long longestAgo = entry.steady() - permit.at();
+    long ago = entry.wall() - startedAt.getAsLong();
+    return limit.perMillis() - Math.max(0, Math.min(ago, longestAgo));
   }
 
   /** Keeps a task's request to another ledger in step with the task's place. */
@@ -167,13 +196,17 @@ final class Limits {
     if (current.permit().ticket() != 0 || place.isEmpty()) {
       return current;
     }
-    return current.with(ask(limit, place.get(), false));
+    return current.with(ask(current, limit, place.get(), false));
   }
 
-  private Permit ask(Limit limit, Place place, boolean isShelved) {
+  /** Sends a request for a permit. */
+  Permit ask(TaskRow task, Limit limit, Place place, boolean needsMore) {
+    Letter.Asker asker =
+        new Letter.Asker(task.spec().tenant().filter(any -> place.line().isFair()), needsMore);
     mail.send(
-        entry.ledger.homeOf(limit), new Letter.Ask(++lastTicket, limit, place, entry.steady()));
-    return new Permit(lastTicket, false, 0, isShelved);
+        entry.ledger.homeOf(limit),
+        new Letter.Ask(++lastTicket, limit, place, entry.steady(), asker));
+    return new Permit(lastTicket, false, 0, false);
   }
 
   /**
@@ -193,7 +226,8 @@ final class Limits {
                 line.purpose(), line.requirement(), priority, line.shard(), Line.Timing.STEADY),
             new Position(
                 now, task.record().order(), task.id(), isShelved ? now + SHELVED_MILLIS : now, 0));
-    return released.with(ask(task.spec().limit().orElseThrow(), last, isShelved));
+    long ticket = ask(task, task.spec().limit().orElseThrow(), last, false).ticket();
+    return released.with(new Permit(ticket, false, 0, isShelved));
   }
 
   // ---- the tickets of other ledgers
@@ -210,12 +244,18 @@ final class Limits {
     Position there = ask.place().position();
     Line line = ask.place().line().with(Line.Purpose.TICKET);
     long shift = entry.steady() - ask.steadyNow();
-    long due = Math.max(0, there.due() + (line.timing() == Line.Timing.WALL ? 0 : shift));
+    // The rounds of two ledgers cannot be compared, so a ticket gets a round of this ledger.
+    long due =
+        ask.asker()
+            .tenant()
+            .map(it -> rounds.join(line, it))
+            .orElse(Math.max(0, there.due() + (line.timing() == Line.Timing.WALL ? 0 : shift)));
     String id = ticketId(from, ask.ticket());
     Place here = new Place(line, new Position(due, there.order(), id, there.since() + shift, 0));
     rows.add(
         ticketKey(id),
-        new Ticket(from, ask.ticket(), there.id(), ask.limit(), here, false).toBytes());
+        new Ticket(from, ask.ticket(), there.id(), ask.limit(), here, false, ask.asker())
+            .toBytes());
     use(ask.limit().key()).enter(here, ask.limit().max());
   }
 
@@ -225,6 +265,13 @@ final class Limits {
         .flatMap(it -> new LimitKey(rows, it.limit().key()).shown().stream())
         .filter(it -> it.line().purpose() == Line.Purpose.WORKER)
         .toList();
+  }
+
+  /** Returns whether the task of a ticket needs further permits after that one. */
+  boolean needsMore(String ticket) {
+    return rows.get(ticketKey(ticket))
+        .filter(it -> Ticket.fromBytes(it).asker().needsMore())
+        .isPresent();
   }
 
   Verdict grant(String id) {
@@ -238,12 +285,13 @@ final class Limits {
     if (key.freeAt(it.limit().max(), 0, entry.steady()) != 0) {
       return Verdict.TOO_MANY;
     }
-    key.leave(it.place());
+    leave(it, it.place().position().due());
     key.take();
     rows.delete(ticketKey(id));
     rows.add(
         ticketKey(id),
-        new Ticket(it.ledger(), it.number(), it.task(), it.limit(), it.place(), true).toBytes());
+        new Ticket(it.ledger(), it.number(), it.task(), it.limit(), it.place(), true, it.asker())
+            .toBytes());
     mail.send(it.ledger(), new Letter.Grant(it.number(), it.task()));
     return Verdict.DONE;
   }
@@ -255,8 +303,13 @@ final class Limits {
     if (it.isGranted()) {
       use(it.limit().key()).release(it.limit(), release.freeInMillis(), entry.steady());
     } else {
-      use(it.limit().key()).leave(it.place());
+      leave(it, 0);
     }
+  }
+
+  private void leave(Ticket ticket, long servedRound) {
+    use(ticket.limit().key()).leave(ticket.place());
+    ticket.asker().tenant().ifPresent(it -> rounds.leave(ticket.place().line(), it, servedRound));
   }
 
   // ---- keeping the rows

@@ -58,6 +58,11 @@ public final class Lines {
     return found;
   }
 
+  /** Returns a place with the rank that it has against other lines. */
+  public Place ranked(Place place) {
+    return Rounds.ranked(rows, place);
+  }
+
   private PositionRows of(Line line) {
     return new PositionRows(rows, Table.LINES.key().plus(line.toBytes()));
   }

@@ -183,6 +183,9 @@ public final class Mail {
   }
 
   void store() {
+    while (!toSelf.isEmpty()) { // of a restore, which has no entries
+      write(entry.ledger.number(), toSelf.remove());
+    }
     BinaryWriter out = new BinaryWriter(32 * others.size());
     others.forEach((ledger, it) -> out.u8(ledger).i64(it.sent).i64(it.confirmed).i64(it.received));
     rows.put(NUMBERS, out.done());

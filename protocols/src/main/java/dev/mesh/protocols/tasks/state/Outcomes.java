@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * Gives a task its own copy of another task's outcome, as an entry of its history. The handler then
@@ -104,21 +105,21 @@ public final class Outcomes {
 
   /** Adds the exception of a failed child, if its last run has noted one. */
   private static Steps withCause(Steps steps, String name, TaskRecord child, LedgerState state) {
-    String token = child.award().map(Award::token).orElse(0L) + " ";
-    return child
-        .steps()
-        .find(StepNames.FAILURE)
-        .map(note -> note.result().asUtf8())
-        .filter(it -> child.end().orElseThrow().status() == Status.FAILED && it.startsWith(token))
-        .map(
-            it ->
-                new Step(
-                    StepNames.CAUSE + name,
-                    child.end().orElseThrow().at(),
-                    Bytes.utf8(it.substring(token.length()))))
+    End end = child.end().orElseThrow();
+    return causeOf(child, end)
+        .map(it -> new Step(StepNames.CAUSE + name, end.at(), it))
         .filter(it -> fits(steps, it, state.bounds))
         .map(steps::plus)
         .orElse(steps);
+  }
+
+  static Optional<Bytes> causeOf(TaskRecord task, End end) {
+    String token = task.award().map(Award::token).orElse(0L) + " ";
+    return task.steps()
+        .find(StepNames.FAILURE)
+        .map(note -> note.result().asUtf8())
+        .filter(it -> end.status() == Status.FAILED && it.startsWith(token))
+        .map(it -> Bytes.utf8(it.substring(token.length())));
   }
 
   private static Steps withResult(Steps steps, String task, Step result, LedgerState state) {

@@ -50,6 +50,8 @@ public final class Redistribution {
     state.raiseLevel((int) greatest(LedgerState::level));
     copyDroppedIds();
     copyPages();
+    sources.forEach(
+        it -> state.keyRows.copy(it.keyRows, ledger, it.stamp().offset(), target::storeIfDue));
     sources.forEach(this::copyTasks);
     sources.forEach(it -> state.children.copy(it.children, target::storeIfDue));
     sources.forEach(it -> state.holds.copy(it.holds, it.stamp().offset(), target::storeIfDue));
@@ -122,13 +124,14 @@ public final class Redistribution {
     task = task.with(Waits.NONE.forTasks(old.waits().tasks()));
     task = task.with(new TaskRow.Ties(false, old.ties().isContinued(), old.ties().owner()));
     task = task.requeued(old.requeuedAt() == 0 ? 0 : old.requeuedAt() + offset);
+    task = old.spec().queueing().isEmpty() ? task : task.with(old.seat().restored(offset));
     if (!task.waits().tasks().isEmpty()) {
       state.dependencies.linkLater(task, false);
     }
     if (record.hasFailed()) {
       target.addFailed(task.moved(record, task.since(), state.ended.number()));
     } else {
-      state.add(task);
+      state.add(task.isStandIn() ? state.standIns.asked(task) : task);
       state.groups.update(task, 0, group -> group.plusOpen(1));
     }
   }

@@ -37,6 +37,10 @@ final class Rota {
     return size == 0;
   }
 
+  int size() {
+    return size;
+  }
+
   Optional<Bytes> get(String name) {
     return size == 0 ? Optional.empty() : rows.get(table.endingIn(name));
   }

@@ -47,9 +47,7 @@ final class Siblings {
       return state.newTask(id, content);
     }
     Predecessors after = new Predecessors(List.copyOf(asked.keySet()), spec.after().anyEnd());
-    return state
-        .newTask(id, TaskContent.of(spec.with(after), content.payload(), content.readTrace()))
-        .with(Steps.of(marks));
+    return state.newTask(id, content.with(spec.with(after))).with(Steps.of(marks));
   }
 
   /** A clean-up's handler knows itself by the id of the stopped task. */

@@ -38,6 +38,7 @@ public record TaskRow(
     Waits waits,
     Ties ties,
     Permit permit,
+    Seat seat,
     long requeuedAt,
     int unreadBytes) {
   /** How long a task keeps the permit of another ledger without getting a worker. */
@@ -127,7 +128,8 @@ public record TaskRow(
   static TaskRow of(TaskRecord record, long since) {
     TaskSpec spec = record.content().readSpec();
     String kind = Requirement.kindOf(spec.requirement());
-    return new TaskRow(record, spec, kind, since, 0, Waits.NONE, Ties.NONE, Permit.NONE, 0, 0);
+    return new TaskRow(
+        record, spec, kind, since, 0, Waits.NONE, Ties.NONE, Permit.NONE, Seat.NONE, 0, 0);
   }
 
   public String id() {
@@ -135,29 +137,42 @@ public record TaskRow(
   }
 
   TaskRow with(TaskRecord next) {
-    return new TaskRow(next, spec, kind, since, page, waits, ties, permit, requeuedAt, unreadBytes);
+    return new TaskRow(
+        next, spec, kind, since, page, waits, ties, permit, seat, requeuedAt, unreadBytes);
   }
 
   TaskRow with(Waits next) {
     return new TaskRow(
-        record, spec, kind, since, page, next, ties, permit, requeuedAt, unreadBytes);
+        record, spec, kind, since, page, next, ties, permit, seat, requeuedAt, unreadBytes);
   }
 
   TaskRow with(Permit next) {
-    return new TaskRow(record, spec, kind, since, page, waits, ties, next, requeuedAt, unreadBytes);
+    return new TaskRow(
+        record, spec, kind, since, page, waits, ties, next, seat, requeuedAt, unreadBytes);
   }
 
   TaskRow with(Ties next) {
     return new TaskRow(
-        record, spec, kind, since, page, waits, next, permit, requeuedAt, unreadBytes);
+        record, spec, kind, since, page, waits, next, permit, seat, requeuedAt, unreadBytes);
+  }
+
+  TaskRow with(Seat next) {
+    return new TaskRow(
+        record, spec, kind, since, page, waits, ties, permit, next, requeuedAt, unreadBytes);
+  }
+
+  TaskRow at(Seat.Stage stage) {
+    return with(seat.at(stage));
   }
 
   TaskRow requeued(long now) {
-    return new TaskRow(record, spec, kind, since, page, waits, ties, permit, now, unreadBytes);
+    return new TaskRow(
+        record, spec, kind, since, page, waits, ties, permit, seat, now, unreadBytes);
   }
 
   TaskRow without(int bytes) {
-    return new TaskRow(record, spec, kind, since, page, waits, ties, permit, requeuedAt, bytes);
+    return new TaskRow(
+        record, spec, kind, since, page, waits, ties, permit, seat, requeuedAt, bytes);
   }
 
   /** Returns the approximate size of the whole task, as a worker gets it. */
@@ -215,9 +230,24 @@ public record TaskRow(
     return ties.owner().isPresent() && ties.owner().get().parent().equals(parent);
   }
 
-  /** Returns whether the task is a child that must be cancelled with its parent. */
+  /** Returns whether the task must be cancelled: with its parent, or because it is unwanted. */
   public boolean isAbandoned() {
-    return ties.owner().isPresent() && ties.owner().get().hasCancelled();
+    return seat.isUnwanted() || (ties.owner().isPresent() && ties.owner().get().hasCancelled());
+  }
+
+  /** Returns whether the task only stands in for a child with a key, see {@link StandIns}. */
+  public boolean isStandIn() {
+    return spec.queueing().called().isPresent();
+  }
+
+  /** Returns whether the task has its key. A failed task blocks the key then. */
+  public boolean isHead() {
+    return seat.stage() == Seat.Stage.HEAD;
+  }
+
+  /** Returns whether the task has left the queue of its key, and must not run again. */
+  public boolean hasPassed() {
+    return seat.stage() == Seat.Stage.PASSED;
   }
 
   /** Returns the binary form of the {@link Requirement} for the next worker. */
@@ -230,7 +260,7 @@ public record TaskRow(
 
   /** Returns the row of a task that has ended, or is open again. */
   TaskRow moved(TaskRecord next, long now, int nextPage) {
-    return new TaskRow(next, spec, kind, now, nextPage, waits, ties, permit, 0, unreadBytes);
+    return new TaskRow(next, spec, kind, now, nextPage, waits, ties, permit, seat, 0, unreadBytes);
   }
 
   /** Returns a copy that does not share its bytes with a larger array, such as a log entry. */
@@ -245,6 +275,7 @@ public record TaskRow(
         waits,
         ties,
         permit,
+        seat,
         requeuedAt,
         unreadBytes);
   }
@@ -263,9 +294,21 @@ public record TaskRow(
     return record.steps().unfinishedWait().isPresent() ? record.steps().until() : 0;
   }
 
-  /** Returns whether the task waits for another task, for a signal or for the end of a sleep. */
+  /** Returns whether the task waits for an event, a sleep, its key or one of its first limits. */
   public boolean isBlocked(long now) {
-    return !waits.tasks().isEmpty() || sleepsUntil() > now || isAbandoned();
+    return hasOwnWait(now) || lacksKey() || lacksFirstPermits();
+  }
+
+  private boolean hasOwnWait(long now) {
+    return !waits.tasks().isEmpty() || sleepsUntil() > now || isAbandoned() || isStandIn();
+  }
+
+  private boolean lacksKey() {
+    return spec.serial().isPresent() && !isHead();
+  }
+
+  private boolean lacksFirstPermits() {
+    return seat.heldPermits() < spec.queueing().firstLimits().size();
   }
 
   /** Returns whether a worker has the task under a rate limit, and its start is not recorded. */
@@ -273,9 +316,31 @@ public record TaskRow(
     return record.isHeld() && permit.isHeld() && spec.limit().orElseThrow().isRate();
   }
 
-  /** Returns the place at which the task waits for a worker; empty if it waits for an event. */
+  /**
+   * Returns the place at which the task waits for a worker; empty if it waits for anything else.
+   */
   public Optional<Place> turn() {
-    if (table() != Table.WAITING || isBlocked(Long.MAX_VALUE - 1)) {
+    return lacksFirstPermits() ? Optional.empty() : turnForPermits();
+  }
+
+  /** Returns the place of a task that has its key and its round, if it needs these. */
+  Optional<Place> turnForPermits() {
+    if (spec.tenant().isEmpty()) {
+      return turnForRound();
+    }
+    return turnForRound()
+        .filter(any -> seat.round() != 0)
+        .map(it -> place(it.line().with(Line.Timing.FAIR), seat.round()));
+  }
+
+  /** Returns the place of a task that has its key, if it needs one. */
+  Optional<Place> turnForRound() {
+    return lacksKey() ? Optional.empty() : ownTurn();
+  }
+
+  /** Returns the place that follows from the task's own waits; empty if it waits for an event. */
+  public Optional<Place> ownTurn() {
+    if (table() != Table.WAITING || hasOwnWait(Long.MAX_VALUE - 1)) {
       return Optional.empty();
     }
     long due = Math.max(since, Math.max(waits.overAt(), record.tries().notBefore()));
@@ -298,6 +363,11 @@ public record TaskRow(
     if (!record.isOpen()
         || (record.isHeld() && spec.deadline() == Long.MAX_VALUE && !isAbandoned())) {
       return List.of();
+    } else if (isStandIn()) {
+      boolean isDue =
+          seat.stage() == Seat.Stage.RETURNED
+              || (isAbandoned() && seat.stage() != Seat.Stage.STOPPING);
+      return isDue ? List.of(place(Line.CHORES, 0)) : List.of();
     }
     List<Place> places = new ArrayList<>(2);
     if (spec.limit().isEmpty() || permit.isHeld() || permit.isShelved()) {
@@ -306,7 +376,10 @@ public record TaskRow(
     if (spec.deadline() != Long.MAX_VALUE) {
       places.add(place(Line.DEADLINES, Math.max(0, spec.deadline())));
     }
-    if (waits.failed().isPresent() || isAbandoned()) {
+    if (!spec.queueing().isEmpty() && !record.isHeld()) {
+      revisit().ifPresent(places::add);
+    }
+    if (waits.failed().isPresent() || isAbandoned() || hasPassed()) {
       places.add(place(Line.CHORES, 0));
     } else if (!waits.unfit().workers().isEmpty() && !record.isHeld() && !permit.isHeld()) {
       places.add(place(Line.CHORES, waits.unfit().until()));
@@ -314,6 +387,32 @@ public record TaskRow(
       places.add(place(Line.CHORES, permit.at() + UNUSED_PERMIT_MILLIS));
     }
     return places;
+  }
+
+  /** Returns when a waiting task needs {@link Changes#revisit}. */
+  private Optional<Place> revisit() {
+    if (seat.stage() == Seat.Stage.QUEUED) {
+      return keyWaitEnd().map(it -> place(Line.REVISITS, it));
+    } else if (seat.heldPermits() > 0) {
+      return Optional.of(place(Line.REVISITS, FirstLimits.yieldsAt(seat)));
+    }
+    boolean isEarly = lacksKey() ? !hasPassed() : spec.tenant().isPresent() && seat.round() == 0;
+    return ownTurn()
+        .filter(any -> isEarly)
+        .map(
+            it ->
+                place(
+                    it.line().timing() == Line.Timing.WALL
+                        ? Line.REVISITS.with(Line.Timing.WALL)
+                        : Line.REVISITS,
+                    it.position().due()));
+  }
+
+  /** Returns when a queued task gives up, because it may be part of a deadlock. */
+  Optional<Long> keyWaitEnd() {
+    return spec.serial()
+        .filter(it -> !it.heldKeys().isEmpty() && record.award().isEmpty())
+        .map(it -> seat.joinedAt() + it.waitMillis());
   }
 
   private Place place(Line line, long due) {

@@ -56,8 +56,12 @@ final class TaskRowCodec {
     if (hasDataRow) {
       out.i32(row.bytes() - head.bytes());
     }
-    if (row.requeuedAt() != 0 || row.permit().isShelved()) {
+    boolean hasSeat = !row.spec().queueing().isEmpty();
+    if (row.requeuedAt() != 0 || row.permit().isShelved() || hasSeat) {
       out.i64(row.requeuedAt()).flag(row.permit().isShelved());
+    }
+    if (hasSeat) {
+      row.seat().writeTo(out);
     }
     return out.done();
   }
@@ -95,6 +99,7 @@ final class TaskRowCodec {
             ? row.requeued(in.i64())
                 .with(new Permit(permit.ticket(), permit.isHeld(), permit.at(), in.flag()))
             : row.with(permit);
+    row = in.hasMore() ? row.with(Seat.readFrom(in)) : row;
     if (!hasDataRow) {
       return row;
     }

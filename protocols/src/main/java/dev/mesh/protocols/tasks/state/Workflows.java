@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
@@ -108,11 +109,25 @@ final class Workflows {
           child,
           "its id is too long; give its parent or itself a shorter name");
     }
-    TaskRow task = Siblings.newChild(state, parent.id(), steps, id, command.content());
-    Optional<String> unknown = state.unknownPredecessor(task);
-    if (unknown.isPresent()) {
-      String why = "it cannot wait for task '%s', which was not submitted before it";
-      return refused(steps, command.name(), child, why.formatted(unknown.get()));
+    TaskContent content = withTenantOf(parent, command.content());
+    boolean hasKey = content.readQueueing().serial().isPresent();
+    List<String> heldKeys =
+        hasKey && !command.isDetached() ? state.standIns.keysHeldFor(parent) : List.of();
+    Optional<String> why =
+        hasKey ? StandIns.refusal(content.readSpec(), heldKeys) : Optional.empty();
+    if (why.isPresent()) {
+      return refused(steps, command.name(), child, why.get());
+    }
+    TaskRow task =
+        hasKey
+            ? state.standIns.start(content, new Serial.Caller(id, !command.isDetached(), heldKeys))
+            : Siblings.newChild(state, parent.id(), steps, id, content);
+    why =
+        state
+            .unknownPredecessor(task)
+            .map("it cannot wait for task '%s', which was not submitted before it"::formatted);
+    if (why.isPresent()) {
+      return refused(steps, command.name(), child, why.get());
     }
     state.accept(task.ownedBy(new Owner(parent.id(), command.name(), false)));
     String notification = id + ":" + Outcomes.NOTIFY_KIND;
@@ -122,6 +137,15 @@ final class Workflows {
         .map(it -> TaskContent.of(it.readSpec().afterAny(id), it.payload(), it.readTrace()))
         .ifPresent(it -> state.accept(state.newTask(notification, it)));
     return started(steps, command.name(), child);
+  }
+
+  private static TaskContent withTenantOf(TaskRow parent, TaskContent child) {
+    return parent
+        .spec()
+        .tenant()
+        .filter(any -> child.readQueueing().tenant().isEmpty())
+        .map(it -> child.with(child.readSpec().with(child.readQueueing().with(it))))
+        .orElse(child);
   }
 
   private Steps started(Steps steps, String name, Started.Child child) {
@@ -149,6 +173,8 @@ final class Workflows {
   /** Returns a waiting task with the history for its next run. */
   TaskRow woken(TaskRow task) {
     Steps steps = noted(task.record().steps());
+    // The state that an earlier run has sent must not commit with the result of this run.
+    steps = task.isHead() ? steps.without(StepNames.NEXT_KEY_STATE) : steps;
     boolean isOld =
         steps.has(StepNames.UPGRADED) || steps.awaits().filter(Wait::isOfFormat4).isPresent();
     return task.with((isOld ? withCaughtChildren(task.id(), steps) : steps).woken(entry.stamp));

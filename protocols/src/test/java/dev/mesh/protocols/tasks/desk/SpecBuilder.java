@@ -1,5 +1,9 @@
 package dev.mesh.protocols.tasks.desk;
 
+import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.ledger.Queueing;
+import dev.mesh.protocols.tasks.ledger.Tenant;
+
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
@@ -26,7 +30,17 @@ final class SpecBuilder {
   private Optional<Limit> limit = Optional.empty();
   private Optional<String> group = Optional.empty();
 
-  SpecBuilder kind(String name) {
+  private Queueing queueing = Queueing.NONE;
+
+SpecBuilder key(String name) { return key(Serial.of(name, Serial.Mode.QUEUE)); }
+
+SpecBuilder key(Serial serial) { queueing = queueing.with(serial); return this; }
+
+SpecBuilder tenant(String name, int weight) { queueing = queueing.with(new Tenant(name, weight)); return this; }
+
+SpecBuilder firstLimits(Limit... all) { queueing = new Queueing(queueing.serial(), queueing.tenant(), List.of(all), Optional.empty()); return this; }
+
+SpecBuilder kind(String name) {
     kind = name;
     return this;
   }
@@ -98,6 +112,6 @@ final class SpecBuilder {
         after,
         limit,
         group,
-        Bytes.EMPTY);
+        Bytes.EMPTY, queueing);
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh.protocols.tasks.simulation;
 
+import dev.mesh.protocols.tasks.ledger.Queueing;
+
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
@@ -224,6 +226,6 @@ final class Plans {
         new Predecessors(after, draws.chance(25)),
         limit(35),
         Optional.of(draws.pick(GROUPS)).filter(any -> world.chance(Feature.GROUPS, 50)),
-        Bytes.EMPTY);
+        Bytes.EMPTY, Queueing.NONE);
   }
 }

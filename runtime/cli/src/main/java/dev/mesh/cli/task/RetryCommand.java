@@ -2,6 +2,7 @@ package dev.mesh.cli.task;
 
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.Reply;
 import dev.mesh.client.TaskCalls;
@@ -9,6 +10,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -73,7 +75,16 @@ public final class RetryCommand implements Callable<Integer> {
   }
 
   private boolean retry(TaskCalls tasks, String id) {
-    Reply<TaskView> task = tasks.retry(id);
+    Reply<TaskView> task;
+    try {
+      task = tasks.retry(id);
+    } catch (ClientException e) {
+      if (!e.code().equals(Optional.of("conflict"))) {
+        throw e;
+      }
+      mesh.console().report("mesh: " + e.getMessage()); // the task has passed its key on
+      return false;
+    }
     TaskStatus status = task.value().status();
     boolean open = !status.terminal();
     if (open || mesh.json()) {

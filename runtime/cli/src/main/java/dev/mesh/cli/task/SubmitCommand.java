@@ -1,5 +1,7 @@
 package dev.mesh.cli.task;
 
+import dev.mesh.task.json.Answers;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
@@ -40,11 +42,10 @@ import picocli.CommandLine.Option;
     name = "submit",
     description = "Submit one task. Prints the task's id when a majority has stored it.")
 public final class SubmitCommand implements Callable<Integer> {
-  private static final Pattern LIMIT = Pattern.compile("([^=]+)=([0-9]{1,9})(?:/(.+))?");
-
   private static final Pattern AGREE = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
 
   @Mixin private ClientOptions mesh;
+@Mixin private TurnOptions turns;
 
   @Option(
       names = "--kind",
@@ -164,7 +165,9 @@ public final class SubmitCommand implements Callable<Integer> {
     }
     TaskCalls tasks = mesh.tasks();
     Reply<TaskView> answer = tasks.submit(task());
-    mesh.print(answer.json(), answer.value().id());
+    mesh.print(answer.json(), answer.value().id());Answers.Accepted accepted = Reply.of(answer.json(), Answers.Accepted.class).value();
+accepted.replaces().ifPresent(it -> mesh.console().report("mesh: the task replaces " + it));
+accepted.supersededBy().ifPresent(it -> mesh.console().report("mesh: the task is dropped in favour of " + it));
     if (answer.value().status() == TaskStatus.QUEUED) {
       warnIfUnhandled(tasks, answer.value().id());
     }
@@ -200,11 +203,11 @@ public final class SubmitCommand implements Callable<Integer> {
             Optional.ofNullable(backoff).map(SubmitCommand::backoff),
             after,
             afterAny,
-            Optional.ofNullable(limit).map(SubmitCommand::limit),
+            Optional.ofNullable(limit).map(it -> TurnOptions.limit("--limit", it)),
             Optional.ofNullable(group),
             Optional.ofNullable(agree).map(SubmitCommand::agreement),
             Optional.ofNullable(notify).map(it -> JsonFields.url("notify", it)),
-            TaskMetadata.NONE));
+            TaskMetadata.NONE.with(turns.toTurns())));
   }
 
   private static Task.Backoff backoff(String text) {
@@ -222,18 +225,6 @@ public final class SubmitCommand implements Callable<Integer> {
       throw CliException.wrongUsage("--agree %s is not like 2/3".formatted(text));
     }
     return new Agreement(Integer.parseInt(parts.group(2)), Integer.parseInt(parts.group(1)));
-  }
-
-  private static Task.Limit limit(String text) {
-    Matcher parts = LIMIT.matcher(text);
-    if (!parts.matches()) {
-      throw CliException.wrongUsage(
-          "--limit %s is not like github=10 or github=10/1s".formatted(text));
-    }
-    return new Task.Limit(
-        parts.group(1),
-        Integer.parseInt(parts.group(2)),
-        Optional.ofNullable(parts.group(3)).map(it -> JsonFields.duration("per", it)));
   }
 
   private Bytes content() {

@@ -2,6 +2,7 @@ package dev.mesh.client.worker;
 
 import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -32,7 +34,7 @@ record RemoteDoor(
     Workers workers,
     Executor calls,
     Executor waits,
-    SignalOrder signals,
+    CallOrder order,
     boolean isBlocking)
     implements Door {
   private static final int CALL_THREADS = 64;
@@ -94,7 +96,7 @@ record RemoteDoor(
         new Workers(options),
         pool(CALL_THREADS),
         pool(WAIT_THREADS),
-        new SignalOrder(MAX_QUEUED),
+        new CallOrder(MAX_QUEUED),
         false);
   }
 
@@ -113,7 +115,7 @@ record RemoteDoor(
 
   @Override
   public Door blocking() {
-    return new RemoteDoor(mesh, workers, Runnable::run, Runnable::run, signals, true);
+    return new RemoteDoor(mesh, workers, Runnable::run, Runnable::run, order, true);
   }
 
   @Override
@@ -128,7 +130,7 @@ record RemoteDoor(
 
   @Override
   public CompletionStage<?> enqueue(Task task) {
-    return call(calls, () -> mesh.submit(task));
+    return inOrder(task.metadata().turns().key().map("key "::concat), () -> mesh.submit(task));
   }
 
   @Override
@@ -143,13 +145,21 @@ record RemoteDoor(
 
   @Override
   public CompletionStage<?> signal(String id, String name, String signalId, byte[] value) {
-    Supplier<CompletionStage<?>> send =
-        () -> call(calls, () -> mesh.queueSignal(id, name, signalId, value));
-    if (!isBlocking) {
-      return signals.add(id, send);
+    return inOrder(Optional.of(id), () -> mesh.queueSignal(id, name, signalId, value));
+  }
+
+  /** Makes a call after the earlier ones of the same task or key. */
+  private CompletionStage<?> inOrder(Optional<String> subject, Supplier<?> request) {
+    if (subject.isPresent() && !isBlocking) {
+      return order.add(subject.get(), () -> call(calls, request));
     }
-    signals.awaitEarlier(id);
-    return send.get();
+    subject.ifPresent(order::awaitEarlier);
+    return call(calls, request);
+  }
+
+  @Override
+  public CompletionStage<KeyStatus> key(String name) {
+    return call(calls, () -> mesh.key(name));
   }
 
   @Override

@@ -12,7 +12,23 @@ public final class Answers {
   private Answers() {}
 
   /** A new task, for a submitter that does not wait. */
-  public record Accepted(String id, TaskStatus status) {}
+  public record Accepted(
+      String id, TaskStatus status, Optional<String> replaces, Optional<String> supersededBy) {}
+
+  /**
+   * The blocked keys.
+   *
+   * @param count the number of all, of which {@code keys} are the first
+   */
+  public record BlockedKeys(long count, List<BlockedKey> keys) {}
+
+  public record BlockedKey(String key, String head) {}
+
+  /** The tenants with the most open tasks, largest first. */
+  public record Tenants(List<Tenant> tenants) {}
+
+  /** The open tasks of a tenant and a kind. */
+  public record Tenant(String tenant, String kind, long open, long bytes) {}
 
   /** What the handler of a running task is doing. */
   public record Handler(String id, String output, List<String> stack) {}

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Spelling;
+import dev.mesh.task.Turns;
 import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Judges the fields of a submitted task that {@link NewTask} does not have. A misspelt field is
@@ -22,6 +24,14 @@ import java.util.regex.Pattern;
 public final class ForeignFields {
 
   private static final Set<String> KNOWN = Wire.fields(NewTask.class);
+
+  /**
+   * The fields that 0.3 took for a client's own. They still are if their values have another shape.
+   */
+  private static final Set<String> LATER = Wire.fields(Turns.class);
+
+  private static final Set<String> RELEASED =
+      KNOWN.stream().filter(it -> !LATER.contains(it)).collect(Collectors.toUnmodifiableSet());
 
   /** Other names for a field, in lower case and without separators. */
   private static final Map<String, String> OTHER_NAMES =
@@ -62,16 +72,43 @@ public final class ForeignFields {
       return Optional.empty();
     }
     task.remove(own);
+    String hint =
+        own.stream()
+            .flatMap(
+                it -> (LATER.contains(it) ? Optional.of(it) : Spelling.nearest(it, LATER)).stream())
+            .findFirst()
+            .map(it -> ", unless you mean '%s', which is %s".formatted(it, shapeOf(it)))
+            .orElse("");
     return Optional.of(
-        "a task has no field '%.200s', so it is ignored; leave it out, or put it into the payload"
-            .formatted(String.join("', '", own)));
+        "a task has no field '%.200s', so it is ignored; leave it out, or put it into the payload%s"
+            .formatted(String.join("', '", own), hint));
   }
 
   /** Returns whether a task may be accepted without a field. */
   public static boolean isOwn(Map.Entry<String, JsonNode> field) {
+    if (LATER.contains(field.getKey())) {
+      return !field.getValue().isNull() && !hasShape(field.getKey(), field.getValue());
+    }
     return !KNOWN.contains(field.getKey())
-        && Spelling.nearest(field.getKey(), KNOWN).isEmpty()
+        && Spelling.nearest(field.getKey(), RELEASED).isEmpty()
         && remedy(field).isEmpty();
+  }
+
+  private static boolean hasShape(String field, JsonNode value) {
+    return switch (field) {
+      case "limits" ->
+          value.isArray() && value.valueStream().allMatch(it -> it.has("key") && it.has("max"));
+      case "fairWeight" -> value.isNumber();
+      default -> value.isTextual();
+    };
+  }
+
+  private static String shapeOf(String field) {
+    return switch (field) {
+      case "limits" -> "an array of objects with 'key' and 'max'";
+      case "fairWeight" -> "a number";
+      default -> "a string";
+    };
   }
 
   /** Refuses a field that asks for something, and names the right one. */

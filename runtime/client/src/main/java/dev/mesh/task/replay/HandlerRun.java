@@ -1,5 +1,6 @@
 package dev.mesh.task.replay;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
@@ -55,6 +56,7 @@ public final class HandlerRun extends StepCalls {
 
   private volatile boolean isCleanup;
   private volatile boolean knowsAttempt;
+  private final KeyState keyState = new KeyState(history, end);
 
   public HandlerRun(RunInput task, RunHost host) {
     super(task, host);
@@ -212,6 +214,10 @@ public final class HandlerRun extends StepCalls {
             ? flow.withdrawTimeOut()
             : Optional.empty();
     history.addState();
+    Optional<StepRequest> nextState = keyState.change();
+    if (nextState.isPresent() && (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED)) {
+      outbox.add(nextState.get());
+    }
     if (timeOut.isPresent()) {
       history.note(timeOut.get());
     } else if (outcome != Outcome.SUCCESS
@@ -339,6 +345,16 @@ public final class HandlerRun extends StepCalls {
       }
     }
     return payload;
+  }
+
+  @Override
+  public <T> Optional<T> keyState(TypeReference<T> type) {
+    return quietCall(() -> keyState.read(type.getType()));
+  }
+
+  @Override
+  public void setKeyState(Object value) {
+    quietCall(() -> keyState.write(value));
   }
 
   @Override

@@ -42,7 +42,10 @@ record KindRules(Kind<?, ?> kind) {
   List<StepRequest> notesFor(RunInput task, Optional<Throwable> thrown) {
     Stream<StepRequest> failure =
         thrown.stream()
-            .filter(it -> it instanceof Exception && task.id().contains(":"))
+            .filter(
+                it ->
+                    it instanceof Exception
+                        && (task.id().contains(":") || task.metadata().turns().key().isPresent()))
             .map(it -> Bytes.utf8(task.token() + " " + StoredFailures.toJson(it).asUtf8()))
             .filter(it -> it.length() <= MAX_FAILURE_BYTES)
             .map(it -> Outbox.store(StepNames.FAILURE, it));

@@ -46,12 +46,18 @@ public final class ReportChecks {
           KindRules.MAX_FAILURE_BYTES,
           StepNames.CHECKPOINTS,
           Checkpoints.MAX_BYTES,
+          StepNames.NEXT_KEY_STATE,
+          Steps.MAX_VALUE_BYTES,
           StepNames.UNDO,
           270);
 
   /** So many bytes of notes do not count for the size of a report. */
   private static final int FREE_NOTE_BYTES =
-      Stand.MAX_BYTES + 8 * 1024 + KindRules.MAX_FAILURE_BYTES + Checkpoints.MAX_BYTES;
+      Stand.MAX_BYTES
+          + 8 * 1024
+          + KindRules.MAX_FAILURE_BYTES
+          + Checkpoints.MAX_BYTES
+          + Steps.MAX_VALUE_BYTES;
 
   private ReportChecks() {}
 

@@ -127,7 +127,7 @@ abstract class StepCalls implements KindHandler.Run {
   }
 
   /** Runs a call that gives the handler no failure of a step. */
-  private <T> T quietCall(Callable<T> body) {
+  final <T> T quietCall(Callable<T> body) {
     try {
       return call(body);
     } catch (RuntimeException e) {

@@ -1,5 +1,13 @@
 package dev.mesh.task.calls;
 
+import java.util.function.Supplier;
+import java.util.Set;
+import java.util.HashSet;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.json.TransactionWarning;
+import dev.mesh.protocols.directory.Build;
+import dev.mesh.task.KeyStatus;
+
 import dev.mesh.lock.service.LockService;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
@@ -133,25 +141,32 @@ public final class MeshTasks implements ActivityReads, Tasks {
   @Override
   public CompletionStage<List<Outcome>> enqueueAll(List<Task> tasks) {
     List<Outcome> outcomes = new ArrayList<>(tasks.size());
-    return enqueueFrom(0, tasks, outcomes).thenApply(done -> outcomes);
+    return enqueueFrom(0, tasks, outcomes, new HashSet<>()).thenApply(done -> outcomes);
   }
 
   /**
    * Submits the tasks in chunks. Each chunk waits until all tasks of the previous chunk are
-   * accepted or refused.
+   * accepted or refused. A task that has found no room keeps the later ones of its key out.
    */
-  private CompletionStage<Void> enqueueFrom(int first, List<Task> tasks, List<Outcome> outcomes) {
+  private CompletionStage<Void> enqueueFrom(int first, List<Task> tasks, List<Outcome> outcomes, Set<String> fullKeys) {
     if (first >= tasks.size()) {
       return CompletableFuture.completedStage(null);
     }
     List<Task> chunk = tasks.subList(first, endOfChunk(first, tasks));
-    return Stages.each(chunk, this::enqueueOne)
+    return Stages.each(chunk, task -> enqueueUnlessFull(task, fullKeys))
         .thenCompose(
             done -> {
               outcomes.addAll(done);
-              return enqueueFrom(first + chunk.size(), tasks, outcomes);
-            });
-  }
+              for (int i = 0; i < chunk.size(); i++) {
+if (done.get(i).refusal().filter(TasksException::isTemporary).isPresent()) { chunk.get(i).metadata().turns().key().ifPresent(fullKeys::add); }
+}
+return enqueueFrom(first + chunk.size(), tasks, outcomes, fullKeys); }); }
+
+private CompletionStage<Outcome> enqueueUnlessFull(Task task, Set<String> fullKeys) {
+if (task.metadata().turns().key().filter(fullKeys::contains).isEmpty()) { return enqueueOne(task); }
+String message = "task '%s' was not accepted, because an earlier task of its key was not; submit both again, in their order";
+return CompletableFuture.completedStage(Outcome.refused(new TasksException(Code.TOO_MUCH, message.formatted(task.id()))));
+}
 
   private int endOfChunk(int first, List<Task> tasks) {
     int end = first;
@@ -195,13 +210,14 @@ public final class MeshTasks implements ActivityReads, Tasks {
     if (answer instanceof Refused refused) {
       return Outcome.refused(LedgerClient.exception(refused));
     } else if (answer instanceof Answer.Found found) {
-      return Outcome.of(new Submitted(TaskViews.of(found.task(), false), true));
+      return Outcome.of(new Submitted(TaskViews.of(found.task(), false), found.existing()));
     }
     return Outcome.of(new Submitted(TaskView.submitted(task.id(), task.kind()), false));
   }
 
   private Optional<TasksException> refusal(Task task) {
-    return ledgers.refusal().or(() -> settings.refusal(task, ledgers.level()));
+    TransactionWarning.check(task.kind());
+return ledgers.refusal().or(() -> settings.refusal(task, ledgers.level()));
   }
 
   private CompletionStage<Answer> open(Task task, boolean untilEnd, Optional<Duration> limit) {
@@ -273,7 +289,19 @@ public final class MeshTasks implements ActivityReads, Tasks {
   }
 
   @Override
-  public CompletionStage<TaskView> assign(String id, PeerId peer) {
+public CompletionStage<TaskView> skip(String id) { return needingKeys(() -> change(id, number -> new Call.Skip(number, id))); }
+
+@Override
+public CompletionStage<KeyStatus> key(String name) {
+int ledger = ledgers.ledgerOf(Task.checkKey(name));
+return needingKeys(() -> ledgers.call(ledger, number -> new Call.GetKey(number, name), Duration.ZERO).thenApply(TaskViews::key));
+}
+
+private <T> CompletionStage<T> needingKeys(Supplier<CompletionStage<T>> call) {
+return ledgers.level() >= Build.LEVEL_2 ? call.get() : CompletableFuture.failedStage(new InvalidTaskException("peers of 0.3 know no keys; finish the upgrade first"));
+}
+
+@Override public CompletionStage<TaskView> assign(String id, PeerId peer) {
     return change(id, number -> new Call.Assign(number, id, peer));
   }
 

@@ -39,7 +39,15 @@ final class Definitions {
         schedule,
         found.paused(),
         found.nextTime().filter(next -> !found.paused()),
-        found.runs().stream().map(run -> runOf(found.name(), run)).toList());
+        found.runs().stream()
+            .map(
+                run ->
+                    runOf(
+                        found.name(),
+                        run.outcome() == Run.Outcome.PENDING
+                            ? run.withKey(schedule.task().metadata().turns().key())
+                            : run))
+            .toList());
   }
 
   private static ScheduleStatus.Run runOf(String name, Run run) {

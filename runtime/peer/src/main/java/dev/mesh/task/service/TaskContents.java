@@ -1,5 +1,12 @@
 package dev.mesh.task.service;
 
+import java.util.stream.Stream;
+import dev.mesh.task.Turns;
+import java.util.List;
+import dev.mesh.protocols.tasks.ledger.Tenant;
+import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.ledger.Queueing;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Backoff;
@@ -41,21 +48,32 @@ public final class TaskContents {
             new TreeSet<>(peer.capabilities()),
             Way.valueOf(peer.placement().name()),
             peer.avoided());
-    TaskSpec spec =
-        new TaskSpec(
+    List<Limit> limits = limitsOf(task);
+int firstLimits = Math.max(0, limits.size() - 1);
+TaskSpec spec = new TaskSpec(
             requirement.toBytes(),
             task.priority(),
             attempts(task),
             task.timing().notBefore().map(Instant::toEpochMilli).orElse(0L),
             task.timing().deadline().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE),
             new Predecessors(relations.after(), relations.anyEnd()),
-            relations.limit().map(TaskContents::limit),
-            relations.group(),
-            store(task.metadata()));
+            limits.isEmpty() ? Optional.empty() : Optional.of(limits.get(firstLimits)), relations.group(), store(task.metadata()), queueing(task.metadata().turns(), limits.subList(0, firstLimits)));
     return TaskContent.of(spec, task.payload(), TraceHeaders.traceOf(task));
   }
 
-  /** Encodes the metadata without its trace, which has a place of its own; empty if that is all. */
+  private static List<Limit> limitsOf(Task task) {
+List<Task.Limit> further = task.metadata().turns().limits();
+return further.isEmpty() ? task.relations().limit().map(it -> List.of(limit(it))).orElse(List.of())
+ : Stream.concat(task.relations().limit().stream(), further.stream()).map(TaskContents::limit).sorted(Queueing.LIMIT_ORDER).toList();
+}
+
+private static Queueing queueing(Turns turns, List<Limit> firstLimits) {
+Optional<Serial> serial = turns.key().map(key -> new Serial(key, turns.mode().map(it -> Serial.Mode.valueOf(it.name())).orElse(Serial.Mode.QUEUE),
+ turns.keyTtl().map(Duration::toMillis).orElse(0L), turns.keyWait().map(Duration::toMillis).orElse(Serial.DEFAULT_WAIT_MILLIS), Optional.empty()));
+return new Queueing(serial, turns.tenant().map(it -> new Tenant(it, turns.weight().orElse(1))), firstLimits, Optional.empty());
+}
+
+/** Encodes the metadata without its trace, which has a place of its own; empty if that is all. */
   public static Bytes store(TaskMetadata metadata) {
     TaskMetadata fields = metadata.withoutTrace();
     return fields.equals(TaskMetadata.NONE)
@@ -73,8 +91,9 @@ public final class TaskContents {
   /** Returns the metadata of a stored task. */
   public static TaskMetadata metadataOf(TaskContent task) {
     Optional<Trace> trace = task.readTrace();
-    return restore(task.readMetadata())
-        .withTrace(trace.map(Trace::traceparent), trace.flatMap(Trace::tracestate));
+    TaskMetadata own = restore(task.readMetadata());
+// A child may have the tenant of its parent.
+return task.readQueueing().tenant().filter(any -> own.turns().tenant().isEmpty()).map(it -> own.with(own.turns().withTenant(it.name(), it.weight()))).orElse(own).withTrace(trace.map(Trace::traceparent), trace.flatMap(Trace::tracestate));
   }
 
   private static Attempts attempts(Task task) {

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.security.PeerKeys;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The settings of {@code mesh.tasks}, which {@code reference.conf} explains.
@@ -85,6 +87,13 @@ public record TaskSettings(
           new InvalidTaskException(
               "task '%s' has %s, which peers of 0.3 cannot store; finish the upgrade first"
                   .formatted(task.id(), TaskContents.store(task.metadata()).asUtf8())));
+    } else if (level < Build.LEVEL_2
+        && Stream.concat(Stream.of(task.id()), task.relations().after().stream())
+            .anyMatch(it -> Serial.keyOf(it).isPresent())) {
+      return Optional.of(
+          new InvalidTaskException(
+              "task '%s' has or names an id with '~', which peers of 0.3 do not know; finish the upgrade first"
+                  .formatted(task.id())));
     }
     return task.relations().notifyUrl().flatMap(notifications::refusal);
   }

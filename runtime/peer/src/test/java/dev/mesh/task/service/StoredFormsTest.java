@@ -1,5 +1,7 @@
 package dev.mesh.task.service;
 
+import dev.mesh.protocols.tasks.ledger.Queueing;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -109,7 +111,7 @@ class StoredFormsTest {
             it.after(),
             it.limit(),
             it.group(),
-            later);
+            later, Queueing.NONE);
     TaskContent task =
         TaskContent.of(spec, Bytes.EMPTY, Optional.of(new Trace(PARENT, Optional.empty(), 1)));
     TaskSpec.checkReadable(task.spec());

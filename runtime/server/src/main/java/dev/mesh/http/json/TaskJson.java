@@ -56,7 +56,8 @@ public final class TaskJson {
 
   /** Writes a task's id and status, as the answer to a submission. */
   public static ObjectNode brief(TaskView view) {
-    return Wire.write(new Answers.Accepted(view.id(), view.status()));
+    return Wire.write(
+        new Answers.Accepted(view.id(), view.status(), view.replaces(), view.supersededBy()));
   }
 
   /** Parses a published state; empty if it is not JSON. */

@@ -1,6 +1,8 @@
 package dev.mesh.task.schedule.rules;
 
+import dev.mesh.protocols.tasks.ledger.Serial;
 import java.time.Instant;
+import java.util.Optional;
 
 /**
  * One time of a schedule, and its outcome.
@@ -8,8 +10,9 @@ import java.time.Instant;
  * @param time in milliseconds since 1970
  * @param suffix the end of the task's id, after the time; usually empty
  * @param error why the ledger has refused the task; otherwise empty
+ * @param key the key of the submitted task; otherwise empty
  */
-public record Run(long time, String suffix, Outcome outcome, String error) {
+public record Run(long time, String suffix, Outcome outcome, String error, String key) {
   /** The suffix of a run that a user has asked for. */
   public static final String MANUAL = ":manual";
 
@@ -27,12 +30,20 @@ public record Run(long time, String suffix, Outcome outcome, String error) {
     REFUSED
   }
 
+  public Run(long time, String suffix, Outcome outcome, String error) {
+    this(time, suffix, outcome, error, "");
+  }
+
   public static Run pending(long time, String suffix) {
     return new Run(time, suffix, Outcome.PENDING, "");
   }
 
   public Run with(Outcome value) {
-    return new Run(time, suffix, value, "");
+    return new Run(time, suffix, value, "", key);
+  }
+
+  public Run withKey(Optional<String> name) {
+    return new Run(time, suffix, outcome, error, name.orElse(""));
   }
 
   public Run refused(String why) {
@@ -42,7 +53,11 @@ public record Run(long time, String suffix, Outcome outcome, String error) {
 
   /** Returns the id of the run's task. The id makes it harmless to submit the task twice. */
   public String taskId(String schedule) {
-    return schedule + ":" + Instant.ofEpochMilli(time) + suffix;
+    return (key.isEmpty() ? "" : key + Serial.MARK)
+        + schedule
+        + ":"
+        + Instant.ofEpochMilli(time)
+        + suffix;
   }
 
   /** Returns whether both records stand for the same run, whatever their outcomes. */

@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -175,13 +176,22 @@ public final class ScheduleCodec {
   }
 
   private static void writeRun(Run it, BinaryWriter out) {
-    out.i64(it.time()).text(it.suffix()).constant(it.outcome()).text(it.error());
+    out.i64(it.time())
+        .text(it.key().isEmpty() ? it.suffix() : it.suffix() + Serial.MARK + it.key())
+        .constant(it.outcome())
+        .text(it.error());
   }
 
   /** Shares the texts, which are nearly always empty. */
   private static Run readRun(BinaryReader in) {
+    long time = in.i64();
+    String[] suffixAndKey = in.text().split(String.valueOf(Serial.MARK), 2);
     return new Run(
-        in.i64(), in.text().intern(), in.constant(Run.Outcome.values()), in.text().intern());
+        time,
+        suffixAndKey[0].intern(),
+        in.constant(Run.Outcome.values()),
+        in.text().intern(),
+        suffixAndKey.length == 1 ? "" : suffixAndKey[1]);
   }
 
   private static MalformedException unknown(String what) {

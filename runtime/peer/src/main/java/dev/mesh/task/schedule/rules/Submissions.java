@@ -1,5 +1,7 @@
 package dev.mesh.task.schedule.rules;
 
+import dev.mesh.protocols.tasks.ledger.Serial;
+
 import dev.mesh.protocols.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,7 +58,7 @@ public final class Submissions {
     Entry.Pending oldest = entry.pending().get(0);
     String own = oldest.run().taskId(entry.name());
     Optional<String> unlessOpen =
-        entry.lastTask().filter(last -> oldest.definition().skipsOverlap() && !last.equals(own));
+        entry.lastTask().filter(last -> oldest.definition().skipsOverlap() && !(Serial.MARK + last).endsWith(Serial.MARK + own));
     Attempt attempt = new Attempt(entry.name(), oldest.run(), oldest.definition(), unlessOpen);
     underWay.put(entry.name(), attempt);
     bytesUnderWay += attempt.definition().size();

@@ -58,7 +58,9 @@ public record Job(
     return JsonValues.write(this);
   }
 
-  /** Returns the task for one run of the schedule. */
+  Optional<String> key() { return TaskContents.restore(Bytes.utf8(metadata.orElse(""))).turns().key(); }
+
+/** Returns the task for one run of the schedule. */
   public Task task(String id, Instant start) {
     return new Task(
         id,

@@ -10,37 +10,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
-/** Keeps the order of the signals to one task whose senders do not wait. Thread-safe. */
-final class SignalOrder {
-  /** For each task, completes when its latest signal has an answer. */
+/** Keeps the order of the calls for one task or key whose callers do not wait. Thread-safe. */
+final class CallOrder {
+  /** For each subject, completes when its latest call has an answer. */
   private final Map<String, CompletableFuture<Void>> latest = new ConcurrentHashMap<>();
 
   private final Semaphore room;
 
-  SignalOrder(int maxWaiting) {
+  CallOrder(int maxWaiting) {
     this.room = new Semaphore(maxWaiting);
   }
 
-  /** Sends a signal when the earlier ones have their answers. */
-  CompletionStage<?> add(String task, Supplier<CompletionStage<?>> send) {
+  /** Makes a call when the earlier ones have their answers. */
+  CompletionStage<?> add(String subject, Supplier<CompletionStage<?>> send) {
     if (!room.tryAcquire()) {
       return CompletableFuture.failedStage(
-          new TasksException(Code.TOO_MUCH, "too many signals are waiting; wait for some of them"));
+          new TasksException(Code.TOO_MUCH, "too many calls are waiting; wait for some of them"));
     }
     CompletableFuture<Void> answered = new CompletableFuture<>();
-    return Optional.ofNullable(latest.put(task, answered))
+    return Optional.ofNullable(latest.put(subject, answered))
         .orElseGet(() -> CompletableFuture.completedFuture(null))
         .thenComposeAsync(any -> send.get().thenRun(() -> {}))
         .whenComplete(
             (done, failure) -> {
-              latest.remove(task, answered);
+              latest.remove(subject, answered);
               room.release();
               answered.complete(null);
             });
   }
 
-  /** Blocks until the signals that were added so far have their answers. */
-  void awaitEarlier(String task) {
-    Optional.ofNullable(latest.get(task)).ifPresent(CompletableFuture::join);
+  /** Blocks until the calls that were added so far have their answers. */
+  void awaitEarlier(String subject) {
+    Optional.ofNullable(latest.get(subject)).ifPresent(CompletableFuture::join);
   }
 }

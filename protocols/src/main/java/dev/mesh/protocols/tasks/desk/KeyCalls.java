@@ -1,0 +1,61 @@
+package dev.mesh.protocols.tasks.desk;
+
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.state.KeyRows;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
+import java.util.Optional;
+
+/** Handles the calls that read keys and tenants, or free a blocked key. */
+record KeyCalls(Desk desk, LedgerState state, Replies replies) {
+
+  void get(PeerId caller, Call.GetKey call) {
+    replies.answer(
+        caller, new Answer.FoundKey(call.number(), state.keys().view(call.key(), desk.stamp())));
+  }
+
+  void getBacklogs(PeerId caller, Call.GetBacklogs call) {
+    KeyRows keys = state.keys();
+    replies.answer(
+        caller,
+        new Answer.Backlogs(
+            call.number(),
+            keys.blockedKeys(),
+            keys.blockers(Answer.Backlogs.MAX),
+            state.tenants().largest(Answer.Backlogs.MAX)));
+  }
+
+  /** A task that has left its key is returned unchanged, so that the call may be repeated. */
+  void skip(PeerId caller, Call.Skip call) {
+    Optional<TaskRow> task = state.findBrief(call.id());
+    if (task.filter(it -> it.isHead() && it.record().hasFailed()).isPresent()) {
+      Draft draft = desk.drafts().latest(task.get(), 0);
+      draft.entry.skip(call.id());
+      draft.then(verdict -> skip(caller, call));
+    } else if (task.isPresent() ? task.get().hasPassed() : !state.isKnown(call.id())) {
+      replies.find(caller, call, call.id());
+    } else {
+      String message =
+          "task '%s' blocks no key; only a failed head can be skipped, and an open task can be cancelled"
+              .formatted(call.id());
+      replies.refuse(caller, call, Answer.Reason.CONFLICT, message);
+    }
+  }
+
+  /** Returns why a failed task that has left its key cannot run again. */
+  static String whyNoRetry(TaskRow task) {
+    Serial serial = task.spec().serial().orElseThrow();
+    return "task '%s' has passed the key '%s' on, and cannot run out of order; %s"
+        .formatted(
+            task.id(),
+            serial.key(),
+            serial.isAttached()
+                ? "retry '%s', which starts it again"
+                    .formatted(serial.caller().orElseThrow().task())
+                : "submit it again under a new id");
+  }
+}

@@ -1,0 +1,274 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.IdHash;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Queueing;
+import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Children with a key. Such a child lives in the ledger of its key, so its parent gets a stand-in:
+ * an ordinary child that never runs, and that ends as the real one does. The rules for histories,
+ * cancels and clean-ups thus need to know nothing of other ledgers.
+ *
+ * <table>
+ *   <caption>The stages of a stand-in</caption>
+ *   <tr><th>event</th><th>letter</th><th>stage</th></tr>
+ *   <tr><td>it is accepted</td><td>{@link Letter.Start}</td><td>outside</td></tr>
+ *   <tr><td>it is cancelled</td><td>{@link Letter.Stop}</td><td>stopping; it stays open, because the child may have completed</td></tr>
+ *   <tr><td>the child has ended</td><td>{@link Letter.Returned}</td><td>returned; the leader ends it as a chore</td></tr>
+ * </table>
+ */
+public final class StandIns {
+
+  /** The kind of all stand-ins. */
+  public static final String KIND = "keyed-child";
+
+  private static final TaskSpec SPEC =
+      new TaskSpec(
+          new Requirement(KIND, Set.of(), Requirement.Way.AUCTION).toBytes(),
+          0,
+          0,
+          0,
+          Long.MAX_VALUE,
+          Predecessors.NONE,
+          Optional.empty(),
+          Optional.empty());
+
+  private final LedgerState state;
+  private final CurrentEntry entry;
+
+  StandIns(LedgerState state) {
+    this.state = state;
+    this.entry = state.entry;
+  }
+
+  /** Returns the id of the child for which a task stands in. */
+  public static Optional<String> childOf(TaskRecord standIn) {
+    return standIn.steps().find(StepNames.CALL).map(it -> it.result().asUtf8());
+  }
+
+  // ---- the parent's ledger
+
+  /** Returns the keys of a task, and of the ancestors that cannot end before it. */
+  List<String> keysHeldFor(TaskRow task) {
+    for (Optional<TaskRow> next = Optional.of(task);
+        next.isPresent();
+        next = attachedParent(next.get())) {
+      Optional<Serial> serial = next.get().spec().serial();
+      if (serial.isPresent()) {
+        return Stream.concat(serial.get().heldKeys().stream(), Stream.of(serial.get().key()))
+            .toList();
+      }
+    }
+    return List.of();
+  }
+
+  /** Only a descendant of a keyed task has a key in its id. */
+  private Optional<TaskRow> attachedParent(TaskRow task) {
+    return Serial.keyOf(task.id())
+        .flatMap(any -> state.children.attachedTo(task))
+        .flatMap(any -> state.findBrief(task.ties().owner().orElseThrow().parent()))
+        .filter(it -> it.record().isOpen());
+  }
+
+  /** Returns why a child could never get its key, or its predecessors. */
+  static Optional<String> refusal(TaskSpec child, List<String> heldKeys) {
+    String key = child.serial().orElseThrow().key();
+    if (heldKeys.contains(key)) {
+      return Optional.of(
+          "it needs the key '%s', which one of its ancestors holds; start it detached, or leave the key out"
+              .formatted(key));
+    }
+    return child.after().isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "a child with a key cannot have predecessors; wait for them, and start it then");
+  }
+
+  /** Starts a child, and returns its stand-in. */
+  TaskRow start(TaskContent child, Serial.Caller caller) {
+    TaskSpec spec = child.readSpec();
+    TaskSpec called = spec.with(spec.queueing().with(spec.serial().orElseThrow().calledBy(caller)));
+    return withNewChild(
+        state.newTask(caller.task(), child.with(SPEC.with(Queueing.standingInFor(called)))));
+  }
+
+  private TaskRow withNewChild(TaskRow standIn) {
+    IdHash hash = IdHash.of(standIn.id() + "/" + standIn.record().order());
+    String id =
+        calledBy(standIn).serial().orElseThrow().key()
+            + Serial.MARK
+            + HexFormat.of().toHexDigits(hash.high())
+            + HexFormat.of().toHexDigits(hash.low());
+    return asked(
+        standIn.with(Steps.of(List.of(new Step(StepNames.CALL, entry.wall(), Bytes.utf8(id))))));
+  }
+
+  private static TaskSpec calledBy(TaskRow standIn) {
+    return standIn.spec().queueing().called().orElseThrow();
+  }
+
+  /** Sends the letter to which an open stand-in has no answer yet. It may be sent again. */
+  TaskRow asked(TaskRow standIn) {
+    String id = childOf(standIn.record()).orElseThrow();
+    if (standIn.seat().stage() == Seat.Stage.STOPPING) {
+      state.mail.send(entry.ledger.homeOf(id), new Letter.Stop(id, standIn.id()));
+    } else if (standIn.seat().stage() == Seat.Stage.OUTSIDE) {
+      state.mail.send(
+          entry.ledger.homeOf(id),
+          new Letter.Start(id, standIn.record().content().with(calledBy(standIn))));
+    }
+    return standIn;
+  }
+
+  /**
+   * Returns a stand-in that is open again. An attached child has left its key, and so is replaced.
+   */
+  TaskRow retried(TaskRow standIn) {
+    TaskRow open =
+        standIn.at(Seat.Stage.OUTSIDE).with(standIn.record().steps().without(StepNames.RETURNED));
+    return calledBy(open).serial().orElseThrow().isAttached() ? withNewChild(open) : asked(open);
+  }
+
+  /** Returns the end of a stand-in's child. Without one, passes the cancel on to that child. */
+  Optional<End> stop(TaskRow standIn) {
+    if (standIn.seat().stage() == Seat.Stage.OUTSIDE) {
+      state.replace(standIn, asked(standIn.at(Seat.Stage.STOPPING)));
+    }
+    return standIn
+        .record()
+        .steps()
+        .find(StepNames.RETURNED)
+        .map(it -> End.readFrom(new BinaryReader(it.result())))
+        .map(it -> new End(it.status(), it.output(), 0, entry.wall(), it.isPermanent()));
+  }
+
+  void receive(Letter.Returned letter) {
+    entry.task = letter.caller();
+    entry.charge(letter.bytes());
+    state
+        .find(letter.caller())
+        .filter(it -> it.record().isOpen() && it.seat().stage() != Seat.Stage.RETURNED)
+        .filter(it -> childOf(it.record()).equals(Optional.of(letter.task())))
+        .ifPresent(it -> state.replace(it, returned(it, letter)));
+  }
+
+  private TaskRow returned(TaskRow standIn, Letter.Returned letter) {
+    entry.charge(standIn.weight());
+    BinaryWriter end = new BinaryWriter(letter.bytes());
+    letter.end().writeTo(end);
+    Steps steps =
+        standIn
+            .record()
+            .steps()
+            .without(StepNames.FAILURE)
+            .plus(new Step(StepNames.RETURNED, entry.wall(), end.done()));
+    // The note begins with a fencing token, and a stand-in has none.
+    Optional<Step> cause =
+        letter
+            .cause()
+            .map(it -> new Step(StepNames.FAILURE, entry.wall(), Bytes.utf8("0 " + it.asUtf8())));
+    return standIn.with(cause.map(steps::plus).orElse(steps)).at(Seat.Stage.RETURNED);
+  }
+
+  // ---- the key's ledger
+
+  void receive(Letter.Start letter) {
+    entry.task = letter.task();
+    entry.charge(letter.bytes());
+    Serial serial = letter.content().readSpec().serial().orElseThrow();
+    String caller = serial.caller().orElseThrow().task();
+    if (state.isKnown(letter.task())) {
+      answerAgain(letter.task(), caller);
+    } else if (state.keyRows.waiting(serial.key()) >= state.bounds.keyQueue()) {
+      fail(letter.task(), caller, whyFull(serial.key(), state.bounds));
+    } else {
+      state.accept(state.newTask(letter.task(), letter.content()));
+    }
+  }
+
+  public static String whyFull(String key, LedgerBounds bounds) {
+    return "%d tasks wait for the key '%s'; submit again when some have ended"
+        .formatted(bounds.keyQueue(), key);
+  }
+
+  void receive(Letter.Stop letter) {
+    entry.task = letter.task();
+    Optional<TaskRow> open = state.find(letter.task()).filter(it -> it.record().isOpen());
+    if (open.isPresent()) {
+      entry.charge(open.get().weight());
+      state.replace(open.get(), open.get().with(open.get().seat().unwanted()));
+    } else if (state.isKnown(letter.task())) {
+      answerAgain(letter.task(), letter.caller());
+    } else {
+      send(
+          new Letter.Returned(
+              letter.task(),
+              letter.caller(),
+              new End(Status.CANCELLED, Bytes.EMPTY, 0, entry.wall()),
+              Optional.empty()));
+    }
+  }
+
+  /** Answers for a known task, unless an answer is yet to come. */
+  private void answerAgain(String id, String caller) {
+    Optional<TaskRecord> task = state.find(id).map(TaskRow::record).or(() -> state.ended.find(id));
+    entry.charge(state.bounds.pageWeight() / 8 + task.map(TaskRecord::bytes).orElse(0));
+    boolean isOwed =
+        state
+            .keyRows
+            .read(Serial.keyOf(id).orElseThrow())
+            .owed()
+            .filter(it -> it.task().equals(id))
+            .isPresent();
+    if (task.isEmpty()) {
+      fail(
+          id,
+          caller,
+          "task '%s' has ended and is no longer kept (mesh.tasks.retention)".formatted(id));
+    } else if (!isOwed) {
+      task.get().end().flatMap(end -> answerOf(task.get(), end)).ifPresent(this::send);
+    }
+  }
+
+  private void fail(String id, String caller, String error) {
+    send(
+        new Letter.Returned(
+            id,
+            caller,
+            new End(Status.FAILED, Bytes.utf8(error), 0, entry.wall()),
+            Optional.empty()));
+  }
+
+  /** Returns the letter for the caller of a keyed task, if it has a caller. */
+  static Optional<Letter.Returned> answerOf(TaskRecord task, End end) {
+    return task.content()
+        .readQueueing()
+        .serial()
+        .flatMap(Serial::caller)
+        .map(it -> new Letter.Returned(task.id(), it.task(), end, Outcomes.causeOf(task, end)));
+  }
+
+  void send(Letter.Returned answer) {
+    state.mail.send(entry.ledger.homeOf(answer.caller()), answer);
+  }
+}

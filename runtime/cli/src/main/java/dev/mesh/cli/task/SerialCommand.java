@@ -1,0 +1,110 @@
+package dev.mesh.cli.task;
+
+import dev.mesh.cli.client.ClientOptions;
+import dev.mesh.cli.client.Table;
+import dev.mesh.client.Reply;
+import dev.mesh.task.KeyStatus;
+import dev.mesh.task.json.Answers;
+import dev.mesh.wire.JsonFields;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/**
+ * {@code mesh serial}, {@code mesh skip} and {@code mesh tenants}: the keys and the tenants of
+ * tasks.
+ */
+@Command(
+    name = "serial",
+    description =
+        "Show the state, the head and the queue of a task's key. Without KEY: list the blocked keys.")
+public final class SerialCommand implements Runnable {
+
+  @Mixin private ClientOptions mesh;
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "KEY",
+      description = "The key, as given to --serial-key.")
+  private String key;
+
+  @Override
+  public void run() {
+    if (key == null) {
+      Reply<Answers.BlockedKeys> blocked = mesh.tasks().blockedKeys();
+      mesh.print(blocked.json(), textOf(blocked.value()));
+    } else {
+      Reply<KeyStatus> found = mesh.tasks().key(key);
+      mesh.print(found.json(), textOf(found.value()));
+    }
+  }
+
+  private static String textOf(Answers.BlockedKeys blocked) {
+    Table table = new Table("key", "failed head");
+    blocked.keys().forEach(it -> table.row(it.key(), it.head()));
+    long more = blocked.count() - blocked.keys().size();
+    return blocked.count() == 0
+        ? "no key is blocked"
+        : table + (more > 0 ? "\nand %d more".formatted(more) : "");
+  }
+
+  private static String textOf(KeyStatus key) {
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "head:    "
+            + key.head().orElse("none")
+            + (key.blocked() ? " (failed: retry it, or skip it)" : ""));
+    lines.add("waiting: " + key.waiting());
+    key.next().forEach(it -> lines.add("         " + it));
+    key.expires().ifPresent(it -> lines.add("expires: " + it));
+    lines.add(
+        "state:   "
+            + key.state()
+                .map(
+                    it ->
+                        JsonFields.utf8(it.toArray())
+                            .orElse(it.length() + " bytes; --json shows them"))
+                .orElse("none"));
+    return String.join("\n", lines);
+  }
+
+  /** {@code mesh skip}. */
+  @Command(
+      name = "skip",
+      description =
+          "Let a blocked key go on without its failed task, which can then no longer be retried.")
+  public static final class Skip implements Runnable {
+
+    @Mixin private ClientOptions mesh;
+
+    @Parameters(paramLabel = "ID", description = "The id of the failed task.")
+    private String id;
+
+    @Override
+    public void run() {
+      mesh.print(mesh.tasks().skip(id).json(), "skipped " + id);
+    }
+  }
+
+  /** {@code mesh tenants}. */
+  @Command(name = "tenants", description = "List the tenants with the most open tasks.")
+  public static final class Tenants implements Runnable {
+
+    @Mixin private ClientOptions mesh;
+
+    @Override
+    public void run() {
+      Reply<Answers.Tenants> found = mesh.tasks().tenants();
+      Table table = new Table("tenant", "kind", "open");
+      found
+          .value()
+          .tenants()
+          .forEach(it -> table.row(it.tenant(), it.kind(), Long.toString(it.open())));
+      mesh.print(
+          found.json(),
+          found.value().tenants().isEmpty() ? "no tenant has open tasks" : table.toString());
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package dev.mesh.workflow;
+
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.Task;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Enqueues tasks inside a database transaction. A task runs if, and only if, its transaction
+ * commits.
+ *
+ * <pre>{@code
+ * try (TaskOutbox outbox = mesh.workflows().outbox(dataSource);
+ *     Connection connection = dataSource.getConnection()) {
+ *   connection.setAutoCommit(false);
+ *   insertOrder(connection, order);
+ *   outbox.enqueue(connection, SHIP.task(order));
+ *   connection.commit();
+ * }
+ * }</pre>
+ *
+ * <p>The task waits in the table {@code mesh_outbox} until a thread of the outbox has submitted it.
+ * Any number of applications may open the outbox of one database, and each takes over the rows that
+ * another has left. Thread-safe.
+ */
+public final class TaskOutbox implements AutoCloseable {
+
+  /**
+   * The rows of the outbox.
+   *
+   * @param waiting the number of tasks that the mesh does not have yet
+   * @param refused how many of these the mesh has refused for good; the column {@code error} says
+   *     why
+   * @param oldest when the oldest waiting task was enqueued
+   */
+  public record Backlog(long waiting, long refused, Optional<Instant> oldest) {}
+
+  private final OutboxTable table;
+  private final OutboxRelay relay;
+  private final Door door;
+
+  TaskOutbox(OutboxTable table, Door door) {
+    this.table = table;
+    this.door = door;
+    this.relay = OutboxRelay.start(table, door);
+  }
+
+  /**
+   * Adds a task in the connection's transaction. The mesh knows the returned handle only a moment
+   * after the commit.
+   *
+   * @throws InvalidTaskException if the mesh could never accept the task
+   */
+  public <R> TaskHandle<R> enqueue(Connection connection, TypedTask<R> task) throws SQLException {
+    return new TaskHandle<>(door, task.kind, enqueue(connection, task.untyped()));
+  }
+
+  /** Adds a task of any kind in the connection's transaction, and returns its id. */
+  public String enqueue(Connection connection, Task task) throws SQLException {
+    if (task.payload().length() > OutboxTable.MAX_PAYLOAD_BYTES) {
+      throw new InvalidTaskException(
+          "the payload of task '%s' has %d bytes, more than %d; store it elsewhere and submit its name"
+              .formatted(task.id(), task.payload().length(), OutboxTable.MAX_PAYLOAD_BYTES));
+    }
+    table.insert(connection, task, System.currentTimeMillis());
+    wake();
+    return task.id();
+  }
+
+  /** Looks for new rows now. After a long transaction, this saves a wait of up to one second. */
+  public void wake() {
+    relay.wake();
+  }
+
+  public Backlog backlog() throws SQLException {
+    return table.backlog();
+  }
+
+  /** Stops submitting. Rows that are left wait for another outbox, or for the next start. */
+  @Override
+  public void close() {
+    relay.stop();
+  }
+}
