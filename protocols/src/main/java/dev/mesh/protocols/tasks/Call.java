@@ -101,7 +101,7 @@ public sealed interface Call {
   record GetBacklogs(long number) implements Read {}
 
   /**
-   * * Asks for the state of a task. The ledger answers when the task has ended, or after {@code
+   * Asks for the state of a task. The ledger answers when the task has ended, or after {@code
    * waitMillis}.
    *
    * @param withPayload whether the answer has the task's payload. No other answer has it

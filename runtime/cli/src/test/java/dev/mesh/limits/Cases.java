@@ -58,6 +58,18 @@ final class Cases {
           heavy("`priority`; `retries`", TaskTrials::allRetries),
           new HeldBy("pause before a retry", "DeskTest#retriesWithPausesUntilNoRetryIsLeft", SLOW),
           cheap("`timeout` and `backoff` of a task", TaskTrials::timeoutAndBackoff),
+          new HeldBy(
+              "tasks that wait for one [key](keys.md)",
+              "TurnsSimulationTest#keysAndLimitsKeepTheirPromises",
+              MACHINE),
+          new HeldBy(
+              "the state of a key",
+              "KeyedTasksTest#aStateMayHave256KiB",
+              "the kit runs the same rules"),
+          new HeldBy(
+              "`limits` of a task; the weight of a tenant",
+              "KeyedTasksTest#refusesWhatCannotWork",
+              "the task's own constructor refuses it"),
           cheap("`capabilities`", TaskTrials::capabilities),
           cheap("peers that a task avoids", TaskTrials::avoidedPeers),
           new Untried("time until the runs of `agree` match", "it takes a day"),

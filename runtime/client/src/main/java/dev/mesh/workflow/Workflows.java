@@ -46,7 +46,7 @@ public interface Workflows extends AutoCloseable {
   TaskOutbox outbox(DataSource database) throws SQLException;
 
   /**
-   * * Lets the running handlers finish, and stops what runs them: the peer of {@code Mesh.start},
+   * Lets the running handlers finish, and stops what runs them: the peer of {@code Mesh.start},
    * or the worker outside the mesh. A peer in a borrowed actor system goes on.
    */
   @Override

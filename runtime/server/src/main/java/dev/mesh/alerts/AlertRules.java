@@ -150,7 +150,7 @@ public final class AlertRules {
   }
 
   /**
-   * * Words the late schedules.
+   * Words the late schedules.
    *
    * @param count the number of all late schedules, of which {@code first} are the first
    */

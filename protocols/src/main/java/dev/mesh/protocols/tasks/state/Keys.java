@@ -20,7 +20,7 @@ import java.util.Optional;
  *   <tr><th>the head</th><th>the key</th></tr>
  *   <tr><td>completes, or continues as new</td><td>stores the new state, and passes on</td></tr>
  *   <tr><td>fails permanently, or is an attached child and fails</td><td>passes on</td></tr>
- *   <tr><td>fails otherwise</td><td>is blocked until a retry, a skip or a cancel</td></tr>
+ *   <tr><td>fails otherwise</td><td>is blocked until a retry, a skip, or the cancel of a workflow</td></tr>
  *   <tr><td>is stopped, and gets a clean-up</td><td>goes to that clean-up</td></tr>
  *   <tr><td>is stopped otherwise</td><td>passes on when its run no longer works, see {@link Holds}</td></tr>
  * </table>
@@ -188,12 +188,15 @@ final class Keys {
     String key = serialOf(task).key();
     KeyQueue row = rows.read(key);
     KeyQueue owing = row.owing(answer.or(row::owed));
+    // A clean-up may be cancelled while it waits for the run of its task.
+    String lastRun =
+        task.record().isHeld() ? task.id() : Workflows.handlerId(task.id(), task.record().steps());
     if (blocks(task, end)) {
       rows.write(key, row, answered(owing).in(KeyQueue.Phase.BLOCKED));
     } else if (!row.head().equals(task.id())) {
       rows.write(key, row, owing); // the clean-up has the key
-    } else if (task.record().isHeld() && Cleanups.isStop(end)) {
-      rows.write(key, row, owing.in(KeyQueue.Phase.STOPPING));
+    } else if (Cleanups.isStop(end) && state.holds.isStopping(lastRun)) {
+      rows.write(key, row, owing.headedBy(lastRun, serialOf(task)).in(KeyQueue.Phase.STOPPING));
     } else {
       if (end.status() == Status.COMPLETED) {
         storeState(task);

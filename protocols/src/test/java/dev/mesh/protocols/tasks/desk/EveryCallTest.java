@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.TaskCodec;
 import dev.mesh.protocols.tasks.ledger.Counts;
+import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.io.IOException;
@@ -160,6 +161,9 @@ class EveryCallTest {
       return known;
     } else if (plain.isEnum()) {
       return plain.getEnumConstants()[1];
+    }
+    if (plain == Letter.class) {
+      return filled(Letter.Watch.class);
     }
     return plain.isRecord() ? filledRecord(plain) : filled(plain.getPermittedSubclasses()[0]);
   }

@@ -14,6 +14,10 @@ class TaskSimulationTest {
   /** The changes that only data format 4 and restores write. */
   private static final Set<String> NEVER_WRITTEN = Set.of("beginUnstamped", "step", "raiseTokens");
 
+  /** The parts for keys, tenants and several limits, which {@code TurnsSimulationTest} draws. */
+  private static final String OF_TURNS =
+      "awardOutOfTurn|revisit|skip|OVERTAKEN|KEY_FULL|.*\\$(SubmitAfter|GetKey|Skip|GetBacklogs|FoundKey|Backlogs|Start|Stop|Returned)";
+
   @Test
   void keepsItsPromisesWithEveryCallCommandAndBound() {
     Coverage coverage = new Coverage();
@@ -21,7 +25,9 @@ class TaskSimulationTest {
     Seeds.run(USUAL_SEEDS, seed -> run(seed, coverage));
 
     if (Long.getLong("mesh.sim.seed") == null && Long.getLong("mesh.sim.seeds") == null) {
-      assertEquals(new TreeSet<>(NEVER_WRITTEN), coverage.missing(), "what no seed has drawn");
+      Set<String> missing = coverage.missing();
+      missing.removeIf(it -> it.matches(OF_TURNS));
+      assertEquals(new TreeSet<>(NEVER_WRITTEN), missing, "what no seed has drawn");
     }
   }
 

@@ -1,0 +1,99 @@
+package dev.mesh.protocols.tasks.desk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.rows.Table;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The rules for keys that need a peer's worker, or that are about cost. {@code TurnsSimulationTest}
+ * has the others.
+ */
+class KeysTest {
+
+  private static final WorkerId A = DeskFixture.A;
+
+  private final DeskFixture desk = new DeskFixture(DeskFixture.settings(1L << 40));
+
+  private void submit(String name) {
+    desk.submit("k~" + name, DeskFixture.spec().key("k").build(), "");
+  }
+
+  private static StepCommand state(String value) {
+    return new StepCommand.Store(StepNames.NEXT_KEY_STATE, Bytes.utf8(value));
+  }
+
+  @Test
+  void aBusyKeyTakesOneEntryForEachTask() {
+    desk.offer(A, 4);
+    desk.entriesPerTurn = 1;
+    submit("1");
+    AwardedTask first = desk.award(A);
+    submit("2");
+    desk.end(A, first, Outcome.SUCCESS, Bytes.EMPTY, state("one"));
+    assertEquals("k~2", desk.award(A).id());
+    assertEquals(
+        "one", desk.history(desk.award(A)).find(StepNames.KEY).orElseThrow().result().asUtf8());
+  }
+
+  @Test
+  void tomorrowsTaskDoesNotBlockTodays() {
+    desk.offer(A, 4);
+    desk.submit(
+        "k~tomorrow", DeskFixture.spec().key("k").notBefore(desk.now + 86_400_000).build(), "");
+    desk.submit("k~behind", DeskFixture.spec().key("k").after("k~tomorrow").build(), "");
+    submit("today");
+    desk.complete(A, desk.award(A));
+    desk.pass(86_400_000);
+    assertEquals("k~tomorrow", desk.award(A).id());
+    desk.complete(A, desk.award(A));
+    assertEquals("k~behind", desk.award(A).id());
+  }
+
+  @Test
+  void retentionSparesAFailedHeadUntilItIsSkipped() {
+    desk.offer(A, 4);
+    submit("1");
+    desk.end(A, desk.award(A), Outcome.FAILURE, "down");
+    submit("2");
+    desk.pass(10_000_000);
+    desk.pass(10_000_000);
+    desk.restart();
+    assertEquals(
+        "its key 'k' is blocked by the failed task 'k~1'; retry or skip that task",
+        desk.view("k~2").why().orElseThrow());
+    desk.offer(A, 4);
+    desk.call(new Call.Skip(desk.nextCall(), "k~1"));
+    assertEquals("k~2", desk.award(A).id());
+    desk.retry("k~1");
+    assertEquals(Answer.Reason.CONFLICT, ((Answer.Refused) desk.answers.get(0)).reason());
+    desk.pass(1);
+    assertEquals(Optional.empty(), desk.state.find("k~1"));
+  }
+
+  @Test
+  void idleKeysCostTheLeaderNothing() {
+    desk.offer(A, 4);
+    for (int i = 0; i < 200; i++) {
+      desk.submit("k" + i + "~1", DeskFixture.spec().key("k" + i).build(), "");
+      desk.end(A, desk.award(A), Outcome.SUCCESS, Bytes.EMPTY, state(i % 2 == 0 ? "x" : ""));
+    }
+    desk.restart();
+    assertEquals(
+        List.of(100, 0), List.of(desk.disk.size(Table.KEY_STATES), desk.disk.size(Table.KEYS)));
+    long reads = desk.disk.reads;
+    desk.pass(1_000);
+    assertTrue(desk.disk.reads - reads < 10);
+  }
+}
