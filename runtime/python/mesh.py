@@ -160,6 +160,29 @@ def _path(task_id: str, *more: str) -> str:
     return "/v1/tasks/" + "/".join(urllib.parse.quote(it, safe=":") for it in (task_id, *more))
 
 
+def _task_fields(fields: Json) -> Json:
+    """Translates the options of Client.submit() into the fields of POST /v1/tasks."""
+    task = dict(fields)
+    for option, name in (("key", "serialKey"), ("tenant", "fairTenant")):
+        if (value := task.pop(option, None)) is not None:
+            task[name] = str(value)  # the mesh would ignore a number
+    for option, name in (("key_ttl", "serialTtl"), ("key_wait", "serialWait")):
+        if (value := task.pop(option, None)) is not None:
+            task[name] = value if isinstance(value, str) else f"{_millis(value)}ms"
+    if (weight := task.pop("weight", None)) is not None:
+        task["fairWeight"] = weight
+    for mode in ("debounce", "singleton"):
+        if task.pop(mode, False) and task.setdefault("serialMode", mode) != mode:
+            raise ValueError(f"the task has the modes {task['serialMode']} and {mode}; choose one")
+    return task
+
+
+def _id_with_key(task: Json) -> str:
+    """Returns the id that the mesh gives to a submitted task: KEY~ID if the task has a key."""
+    task_id, key = str(task["id"]), task.get("serialKey")
+    return f"{key}~{task_id}" if isinstance(key, str) and not task_id.startswith(key + "~") else task_id
+
+
 # ---- failures
 
 
@@ -671,7 +694,7 @@ def _safe_form(target: str) -> str:
 def _asked_id(method: str, path: str, body: Json | bytes | None) -> str | None:
     """Returns the id of the task that the answer to a request must show, if there is one."""
     if method == "POST" and path == "/v1/tasks" and isinstance(body, dict) and body.get("id"):
-        return str(body["id"])
+        return _id_with_key(body)
     match = re.fullmatch(r"/v1/tasks/([^/?]+)(\?.*)?", path) if method == "GET" else None
     return urllib.parse.unquote(match[1]) if match else None
 
@@ -706,13 +729,38 @@ class Client:
         self._idle: list[list[tuple[int, http.client.HTTPConnection]]] = [[] for _ in self._peers]
 
     def submit(self, kind: str, payload: Any = None, **fields: Any) -> str:
-        """Returns the id of a new task once it is stored. The fields are those of POST /v1/tasks."""
-        task = {**fields, "kind": kind, **_field("payload", _encode(payload))}
+        """Returns the id of a new task once it is stored. The fields are those of POST /v1/tasks, and:
+
+        key: tasks with the same key run one at a time and in order, and share a state; the id becomes KEY~ID
+        debounce: whether the task replaces the debounced task of its key and kind that has not started
+        singleton: whether the task is cancelled at once while a singleton of its key and kind is open
+        key_ttl: how long the state of the idle key is kept; for ever by default
+        key_wait: how long a child waits for its key while an ancestor holds another; 60 seconds by default
+        tenant, weight: waiting tasks are served in rounds, which take `weight` (1 to 100) tasks of each tenant
+        limits: up to 4 of {"key": "api", "max": 10, "per": "1s"}; without "per", "max" tasks run at once
+
+        After a debounce or a singleton, get() names the other task as "replaces" or "supersededBy".
+        """
+        task = {**_task_fields(fields), "kind": kind, **_field("payload", _encode(payload))}
         task["id"] = fields.get("id") or str(uuid.uuid4())  # a repeated request adds no second task
+        if "serialKey" in task:
+            task["id"] = _id_with_key(task)  # a peer of 0.3 refuses this id; it would ignore the key
         answer = self.request("POST", "/v1/tasks", task)
         if "warning" in answer:
             _log.warning("%s", answer["warning"])
         return str(answer["id"])
+
+    def schedule(self, name: str, when: str, kind: str, payload: Any = None, *, zone: str = "UTC",
+                 missed: str = "latest", overlap: str = "allow", **fields: Any) -> None:
+        """Adds or replaces a schedule, like PUT /v1/schedules/NAME. The fields are those of submit().
+
+        when: a cron expression, or an interval like "every 5m"
+        """
+        task = {**_task_fields(fields), "kind": kind, **_field("payload", _encode(payload))}
+        answer = self.request("PUT", "/v1/schedules/" + urllib.parse.quote(name, safe=""),
+                              {"when": when, "zone": zone, "missed": missed, "overlap": overlap, "task": task})
+        if "warning" in answer:
+            _log.warning("%s", answer["warning"])
 
     def result(self, task_id: str, timeout: Seconds | None = None) -> Any:
         """Waits for the result of a task. Raises NotCompleted or TimeoutError."""
@@ -749,6 +797,20 @@ class Client:
     def retry(self, task_id: str) -> None:
         """Runs a failed task again, with its history."""
         self.request("POST", _path(task_id, "retry"))
+
+    def skip(self, task_id: str) -> None:
+        """Lets a blocked key go on without this task, which is its failed head."""
+        self.request("POST", _path(task_id, "skip"))
+
+    def key(self, key: object) -> Json:
+        """Returns a key as GET /v1/serial-keys/KEY shows it, without waiting for its tasks.
+
+        "state" is decoded like a result, and is None if the key has no state.
+        """
+        found = dict(self.request("GET", "/v1/serial-keys/" + urllib.parse.quote(str(key), safe="")))
+        found["state"] = _decode(_bytes_of(found, "state"))
+        found.pop("stateBase64", None)
+        return found
 
     def request(self, method: str, path: str, body: Json | bytes | None = None, *,
                 timeout: float = 15, patience: float | None = None,
@@ -1026,7 +1088,7 @@ class Worker:
         except MeshError as error:
             if error.status == _ABORTED and not self._may_claim():
                 return self._report(run, end)
-            valid = _before_children(end["steps"])
+            valid = [it for it in _before_children(end["steps"]) if it["name"] != "note:key"]
             if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
                 raise
             # A child or the result is invalid. The steps that have finished before it are kept.
@@ -1301,6 +1363,8 @@ class Task:
         self.kind: str = claimed["kind"]
         self._attempt: int = claimed["attempt"]
         self.token: int = claimed["token"]  # the fencing token: a later run has a greater one
+        self.key: str | None = claimed.get("serialKey")
+        self.tenant: str | None = claimed.get("fairTenant")
         self.traceparent: str | None = claimed.get("traceparent")
         self.raw_payload = _bytes_of(claimed, "payload")
         self.payload: Any = _decode(self.raw_payload)
@@ -1353,11 +1417,16 @@ class Task:
               **fields: Any) -> Pending[Any]:
         """Starts the task ID:name, which is cancelled with this one unless it is detached.
 
-        The fields are those of POST /v1/tasks. get() raises NotCompleted if there is no result.
+        The fields are those of Client.submit(). get() raises NotCompleted if there is no result.
+        For a child with a key, ID:name is a stand-in that ends as the real task does.
         """
         with self._flow.call() as flow:
             entry = flow.unique("child:", name)
             data = flow.encode(f"the payload of child '{name}'", payload, _encode, _MAX_VALUE_BYTES)
+            try:
+                fields = _task_fields(fields)
+            except (TypeError, ValueError) as error:
+                raise flow.run.refuse(f"child '{name}' is invalid: {error}") from None
             flow.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)
             task = {**fields, "kind": kind, **_field("payload", data)}
             return flow.start_child(entry, task, detached, len(data))
@@ -1431,6 +1500,21 @@ class Task:
         """Sets the "state" that readers of the task see from the next step or wait on."""
         with self._flow.call() as flow:
             flow.history.state = flow.encode("the published state", state, _dump, _MAX_STATE_BYTES)
+
+    def key_state(self, default: Any = None) -> Any:
+        """Returns a copy of the state of the task's key, or the default if the key has no state."""
+        with self._flow.call() as flow:
+            state = flow.key_state()
+            return _decode(state) if state else default
+
+    def set_key_state(self, state: Any) -> None:
+        """Sets the state of the task's key, of at most 256 KiB; None removes it.
+
+        The mesh stores the state with the result or with continue_as_new(). A failure or a cancel changes nothing.
+        """
+        with self._flow.call() as flow:
+            flow.key_state()  # refuses a task without a key
+            flow.next_key_state = flow.encode("the state of the key", state, _encode, _MAX_VALUE_BYTES)
 
     def version(self, name: str) -> bool:
         """Returns False for a task that older code has taken beyond this point, and else True."""
@@ -2207,6 +2291,7 @@ class _Flow:
         self.signals_taken: Counter[str] = Counter()
         self.knows_attempt = False
         self.unhandled: WrongVersion | None = None  # raised by the latest wait
+        self.next_key_state: bytes | None = None  # leaves only with the end of the run
         self._thread = threading.current_thread()
         self._is_in_call = False
         self._names: set[str] = set()
@@ -2296,6 +2381,9 @@ class _Flow:
         is_withdrawn = (is_own_end and "wrongVersion" not in end and self.run.takes_notes
                         and lapsed[:1] == [history.last_call] and history.outbox.withdraw(lapsed[0]))
         history.add_state()
+        state = self.next_key_state
+        if state is not None and state != history.entries["key:"].value and not end.keys() & {"error", "waitFor"}:
+            history.outbox.add(_storing("note:key", state))
         if is_withdrawn:
             history.outbox.add(_storing("note:", " ".join(lapsed).encode()))
         elif "error" in end and (self.run.has_run_step or self._has_undone):
@@ -2426,6 +2514,12 @@ class _Flow:
             return False
         self.begin_new(start)
         return True
+
+    def key_state(self) -> bytes:
+        if "key:" not in self.history:
+            raise self.run.refuse("the handler uses the state of a key, but its task has no key;"
+                                  " submit the task with one")
+        return self.history.entries["key:"].value if self.next_key_state is None else self.next_key_state
 
     def version(self, mark: str) -> bool:
         history = self.history

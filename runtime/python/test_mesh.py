@@ -13,6 +13,7 @@ import unittest
 import uuid
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
 from decimal import Decimal
 from pathlib import Path
 
@@ -538,6 +539,147 @@ class Workers(Case):
 
     def test_a_wait_for_a_result_ends_in_time(self):
         self.assertRaisesRegex(TimeoutError, "still queued", client.result, self.submit(), 0.01)
+
+
+class Keys(Case):
+    def setUp(self):
+        super().setUp()
+        self.key = uuid.uuid4().hex
+
+    def state(self):
+        return client.key(self.key)["state"]
+
+    @staticmethod
+    def append(task):
+        task.set_key_state([*task.key_state([]), task.payload])
+        return task.key_state()
+
+    def test_the_id_begins_with_the_key(self):
+        for given in ["a", f"{self.key}~a"]:
+            self.assertEqual(f"{self.key}~a", self.submit(id=given, key=self.key))
+        answer = client.request("POST", "/v1/tasks", {"id": "b", "kind": self.kind, "serialKey": self.key}, patience=0)
+        self.assertEqual(f"{self.key}~b", answer["id"])
+        self.assertEqual({"key": self.key, "state": None, "head": f"{self.key}~a", "blocked": False, "waiting": 1,
+                          "next": [f"{self.key}~b"]}, client.key(self.key))
+        self.assertRegex(self.submit(key=(number := uuid.uuid4().int)), f"^{number}~")
+
+    def test_tasks_keep_their_order_through_a_retry_and_a_wait(self):
+        def handler(task):
+            seen = self.append(task)
+            if task.payload == 1:
+                task.sleep(0.05)
+                task.step("deliver", self.fail_once, "deliver")
+            return seen
+
+        ids = [self.submit(it, key=self.key, retries=1) for it in (1, 2, 3)]
+        self.start(handler)
+        self.assertEqual([[1], [1, 2], [1, 2, 3]], [client.result(it, PATIENCE) for it in ids])
+        self.assertEqual(2, self.calls["deliver"])
+
+    def test_the_state_commits_only_with_the_result(self):
+        def handler(task):
+            self.append(task)
+            if task.signal("end") == "fail":
+                raise mesh.PermanentFailure("declined")
+
+        self.start(handler)
+        failed, cancelled, completed = (self.submit(it, key=self.key) for it in "abc")
+        self.await_wait(failed)
+        client.signal(failed, "end", "fail")
+        self.await_wait(cancelled)
+        client.cancel(cancelled)
+        self.await_wait(completed)
+        self.assertIsNone(self.state())
+        client.signal(completed, "end")
+        client.result(completed, PATIENCE)
+        self.assertEqual(["c"], self.state())
+
+    def test_the_state_commits_when_the_task_continues_as_new(self):
+        def handler(task):
+            seen = self.append(task)
+            return seen if task.payload == 2 else task.continue_as_new(2)
+
+        self.assertEqual([1, 2], self.outcome(handler, 1, key=self.key))
+
+    def test_the_state_keeps_its_type_and_none_removes_it(self):
+        self.start(lambda task: task.set_key_state(task.payload))
+        for value in ["7", 0, "", b"\xff\x00", None]:
+            client.result(self.submit(value, key=self.key), PATIENCE)
+            self.assertEqual(value, self.state())
+
+    def test_the_state_of_an_idle_key_expires(self):
+        self.outcome(self.append, key=self.key, key_ttl=0.1)
+        until(lambda: self.state() is None)
+
+    def test_the_largest_state_goes_with_the_largest_result(self):
+        def handler(task):
+            task.set_key_state(task.raw_payload)
+            return task.raw_payload
+
+        self.start(handler)
+        for byte in [b"a", b"\xff", b"\x01"]:  # in JSON, the last one takes 6 bytes
+            value = byte * 256 * 1024
+            result = client.result(self.submit(value, key=self.key), PATIENCE)
+            self.assertTrue(result == self.state() == mesh._decode(value), byte)
+
+    def test_a_wrong_use_of_the_state_fails_the_task(self):
+        uses = {"has no key": lambda task: task.key_state(),
+                "submit the task with one": lambda task: task.set_key_state(1),
+                "inside a step": lambda task: task.step("a", task.set_key_state, 1),
+                "more than 262144": lambda task: task.set_key_state(bytes(256 * 1024 + 1)),
+                "is not JSON": lambda task: task.set_key_state({1})}
+        self.start(lambda task: uses[task.payload](task))
+        for number, reason in enumerate(uses):
+            self.assert_fails(reason, self.submit(reason, key=self.key if number > 1 else None))
+        self.assertIsNone(self.state())
+
+    def test_a_failed_head_blocks_its_key_until_it_is_skipped(self):
+        self.start(lambda task: self.append(task) if task.payload else fail(OSError("down")))
+        head, behind = (self.submit(it, key=self.key, retries=0) for it in (0, 1))
+        self.assert_fails("down", head)
+        key = client.key(self.key)
+        self.assertEqual((True, head, [behind]), (key["blocked"], key["head"], key["next"]))
+        self.assertRaises(mesh.MeshError, client.skip, behind)
+        client.skip(head)
+        self.assertEqual([1], client.result(behind, PATIENCE))
+
+    def test_a_debounced_task_replaces_the_one_that_has_not_started(self):
+        old, new = (self.submit(it, key=self.key, debounce=True) for it in "ab")
+        self.assertEqual((new, old), (client.get(old)["supersededBy"], client.get(new)["replaces"]))
+        self.start(self.append)
+        self.assertEqual(["b"], client.result(new, PATIENCE))
+        self.assert_fails(f"cancelled: task '{new}' runs in its place", old)
+
+    def test_a_singleton_is_dropped_while_another_is_open(self):
+        first, second = (self.submit(it, key=self.key, singleton=True) for it in "ab")
+        self.assertEqual(first, client.get(second)["supersededBy"])
+        self.start(self.append)
+        client.result(first, PATIENCE)
+        self.assertEqual(["a", "c"], client.result(self.submit("c", key=self.key, singleton=True), PATIENCE))
+
+    def test_a_mode_needs_a_key_and_excludes_the_other(self):
+        self.assertRaisesRegex(mesh.MeshError, "need a key", self.submit, debounce=True)
+        self.assertRaisesRegex(ValueError, "choose one", self.submit, key=self.key, debounce=True, singleton=True)
+
+    def test_a_child_waits_for_its_key_and_inherits_the_tenant(self):
+        def handler(task):
+            if task.key:
+                return [self.append(task), task.tenant]
+            return task.all(task.child(it, self.kind, it, key=self.key, key_wait=timedelta(minutes=1)) for it in "ab")
+
+        self.assertEqual([[["a"], "acme"], [["a", "b"], "acme"]], self.outcome(handler, tenant="acme"))
+
+    def test_a_task_has_its_tenant_and_its_limits(self):
+        limits = [{"key": self.key, "max": 2}, {"key": self.kind, "max": 5}]
+        task = client.get(self.submit(tenant="acme", weight=3, limits=limits))
+        self.assertEqual(("acme", 3, limits), (task["fairTenant"], task["fairWeight"], task["limits"]))
+
+    def test_the_runs_of_a_schedule_have_its_key(self):
+        self.start(lambda task: [self.append(task), task.tenant])
+        client.schedule(self.kind, "every 1h", self.kind, "a", key=self.key, tenant="acme")
+        self.addCleanup(client.request, "DELETE", f"/v1/schedules/{self.kind}")
+        run = client.request("POST", f"/v1/schedules/{self.kind}/run")["task"]
+        self.assertEqual([["a"], "acme"], client.result(run, PATIENCE))
 
 
 if __name__ == "__main__":
