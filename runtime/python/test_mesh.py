@@ -669,6 +669,16 @@ class Keys(Case):
 
         self.assertEqual([[["a"], "acme"], [["a", "b"], "acme"]], self.outcome(handler, tenant="acme"))
 
+    def test_a_handler_catches_the_failure_of_a_predecessor_with_a_key(self):
+        def handler(task):
+            try:
+                return task.result_of(task.payload)
+            except mesh.NotCompleted:
+                return "caught"
+
+        client.cancel(before := self.submit(key=self.key))
+        self.assertEqual("caught", self.outcome(handler, before, afterAny=[before]))
+
     def test_a_task_has_its_tenant_and_its_limits(self):
         limits = [{"key": self.key, "max": 2}, {"key": self.kind, "max": 5}]
         task = client.get(self.submit(tenant="acme", weight=3, limits=limits))

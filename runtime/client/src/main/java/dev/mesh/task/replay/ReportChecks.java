@@ -24,7 +24,7 @@ public final class ReportChecks {
   private static final int MAX_BYTES = Steps.MAX_VALUE_BYTES + 8 * 1024;
   private static final int MAX_NOTE = 200;
   private static final long MAX_MILLIS = Duration.ofDays(365_000).toMillis();
-  private static final Pattern ENTRY = Pattern.compile("[A-Za-z0-9._:-]{1,270}");
+  private static final Pattern ENTRY = Pattern.compile("[A-Za-z0-9._:~-]{1,270}");
   private static final Pattern CHECK = Pattern.compile("[A-Za-z0-9._/-]{1,120}");
 
   private static final Pattern SIGNAL = Pattern.compile("signal:[^:]+(:([2-9]|[1-9][0-9]+))?");
