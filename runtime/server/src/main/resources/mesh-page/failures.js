@@ -16,6 +16,7 @@ const folded = (label, items) => items.length > 0 && el('details.folded', el('su
 const TYPES = {
   'stalled-ledger': { tone: 'bad', topic: 'stalled ledgers' },
   'unhandled': { tone: 'bad', topic: 'kinds that nobody handles', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
+  'blocked-key': { tone: 'bad', topic: 'blocked keys', label: 'Show the key', href: key => `#/keys/${encodeURIComponent(key)}` },
   'backlog': { tone: 'warn', topic: 'backlogs', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
   'late-schedule': { tone: 'warn', topic: 'late schedules', label: 'Show the schedule', href: name => `#/schedules/${encodeURIComponent(name)}` },
   'failures': { tone: 'bad', topic: 'new failures', label: 'Show the failed tasks', href: kind => tasksOf('failed', kind) },
@@ -41,9 +42,9 @@ function alertCard({ type, subject, what, remedy }) {
     href && el('a', { href: href(subject) }, label));
 }
 
-/** Marks the commands in a remedy: those in quotes, and the one after the last colon. */
+/** Marks the commands in a remedy: those in quotes, and those after a colon. */
 const withCommands = remedy =>
-  remedy.split(/'(mesh [^']+)'|(?<=: )(mesh .+)$/).map((part, i) => i % 3 && part ? el('code', part) : part);
+  remedy.split(/'(mesh [^']+)'|(?<=: )(mesh .+?)(?=; or |$)/).map((part, i) => i % 3 && part ? el('code', part) : part);
 
 /** Shows an answer of /v1/failures. */
 export function failures({ failed, examined, groups = [], moreGroups } = {}) {

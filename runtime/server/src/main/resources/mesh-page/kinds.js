@@ -1,4 +1,4 @@
-// The kinds of tasks on the overview, from the answer of /v1/activity.
+// The kinds of tasks and their largest tenants on the overview, from the answers of /v1/activity and /v1/tenants.
 
 import { call } from './api.js';
 import { badge, duration, el, field, figure, fill, firstLines, form, number, table } from './dom.js';
@@ -7,6 +7,7 @@ const WIDTH = 120;
 const HEIGHT = 26;
 const MIN_MINUTES = 10;
 const MAX_UNFOLDED_KINDS = 10;
+const MAX_UNFOLDED_TENANTS = 5;
 const MAX_NAMED_WORKERS = 3;
 const MAX_AGENT_PAGES = 10;
 
@@ -80,6 +81,22 @@ function render({ all, paused, kinds: shown, moreKinds }, prefix, agents) {
       el('h2', 'Other paused kinds'),
       table(unlisted.map(kind => ({ kind })), '', { Kind: it => it.kind, Action: it => pauseButton(it.kind, true) }),
     ],
+  ];
+}
+
+/** Shows an answer of /v1/tenants. A tenant has a row for each of its kinds. */
+export function tenants({ tenants: all }) {
+  const tableOf = rows => table(rows.map(it => ({ ...it, id: `${it.tenant} ${it.kind}` })), '', {
+    Tenant: it => el('strong', it.tenant),
+    Kind: it => tasksOf({ kind: it.kind }, it.kind),
+    'Open tasks': it => number(it.open),
+    Size: it => `${number(Math.ceil(it.bytes / 1024))} KiB`,
+  });
+  const smaller = all.slice(MAX_UNFOLDED_TENANTS);
+  return all.length > 0 && [
+    el('h2', 'Largest tenants'),
+    tableOf(all.slice(0, MAX_UNFOLDED_TENANTS)),
+    smaller.length > 0 && el('details.quieter', el('summary', `${smaller.length} more`), tableOf(smaller)),
   ];
 }
 

@@ -15,6 +15,7 @@ const SECTIONS = {
     { name: '', label: 'Overview', file: 'overview', uses: ['failures', 'kinds', 'peers', 'replication'] },
     { name: 'tasks', label: 'Tasks', file: 'tasks', one: 'task', uses: ['bulk', 'graph', 'output', 'task', 'taskapi', 'timeline'] },
     { name: 'task-groups', label: 'Groups', file: 'groups', one: 'group', uses: ['paging'] },
+    { name: 'keys', label: 'Keys', file: 'keys', one: 'key', uses: ['taskapi'] },
     { name: 'schedules', label: 'Schedules', file: 'schedules', one: 'schedule', uses: ['paging'] },
   ],
   Coordination: [

@@ -2,7 +2,7 @@
 
 import { badge, el, figure, number, toneOf } from './dom.js';
 import { alerts, failures } from './failures.js';
-import { kinds } from './kinds.js';
+import { kinds, tenants } from './kinds.js';
 import { graph } from './peers.js';
 
 export function overview({ query, live }) {
@@ -12,6 +12,7 @@ export function overview({ query, live }) {
       el('div.card.verdict', el('p.large', badge('This peer takes no writes', 'bad')), el('p', health.detail))),
     live('/v1/status', verdict),
     kinds(live, query.get('prefix') ?? '', unreadable('The kinds of tasks')),
+    live('/v1/tenants', tenants, unreadable('The tenants')),
     live('/v1/failures', body => failures(body), unreadable('The failed tasks')),
     el('h2', 'Peers'),
     live('/v1/metrics', ({ load, store }) => el('div.grid',

@@ -3,7 +3,7 @@
 import { badge, el, field, fill, form, time } from './dom.js';
 import { followRelatives, graph } from './graph.js';
 import { error, output, result } from './output.js';
-import { attemptOf, between, cancel, isOpen, listAddress, retry, signal, taskPath } from './taskapi.js';
+import { attemptOf, between, cancel, isOpen, keyLink, listAddress, retry, signal, taskLink, taskPath } from './taskapi.js';
 import { timeline } from './timeline.js';
 
 export function task({ id, live }) {
@@ -41,6 +41,7 @@ export function task({ id, live }) {
 
 function summary(it) {
   const fact = (label, value) => value && el('div', el('dt.quiet.small', label), el('dd', value));
+  const realTask = it.steps?.find(step => step.name === 'call:')?.preview;
   return el('div.card',
     el('p.large', badge(it.status)),
     it.why && el('p', el('strong', 'Why it waits: '), output(it.why)),
@@ -49,6 +50,11 @@ function summary(it) {
     el('dl.facts',
       fact('Kind', el('a', { href: listAddress({ kind: it.kind }) }, it.kind)),
       fact('Group', it.group && el('a', { href: listAddress({ group: it.group }) }, it.group)),
+      fact('Key', it.serialKey && [keyLink(it.serialKey), it.serialMode && ` (${it.serialMode})`]),
+      fact('Tenant', it.fairTenant && [it.fairTenant, it.fairWeight && ` (weight ${it.fairWeight})`]),
+      fact('Replaces', it.replaces && taskLink(it.replaces)),
+      fact('Superseded by', it.supersededBy && taskLink(it.supersededBy)),
+      fact('Stands in for', realTask && taskLink(realTask)),
       fact('Submitted', time(it.submitted)),
       fact('Not before', time(it.notBefore)),
       fact('Deadline', time(it.deadline)),
@@ -81,7 +87,7 @@ const block = (title, content) =>
 const verbatim = text => text && el('pre', text);
 
 const contents = it => [
-  block(it.status === 'failed' ? 'Error' : 'Error of an earlier attempt', it.error && error(it.error)),
+  block(it.status === 'failed' ? 'Error' : 'Error of an earlier attempt', it.error && !it.supersededBy && error(it.error)),
   block('Payload', it.payloadDropped ? el('p.quiet', 'It is no longer kept.') : verbatim(it.payload)),
   block('Payload, in Base64', verbatim(it.payloadBase64)),
   block('Result', it.result && result(it.result, it.kind)),

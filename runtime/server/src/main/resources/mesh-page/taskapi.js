@@ -4,7 +4,7 @@ import { call } from './api.js';
 import { duration, el } from './dom.js';
 
 export const OPEN = ['queued', 'awarded', 'running'];
-export const ID_PATTERN = '[A-Za-z0-9._:\\-]+';
+export const ID_PATTERN = '[A-Za-z0-9._:~\\-]+';
 
 const search = filter => new URLSearchParams(Object.entries(filter).filter(([, value]) => value));
 
@@ -13,6 +13,8 @@ export const taskPath = id => `/v1/tasks/${encodeURIComponent(id)}`;
 export const listAddress = filter => `#/tasks?${search(filter)}`;
 export const taskAddress = id => `#/tasks/${id}`;
 export const taskLink = (id, label = id) => el('a', { href: taskAddress(id) }, label);
+export const keyAddress = key => `#/keys/${encodeURIComponent(key)}`;
+export const keyLink = key => el('a', { href: keyAddress(key) }, key);
 
 /** Returns whether a list is ordered by id. No index has both id and time, so that order finds the start of an id fastest. */
 export const isOrderedById = ({ idPrefix, kind, since, until }) => Boolean(idPrefix) && !kind && !since && !until;
@@ -31,6 +33,7 @@ export const list = filter => call('GET', listPath(filter));
 export const describe = id => call('GET', taskPath(id));
 export const cancel = async id => (await call('DELETE', taskPath(id))).status === 'cancelled';
 export const retry = async id => Boolean(await call('POST', `${taskPath(id)}/retry`));
+export const skip = async id => Boolean(await call('POST', `${taskPath(id)}/skip`));
 
 /** Sends a signal under a new id, so that it queues behind earlier signals of its name. */
 export function signal(id, name, value) {

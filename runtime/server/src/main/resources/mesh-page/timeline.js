@@ -92,6 +92,10 @@ function ofStep({ name, peer, preview = '' }, childOf) {
       return { title: [badge('failure handled by', 'warn'), ' ', taskLink(preview)] };
     case 'omitted':
       return { title: badge(`${preview} earlier steps are not listed`) };
+    case 'call':
+      return { title: [badge('started', 'busy'), ' ', taskLink(preview)] };
+    case 'replaces':
+    case 'superseded':
     case 'state':
       return {};
     default:

@@ -90,6 +90,11 @@ class PageIT {
     check(new FailureViews(browser, shared.mesh().orElseThrow(), shared.url()));
   }
 
+  @Test
+  void keys() throws Exception {
+    check(new KeyViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
   private static void check(Views views) throws Exception {
     views.check();
     assertEquals(List.of(), browser.errors());
