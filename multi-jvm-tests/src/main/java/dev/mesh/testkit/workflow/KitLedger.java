@@ -37,7 +37,7 @@ class KitLedger {
   private Desk desk;
   private long nowMillis;
   private long calls;
-private Bytes lastEntry = Bytes.EMPTY;
+  private Bytes lastEntry = Bytes.EMPTY;
 
   /** Creates a ledger with the default back-off of a mesh. */
   KitLedger(long nowMillis, long retentionMillis) {
@@ -78,9 +78,11 @@ private Bytes lastEntry = Bytes.EMPTY;
     return state;
   }
 
-  final Bytes lastEntry() { return lastEntry; }
+  final Bytes lastEntry() {
+    return lastEntry;
+  }
 
-final Desk desk() {
+  final Desk desk() {
     return desk;
   }
 
@@ -102,7 +104,7 @@ final Desk desk() {
   final void commit() {
     for (Optional<Bytes> entry = desk.takeEntry(); entry.isPresent(); entry = desk.takeEntry()) {
       lastEntry = entry.get();
-desk.committed(state.apply(entry.get(), level(), List.of()));
+      desk.committed(state.apply(entry.get(), level(), List.of()));
     }
   }
 

@@ -1,7 +1,6 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.Bytes;
-
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
@@ -85,13 +84,13 @@ final class KitWorker {
 
   /** Runs the next task that is due, until it waits or ends. Returns false if there is none. */
   boolean runNext() {
-Bytes before = ledger.lastEntry();
-// A task with several limits gets its first permits only once a worker has asked for it.
-return claimAndRun() || (!before.equals(ledger.lastEntry()) && claimAndRun());
-}
+    Bytes before = ledger.lastEntry();
+    // A task with several limits gets its first permits only once a worker has asked for it.
+    return claimAndRun() || (!before.equals(ledger.lastEntry()) && claimAndRun());
+  }
 
-private boolean claimAndRun() {
-Call.Wanted wanted = new Call.Wanted(handlers.keySet(), capabilities, Optional.empty(), 1);
+  private boolean claimAndRun() {
+    Call.Wanted wanted = new Call.Wanted(handlers.keySet(), capabilities, Optional.empty(), 1);
     Answer answer =
         ledger.call(
             number -> {

@@ -1,12 +1,11 @@
 package dev.mesh.testkit.workflow;
 
-import dev.mesh.task.KeyStatus;
-
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.state.Cleanups;
 import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskResult;
@@ -149,12 +148,16 @@ public final class WorkflowKit implements HandlerRegistry {
   }
 
   /** Lets a blocked key go on without its failed head, see {@link Tasks#skip}. */
-public TaskView skip(String id) { return find(number -> new Call.Skip(number, Task.checkId(id))); }
+  public TaskView skip(String id) {
+    return find(number -> new Call.Skip(number, Task.checkId(id)));
+  }
 
-/** Returns the state, the head and the queue of a key. */
-public KeyStatus key(String name) { return TaskViews.key(call(number -> new Call.GetKey(number, Task.checkKey(name)))); }
+  /** Returns the state, the head and the queue of a key. */
+  public KeyStatus key(String name) {
+    return TaskViews.key(call(number -> new Call.GetKey(number, Task.checkKey(name))));
+  }
 
-private TaskView find(LongFunction<Call> call) {
+  private TaskView find(LongFunction<Call> call) {
     return TaskViews.of(((Answer.Found) call(call)).task(), true);
   }
 

@@ -57,7 +57,10 @@ final class Endings {
     TaskRecord task = row.record();
     boolean hasSteps = hasNewSteps || row.unreadBytes() > 0 || !task.steps().finished().isEmpty();
     long copied = end.status() == Status.FAILED ? task.steps().sharedBytes() : 0;
-    Draft draft = desk.drafts().latestWithParent(row, end.output().length() + copied);
+    Draft draft =
+        desk.drafts()
+            .latestWithParent(
+                row, end.output().length() + copied + KeyCalls.workOfPassingOn(row, state));
     draft.entry.end(task.id(), token, end);
     long signalsBefore = signals;
     draft.then(

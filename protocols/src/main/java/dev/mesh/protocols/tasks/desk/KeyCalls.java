@@ -33,7 +33,7 @@ record KeyCalls(Desk desk, LedgerState state, Replies replies) {
   void skip(PeerId caller, Call.Skip call) {
     Optional<TaskRow> task = state.findBrief(call.id());
     if (task.filter(it -> it.isHead() && it.record().hasFailed()).isPresent()) {
-      Draft draft = desk.drafts().latest(task.get(), 0);
+      Draft draft = desk.drafts().latest(task.get(), workOfPassingOn(task.get(), state));
       draft.entry.skip(call.id());
       draft.then(verdict -> skip(caller, call));
     } else if (task.isPresent() ? task.get().hasPassed() : !state.isKnown(call.id())) {
@@ -44,6 +44,20 @@ record KeyCalls(Desk desk, LedgerState state, Replies replies) {
               .formatted(call.id());
       replies.refuse(caller, call, Answer.Reason.CONFLICT, message);
     }
+  }
+
+  /** Returns the work of giving a task's key, with its state, to the next task. */
+  static long workOfPassingOn(TaskRow task, LedgerState state) {
+    if (!task.isHead()) {
+      return 0;
+    }
+    String key = task.spec().serial().orElseThrow().key();
+    return state
+        .keys()
+        .next(key)
+        .flatMap(state::findBrief)
+        .map(it -> (long) it.weight() + state.keys().state(key).length())
+        .orElse(0L);
   }
 
   /** Returns why a failed task that has left its key cannot run again. */

@@ -311,7 +311,9 @@ final class Results {
       if (result.output().length() > state.bounds().entryBytes()) {
         desk.drafts().next();
       }
-      Draft draft = desk.drafts().latest(task, result.output().length());
+      Draft draft =
+          desk.drafts()
+              .latest(task, result.output().length() + KeyCalls.workOfPassingOn(task, state));
       draft.entry.continueAsNew(result.id(), result.token(), next);
       draft.then(then);
     } else if (outcome == Outcome.WRONG_VERSION && mayFitElsewhere(task)) {

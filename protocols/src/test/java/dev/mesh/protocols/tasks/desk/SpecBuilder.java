@@ -1,16 +1,15 @@
 package dev.mesh.protocols.tasks.desk;
 
-import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.Queueing;
-import dev.mesh.protocols.tasks.ledger.Tenant;
-
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Queueing;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.Tenant;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -32,15 +31,26 @@ final class SpecBuilder {
 
   private Queueing queueing = Queueing.NONE;
 
-SpecBuilder key(String name) { return key(Serial.of(name, Serial.Mode.QUEUE)); }
+  SpecBuilder key(String name) {
+    return key(Serial.of(name, Serial.Mode.QUEUE));
+  }
 
-SpecBuilder key(Serial serial) { queueing = queueing.with(serial); return this; }
+  SpecBuilder key(Serial serial) {
+    queueing = queueing.with(serial);
+    return this;
+  }
 
-SpecBuilder tenant(String name, int weight) { queueing = queueing.with(new Tenant(name, weight)); return this; }
+  SpecBuilder tenant(String name, int weight) {
+    queueing = queueing.with(new Tenant(name, weight));
+    return this;
+  }
 
-SpecBuilder firstLimits(Limit... all) { queueing = new Queueing(queueing.serial(), queueing.tenant(), List.of(all), Optional.empty()); return this; }
+  SpecBuilder firstLimits(Limit... all) {
+    queueing = new Queueing(queueing.serial(), queueing.tenant(), List.of(all), Optional.empty());
+    return this;
+  }
 
-SpecBuilder kind(String name) {
+  SpecBuilder kind(String name) {
     kind = name;
     return this;
   }
@@ -112,6 +122,7 @@ SpecBuilder kind(String name) {
         after,
         limit,
         group,
-        Bytes.EMPTY, queueing);
+        Bytes.EMPTY,
+        queueing);
   }
 }

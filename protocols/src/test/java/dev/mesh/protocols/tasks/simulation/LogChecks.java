@@ -172,15 +172,21 @@ final class LogChecks implements Changes {
   }
 
   @Override
-public Verdict awardOutOfTurn(String id, WorkerId winner) { return fail(id + " has no tenant"); }
+  public Verdict awardOutOfTurn(String id, WorkerId winner) {
+    return fail(id + " has no tenant");
+  }
 
-@Override
-public Verdict revisit(String id) { return fail(id + " has no key, no tenant and no first limits"); }
+  @Override
+  public Verdict revisit(String id) {
+    return fail(id + " has no key, no tenant and no first limits");
+  }
 
-@Override
-public Verdict skip(String id) { return fail(id + " has no key"); }
+  @Override
+  public Verdict skip(String id) {
+    return fail(id + " has no key");
+  }
 
-private void award(ModelTask task, WorkerId winner) {
+  private void award(ModelTask task, WorkerId winner) {
     assertTrue(
         paused.getOrDefault(task.kind, Long.MAX_VALUE) > draftedAfter,
         () -> task + " gets an award while its kind is paused");

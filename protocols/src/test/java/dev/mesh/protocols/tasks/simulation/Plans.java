@@ -1,7 +1,5 @@
 package dev.mesh.protocols.tasks.simulation;
 
-import dev.mesh.protocols.tasks.ledger.Queueing;
-
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
@@ -10,6 +8,7 @@ import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Queueing;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.time.Duration;
@@ -226,6 +225,7 @@ final class Plans {
         new Predecessors(after, draws.chance(25)),
         limit(35),
         Optional.of(draws.pick(GROUPS)).filter(any -> world.chance(Feature.GROUPS, 50)),
-        Bytes.EMPTY, Queueing.NONE);
+        Bytes.EMPTY,
+        Queueing.NONE);
   }
 }

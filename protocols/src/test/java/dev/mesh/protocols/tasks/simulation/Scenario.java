@@ -67,7 +67,7 @@ record Scenario(
         /* pausedKinds= */ 1 + draws.below(2),
         /* pageWeight= */ draws.pick(List.of(200, 1_000, 4_000)),
         /* droppedIds= */ draws.pick(List.of(2, 10, 100)),
-/* keyQueue= */ 1);
+        /* keyQueue= */ 1);
   }
 
   private static DeskSettings settings(SeededRandom draws, Set<Feature> features, int ledgers) {

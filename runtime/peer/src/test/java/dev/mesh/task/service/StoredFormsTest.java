@@ -1,13 +1,12 @@
 package dev.mesh.task.service;
 
-import dev.mesh.protocols.tasks.ledger.Queueing;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Queueing;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.Trace;
@@ -111,7 +110,8 @@ class StoredFormsTest {
             it.after(),
             it.limit(),
             it.group(),
-            later, Queueing.NONE);
+            later,
+            Queueing.NONE);
     TaskContent task =
         TaskContent.of(spec, Bytes.EMPTY, Optional.of(new Trace(PARENT, Optional.empty(), 1)));
     TaskSpec.checkReadable(task.spec());
