@@ -83,6 +83,7 @@ final class MajoritySimulation {
   private final List<Set<PeerId>> unharmed = new ArrayList<>();
 
   private long truthSince;
+  private boolean isLossy;
   private long writableAt;
   private final Map<PeerId, Long> unwellAt = new HashMap<>();
   private final Map<PeerId, Integer> replacedBefore = new HashMap<>();
@@ -210,6 +211,7 @@ final class MajoritySimulation {
   /** Sets the share of messages that are lost and of ticks that come late. */
   void setFaults(int lossPercent, int newHiccupPercent) {
     network.setFaults(lossPercent, 0, 5);
+    isLossy |= lossPercent > 0;
     hiccupPercent = newHiccupPercent;
   }
 
@@ -307,8 +309,11 @@ final class MajoritySimulation {
       long well = now() - unwellAt.getOrDefault(member, 0L);
       boolean present =
           by.cluster().get().members().getOrDefault(member, 0L) == byId.get(member).life;
+      // By chance, lost messages may give the links of one peer the worst grade, which keeps it
+      // out.
+      boolean isUnsteady = isLossy && by.knowsWorstGradeOf(member);
       assertFalse(
-          present && well > profile.timeoutMillis(),
+          present && !isUnsteady && well > profile.timeoutMillis(),
           () -> by.id + " removes " + member + ", which hears all others" + describe());
     }
   }

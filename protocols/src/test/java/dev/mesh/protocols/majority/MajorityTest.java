@@ -316,6 +316,11 @@ class MajorityTest {
     Seeds.run(4 * SEEDS, seed -> runRandomFaults(seed, times.profile(), count));
   }
 
+  @Test
+  void aPeerThatLossesHaveGradedWorstComesBack() {
+    Seeds.run(List.of(116L), seed -> runRandomFaults(seed, Profile.FAST, 3));
+  }
+
   /** In these seeds, a peer's pause ends after the removal of a member that is back was due. */
   @Test
   void aPeerThatWakesUpRemovesNobodyForOldReports() {

@@ -11,6 +11,7 @@ import dev.mesh.protocols.discovery.Hello;
 import dev.mesh.protocols.heartbeat.FailureDetector;
 import dev.mesh.protocols.heartbeat.Heartbeat;
 import dev.mesh.protocols.heartbeat.HeartbeatSettings;
+import dev.mesh.protocols.heartbeat.LinkReport;
 import dev.mesh.protocols.heartbeat.ObserverRings;
 import dev.mesh.protocols.partition.PartitionJudge;
 import dev.mesh.protocols.partition.Verdict;
@@ -241,6 +242,12 @@ final class SimulatedPeer {
   }
 
   // --- the partition judge ---
+
+  boolean knowsWorstGradeOf(PeerId other) {
+    return detector.grades().getOrDefault(other, Map.of()).containsValue(LinkReport.WORST_GRADE)
+        || detector.grades().values().stream()
+            .anyMatch(it -> it.getOrDefault(other, 0) == LinkReport.WORST_GRADE);
+  }
 
   private void judge() {
     Set<PeerId> members = standing() == Standing.MEMBER ? members() : Set.of();
