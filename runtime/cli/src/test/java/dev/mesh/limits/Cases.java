@@ -59,7 +59,7 @@ final class Cases {
           new HeldBy("pause before a retry", "DeskTest#retriesWithPausesUntilNoRetryIsLeft", SLOW),
           cheap("`timeout` and `backoff` of a task", TaskTrials::timeoutAndBackoff),
           new HeldBy(
-              "tasks that wait for one [key](keys.md)",
+              "tasks that wait for one key",
               "TurnsSimulationTest#keysAndLimitsKeepTheirPromises",
               MACHINE),
           new HeldBy(
@@ -167,6 +167,9 @@ final class Cases {
               SLOW),
           cheap("tasks in one claim (`max`)", WorkerTrials::tasksInAClaim),
           cheap("`results` in one claim", WorkerTrials::resultsInAClaim),
+          cheap(
+              "`running` and `results` in one request to `/v1/work/reports`",
+              WorkerTrials::reportsInARequest),
           cheap(REPORT, WorkerTrials::report),
           cheap(REPORT, WorkerTrials::awaitedEntries),
           heavy(REPORT, WorkerTrials::reportOfChildren),

@@ -17,7 +17,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.task.Task;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.Set;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 
 /** The trials of the routes for workers outside the mesh. */
 final class WorkerTrials {
@@ -103,6 +106,62 @@ final class WorkerTrials {
     sendResults(peer, runs.subList(0, max), result).expect(200);
     assertEquals(result, peer.completes(runs.get(max - 1).get("id").asText()));
     sendResults(peer, runs.subList(max, max + 1), result).expect(200);
+  }
+
+  /**
+   * A few reports, drawn at random, have a stale token. Each of the others must count all the same.
+   */
+  static void reportsInARequest(TrialPeer peer, Row row) {
+    int max = row.number(0);
+    peer.enqueue(2 * max + 1, i -> Task.of("reports").id(name("reports", i, 200)));
+    List<JsonNode> runs = new ArrayList<>();
+    while (runs.size() <= 2 * max) {
+      peer.send("POST", "/v1/work", claimOf("reports").put("max", 50))
+          .expect(200)
+          .forEach(runs::add);
+    }
+    Set<Integer> stale = new Random(1).ints(6, 0, 2 * max).boxed().collect(Collectors.toSet());
+    List<ObjectNode> reports =
+        list(
+            runs.size(),
+            i ->
+                object(
+                    "id",
+                    runs.get(i).get("id"),
+                    "token",
+                    runs.get(i).get("token").asLong() + (stale.contains(i) ? 1 : 0)));
+    List<ObjectNode> running =
+        list(
+            max + 1,
+            i ->
+                reports
+                    .get(i)
+                    .deepCopy()
+                    .<ObjectNode>setAll(
+                        object("steps", List.of(object("name", "s", "value", "v")))));
+    List<ObjectNode> results =
+        list(max + 1, i -> reports.get(max + i).deepCopy().put("result", "r" + i));
+
+    peer.send("POST", "/v1/work/reports", object("running", running)).expect(400);
+    peer.send("POST", "/v1/work/reports", object("results", results)).expect(400);
+    JsonNode refused =
+        peer.send(
+                "POST",
+                "/v1/work/reports",
+                object("running", running.subList(0, max), "results", results.subList(0, max)))
+            .expect(409)
+            .get("refused");
+    assertEquals(
+        stale.stream().map(i -> runs.get(i).get("id")).collect(Collectors.toSet()),
+        Set.copyOf(refused.findValues("id")));
+    for (int i = 0; i < 2 * max; i++) {
+      String id = runs.get(i).get("id").asText();
+      JsonNode task = peer.send("GET", "/v1/tasks/" + id, object()).expect(200);
+      assertEquals(!stale.contains(i), task.has(i < max ? "steps" : "result"), id);
+    }
+    for (JsonNode run : runs) {
+      peer.send("DELETE", "/v1/tasks/" + run.get("id").asText(), object()).expect(200);
+    }
   }
 
   private static TrialPeer.Answer sendResults(TrialPeer peer, List<JsonNode> runs, String result) {
