@@ -9,6 +9,8 @@ import dev.mesh.task.KeyStatus;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
@@ -164,6 +166,46 @@ class KeyedTasksTest extends KitFixture {
         "send the signal to 'k~",
         assertThrows(TasksException.class, () -> kit.signal("p:text", "go", bytes("")))
             .getMessage());
+  }
+
+  @Test
+  void aCleanupLearnsWhetherItsKeyedChildHasCompleted() {
+    Kind<String, String> parent = Kind.of("parent", String.class, String.class);
+    workflows.handle(
+        TEXT,
+        (text, steps) -> {
+          if (text.equals("slow")) {
+            steps.sleep(DAY);
+          }
+          return text;
+        });
+    workflows.handle(
+        parent,
+        (text, steps) -> {
+          Pending<String> child = steps.start("child", TEXT.task(text).key("k"));
+          try {
+            steps.sleep(DAY);
+            return child.get();
+          } catch (Cancelled cancel) {
+            steps.uncancellable(
+                () -> {
+                  try {
+                    String result = child.get();
+                    steps.step("undo", () -> effects.add("undo " + result));
+                  } catch (TasksException | Cancelled none) {
+                    effects.add("nothing of " + text);
+                  }
+                });
+            throw cancel;
+          }
+        });
+    for (String text : List.of("quick", "slow")) {
+      TaskHandle<String> task = workflows.start(parent.task(text));
+      kit.runFor(HOUR);
+      task.cancel();
+      kit.runUntilIdle();
+    }
+    assertEffects("undo quick", "nothing of slow");
   }
 
   private static long assertThrowsAfterWaits(Callable<String> call) throws Exception {

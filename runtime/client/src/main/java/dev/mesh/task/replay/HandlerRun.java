@@ -33,7 +33,8 @@ import java.util.function.Supplier;
  * <p>Where to find each rule:
  *
  * <ul>
- *   <li>which entries each call has: {@link StepCalls};
+ *   <li>which entries each call has: {@link StepCalls}, {@link ChildCalls}; the state of a key:
+ *       {@link KeyState};
  *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
  *   <li>waits and notes: {@link Waits}; cancels: {@link Cancellation};
  *   <li>when a request leaves: {@link Outbox};
@@ -42,7 +43,7 @@ import java.util.function.Supplier;
  *   <li>how the run ends: {@link #run}.
  * </ul>
  */
-public final class HandlerRun extends StepCalls {
+public final class HandlerRun extends ChildCalls {
   private static final List<StepRequest> BEGUN =
       List.of(new StepRequest.Plain(StepCommand.Store.BEGUN));
 
@@ -354,7 +355,11 @@ public final class HandlerRun extends StepCalls {
 
   @Override
   public void setKeyState(Object value) {
-    quietCall(() -> keyState.write(value));
+    quietCall(
+        () -> {
+          keyState.write(value);
+          return value;
+        });
   }
 
   @Override

@@ -48,8 +48,8 @@ final class KeyState {
   }
 
   /** Sets the next state; null removes it. */
-  Bytes write(Object value) {
-    Bytes before = stored();
+  void write(Object value) {
+    Bytes unused = stored(); // refuses a task without a key
     try {
       next =
           Optional.of(
@@ -62,7 +62,6 @@ final class KeyState {
           "the state of the key has %d bytes, more than %d; store it elsewhere and keep its name"
               .formatted(next.get().length(), Steps.MAX_VALUE_BYTES));
     }
-    return before;
   }
 
   /** Returns the request that must go with a result, if the state has changed. */

@@ -6,7 +6,6 @@ import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
@@ -34,7 +33,8 @@ import java.util.function.Function;
 
 /**
  * Implements the calls of a handler: gives each its entries in the history, and checks that the
- * calls come one after the other. {@link Flow} has the rules for replaying and waiting.
+ * calls come one after the other. {@link ChildCalls} has those for other tasks, and {@link Flow}
+ * the rules for replaying and waiting.
  */
 abstract class StepCalls implements KindHandler.Run {
   /** Begins the key under which the uses of a repeated name are counted. */
@@ -58,7 +58,6 @@ abstract class StepCalls implements KindHandler.Run {
   final ReadTypes types;
   final Waits waits;
   final Flow flow;
-  private final ChildChecks children;
   private final Checkpoints checkpoints;
 
   /** Present for the handler of a typed kind. */
@@ -82,7 +81,6 @@ abstract class StepCalls implements KindHandler.Run {
     this.steps = new StepRunner(history, outbox, host, failures, end);
     this.cancels = new Cancellation(history, steps, end);
     this.types = new ReadTypes(history);
-    this.children = new ChildChecks(history, host, end);
     this.checkpoints = new Checkpoints(outbox, host);
     this.waits = new Waits(this);
     this.flow = new Flow(history, steps, end, failures, cancels, waits);
@@ -137,7 +135,7 @@ abstract class StepCalls implements KindHandler.Run {
     }
   }
 
-  private String unique(String prefix, String name) {
+  final String unique(String prefix, String name) {
     if (rules.isPresent() && names.contains(prefix + name)) {
       String uses = AGAIN + prefix + name;
       return unique(prefix, name + "." + counts.merge(uses, 2, (last, any) -> last + 1));
@@ -149,8 +147,25 @@ abstract class StepCalls implements KindHandler.Run {
     return prefix + name;
   }
 
-  private String next(String prefix) {
+  /**
+   * Returns the name that the latest use of a name has got; empty if the handler has not used it.
+   */
+  final Optional<String> latestUse(String prefix, String name) {
+    Integer uses = counts.get(AGAIN + prefix + name);
+    return Optional.of(uses == null ? name : name + "." + uses)
+        .filter(it -> names.contains(prefix + it));
+  }
+
+  final String next(String prefix) {
     return prefix + counts.merge(prefix, 1, Integer::sum);
+  }
+
+  final void checkSize(String what, Bytes value, int maxBytes) {
+    if (value.length() > maxBytes) {
+      throw end.refuse(
+          "%s has %d bytes, more than %d; store it elsewhere and pass its name"
+              .formatted(what, value.length(), maxBytes));
+    }
   }
 
   // ---- steps
@@ -243,7 +258,7 @@ abstract class StepCalls implements KindHandler.Run {
   }
 
   /** Returns whether no earlier run has started a timer or a child, so that this run must. */
-  private boolean isNew(String entry) throws InterruptedException {
+  final boolean isNew(String entry) throws InterruptedException {
     String start = StepNames.START + entry;
     cancels.checkMayStart();
     cancels.replay(start);
@@ -317,88 +332,6 @@ abstract class StepCalls implements KindHandler.Run {
 
   private Awaitable awaitableSignal(String name) {
     return new Awaitable.Signal(Task.checkStep(name), signalsTaken);
-  }
-
-  // ---- other tasks
-
-  @Override
-  public byte[] run(Task child) {
-    return quietCall(
-        () ->
-            flow.get(startChild(next(StepNames.RUN), ChildChecks.ofContent(child), false, child))
-                .toArray());
-  }
-
-  @Override
-  public Pending<byte[]> start(String name, Task child) {
-    return startNamed(name, false, child);
-  }
-
-  @Override
-  public Pending<byte[]> startDetached(String name, Task child) {
-    return startNamed(name, true, child);
-  }
-
-  private Pending<byte[]> startNamed(String name, boolean isDetached, Task child) {
-    return new Handle<>(
-        this,
-        quietCall(() -> startChild(unique(StepNames.CHILD, name), child.kind(), isDetached, child)),
-        Bytes::toArray);
-  }
-
-  private Awaitable startChild(String entry, String check, boolean isDetached, Task child)
-      throws InterruptedException {
-    StepRequest.Child request =
-        new StepRequest.Child(entry, check, isDetached || cancels.isShielded(), child);
-    checkSize("the payload of child '%s'".formatted(entry), child.payload(), Steps.MAX_VALUE_BYTES);
-    cancels.checkMayStart();
-    children.check(request);
-    if (isNew(entry)) {
-      history.startChild(request);
-    }
-    return new Awaitable.Event(entry);
-  }
-
-  @Override
-  public String childId(String given) {
-    Integer uses = counts.get(AGAIN + StepNames.CHILD + given);
-    String name = uses == null ? given : given + "." + uses;
-    String start = StepNames.START + StepNames.CHILD + name;
-    return quietCall(
-        () -> {
-          if (!names.contains(StepNames.CHILD + name) || !history.has(start)) {
-            throw end.refuse(
-                "the handler asks for the id of child '%s'; start that child first"
-                    .formatted(name));
-          } else if (history.find(start).orElseThrow().value().isEmpty()) {
-            history.flush();
-            history.refresh();
-          }
-          return Started.Child.of(history.find(start).orElseThrow().value()).id();
-        });
-  }
-
-  private void checkSize(String what, Bytes value, int maxBytes) {
-    if (value.length() > maxBytes) {
-      throw end.refuse(
-          "%s has %d bytes, more than %d; store it elsewhere and pass its name"
-              .formatted(what, value.length(), maxBytes));
-    }
-  }
-
-  @Override
-  public Pending<byte[]> resultOf(String id) {
-    String entry = StepNames.AFTER + id;
-    return quietCall(
-        () -> {
-          if (!history.has(entry) && !history.has(StepNames.ENDED + entry)) {
-            throw end.refuse(
-                "the handler asks for the result of task '%s', which its task has not waited for; name it in 'after'"
-                    .formatted(id));
-          }
-          history.replay(entry);
-          return new Handle<>(this, new Awaitable.Event(entry), Bytes::toArray);
-        });
   }
 
   // ---- several outcomes
