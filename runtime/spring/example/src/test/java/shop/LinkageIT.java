@@ -38,6 +38,8 @@ class LinkageIT {
           "org/conscrypt/",
           "org/springframework/boot/actuate/health/",
           "org/springframework/boot/health/",
+          "org/springframework/jdbc/",
+          "org/springframework/transaction/",
           "io/opentelemetry/api/GlobalOpenTelemetry.getOrNoop");
 
   private record Reference(String owner, String member) {}

@@ -10,6 +10,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -23,11 +24,14 @@ final class OutboxTable {
 
   static final int MAX_PAYLOAD_BYTES = 256 * 1024;
 
+  /** The most rows that are read at once. */
+  static final int BATCH = 100;
+
   /** The retry time of a row that the mesh has refused for good. */
   static final long NEVER = Long.MAX_VALUE;
 
   /** How long a row without a key is left to the application that has written it. */
-  private static final long OWN_MILLIS = 5_000;
+  private static final long OWN_MILLIS = 2_000;
 
   private static final int MAX_ERROR_CHARS = 1_000;
 
@@ -44,25 +48,27 @@ final class OutboxTable {
         retry_at BIGINT NOT NULL,
         error VARCHAR(1000))
       """,
-          "CREATE INDEX IF NOT EXISTS mesh_outbox_held ON mesh_outbox (serial_key, retry_at)");
-
-  /** There is no cursor, because a row with a lower number may commit later. */
-  private static final String NEXT =
-      """
-      SELECT seq, serial_key, task FROM mesh_outbox o
-      WHERE retry_at <= ? AND (writer = ? OR serial_key IS NOT NULL OR created_at NOT BETWEEN ? AND ?)
-        AND NOT EXISTS (SELECT 1 FROM mesh_outbox held
-          WHERE held.serial_key = o.serial_key AND held.retry_at > ? AND held.seq < o.seq)
-      ORDER BY seq
-      """;
-
-  /** A row, whose task is the JSON of a {@link NewTask}. */
-  record Row(long seq, Optional<String> key, String task) {}
+          "CREATE INDEX IF NOT EXISTS mesh_outbox_held ON mesh_outbox (serial_key, retry_at)",
+          "CREATE INDEX IF NOT EXISTS mesh_outbox_next ON mesh_outbox (retry_at, seq)");
 
   /**
-   * A row that the mesh has not accepted. It holds back the later rows of its key until {@code
-   * retryAt}.
+   * There is no cursor, because a row with a lower number may commit later. New rows come before
+   * refused ones, so that many refused rows cannot fill every batch.
    */
+  private static final String NEXT =
+      """
+      SELECT seq, serial_key, task, created_at FROM mesh_outbox o
+      WHERE retry_at <= ? AND (writer = ? OR serial_key IS NOT NULL OR created_at NOT BETWEEN ? AND ?)
+        AND NOT EXISTS (SELECT 1 FROM mesh_outbox held
+          WHERE held.serial_key = o.serial_key AND held.retry_at > 0 AND held.seq < o.seq)
+      ORDER BY retry_at, seq FETCH FIRST %d ROWS ONLY
+      """
+          .formatted(BATCH);
+
+  /** A row, whose task is the JSON of a {@link NewTask}. */
+  record Row(long seq, Optional<String> key, String task, long createdAt) {}
+
+  /** A row that the mesh has refused. It holds back the later rows of its key until it is gone. */
   record Refusal(long seq, long retryAt, String error) {}
 
   private final DataSource database;
@@ -102,7 +108,8 @@ final class OutboxTable {
 
   private boolean exists() {
     try {
-      return next(0, 1) != null;
+      next(-1); // no row is due, but the query needs every column
+      return true;
     } catch (SQLException missing) {
       return false;
     }
@@ -134,20 +141,20 @@ final class OutboxTable {
    * Returns the first rows to submit. Rows with a key always count, because they must keep their
    * order.
    */
-  List<Row> next(long now, int limit) throws SQLException {
+  List<Row> next(long now) throws SQLException {
     return inTransaction(
         connection -> {
           try (PreparedStatement query = connection.prepareStatement(NEXT)) {
-            query.setMaxRows(limit);
             List<Row> rows = new ArrayList<>();
             try (ResultSet found =
-                set(query, now, writer, now - OWN_MILLIS, now + OWN_MILLIS, now).executeQuery()) {
+                set(query, now, writer, now - OWN_MILLIS, now + OWN_MILLIS).executeQuery()) {
               while (found.next()) {
                 rows.add(
                     new Row(
                         found.getLong(1),
                         Optional.ofNullable(found.getString(2)),
-                        found.getString(3)));
+                        found.getString(3),
+                        found.getLong(4)));
               }
             }
             return rows;
@@ -155,31 +162,37 @@ final class OutboxTable {
         });
   }
 
-  /** Deletes the rows that the mesh has, and marks those that it has refused. */
-  void settle(List<Long> accepted, List<Refusal> refusals) throws SQLException {
+  void delete(List<Long> rows) throws SQLException {
+    change(
+        "DELETE FROM mesh_outbox WHERE seq = ?",
+        rows.stream().sorted().map(seq -> new Object[] {seq}).toList());
+  }
+
+  void mark(List<Refusal> refusals) throws SQLException {
+    change(
+        "UPDATE mesh_outbox SET retry_at = ?, error = ? WHERE seq = ?",
+        refusals.stream()
+            .sorted(Comparator.comparingLong(Refusal::seq))
+            .map(it -> new Object[] {it.retryAt(), shortened(it.error()), it.seq()})
+            .toList());
+  }
+
+  private static String shortened(String error) {
+    return error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS));
+  }
+
+  /** Changes rows in one transaction. Callers sort them, so that two relays do not deadlock. */
+  private void change(String sql, List<Object[]> rows) throws SQLException {
+    if (rows.isEmpty()) {
+      return;
+    }
     inTransaction(
         connection -> {
-          try (PreparedStatement delete =
-                  connection.prepareStatement("DELETE FROM mesh_outbox WHERE seq = ?");
-              PreparedStatement mark =
-                  connection.prepareStatement(
-                      "UPDATE mesh_outbox SET retry_at = ?, error = ? WHERE seq = ?")) {
-            for (long seq :
-                accepted.stream()
-                    .sorted()
-                    .toList()) { // one order, so that two relays do not deadlock
-              set(delete, seq).addBatch();
+          try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (Object[] values : rows) {
+              set(statement, values).addBatch();
             }
-            for (Refusal it : refusals) {
-              set(
-                      mark,
-                      it.retryAt(),
-                      it.error().substring(0, Math.min(it.error().length(), MAX_ERROR_CHARS)),
-                      it.seq())
-                  .addBatch();
-            }
-            delete.executeBatch();
-            return mark.executeBatch();
+            return statement.executeBatch();
           }
         });
   }
@@ -189,8 +202,8 @@ final class OutboxTable {
         connection -> {
           try (PreparedStatement query =
                   connection.prepareStatement(
-                      "SELECT COUNT(*), COUNT(CASE WHEN retry_at = ? THEN 1 END), MIN(created_at) FROM mesh_outbox");
-              ResultSet found = set(query, NEVER).executeQuery()) {
+                      "SELECT COUNT(*), COUNT(error), MIN(created_at) FROM mesh_outbox");
+              ResultSet found = query.executeQuery()) {
             found.next();
             long waiting = found.getLong(1);
             return new TaskOutbox.Backlog(
@@ -217,17 +230,27 @@ final class OutboxTable {
         connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
       }
       connection.setAutoCommit(false);
-      try {
+      Reset reset = () -> reset(connection, autoCommit, isolation);
+      try (reset) {
         T result = work.run(connection);
         connection.commit();
         return result;
-      } finally {
-        connection.rollback();
-        connection.setAutoCommit(autoCommit);
-        if (isolation != Connection.TRANSACTION_READ_COMMITTED) {
-          connection.setTransactionIsolation(isolation);
-        }
       }
+    }
+  }
+
+  /** Unlike a finally block, this does not hide why a connection has broken. */
+  private interface Reset extends AutoCloseable {
+    @Override
+    void close() throws SQLException;
+  }
+
+  private static void reset(Connection connection, boolean autoCommit, int isolation)
+      throws SQLException {
+    connection.rollback();
+    connection.setAutoCommit(autoCommit);
+    if (isolation != Connection.TRANSACTION_READ_COMMITTED) {
+      connection.setTransactionIsolation(isolation);
     }
   }
 }

@@ -31,8 +31,8 @@ public final class TaskOutbox implements AutoCloseable {
    * The rows of the outbox.
    *
    * @param waiting the number of tasks that the mesh does not have yet
-   * @param refused how many of these the mesh has refused for good; the column {@code error} says
-   *     why
+   * @param refused how many of these the mesh has refused, for now or for good; the column {@code
+   *     error} says why
    * @param oldest when the oldest waiting task was enqueued
    */
   public record Backlog(long waiting, long refused, Optional<Instant> oldest) {}
@@ -51,7 +51,8 @@ public final class TaskOutbox implements AutoCloseable {
    * Adds a task in the connection's transaction. The mesh knows the returned handle only a moment
    * after the commit.
    *
-   * @throws InvalidTaskException if the mesh could never accept the task
+   * @throws InvalidTaskException if the payload is larger than any mesh accepts, or if the task
+   *     avoids peers
    */
   public <R> TaskHandle<R> enqueue(Connection connection, TypedTask<R> task) throws SQLException {
     return new TaskHandle<>(door, task.kind, enqueue(connection, task.untyped()));
@@ -74,11 +75,15 @@ public final class TaskOutbox implements AutoCloseable {
     relay.wake();
   }
 
+  /** Counts the rows of all applications that share the table. */
   public Backlog backlog() throws SQLException {
     return table.backlog();
   }
 
-  /** Stops submitting. Rows that are left wait for another outbox, or for the next start. */
+  /**
+   * Stops submitting, after up to 2 s for open answers. Rows that are left wait for another outbox,
+   * or for the next start.
+   */
   @Override
   public void close() {
     relay.stop();

@@ -11,6 +11,7 @@ import dev.mesh.task.TaskHandler;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.json.TransactionWarning;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -145,6 +146,9 @@ public final class EarlyCalls {
       } else if (arguments[i] instanceof List<?> list) {
         arguments[i] = List.copyOf(list);
       }
+      if (!isForwarding) {
+        warnInTransaction(arguments[i]);
+      }
     }
     CompletionStage<Object> call =
         whenReady(
@@ -153,6 +157,15 @@ public final class EarlyCalls {
     return method.getName().equals("enqueueAll")
         ? refusingEach(call, ((List<?>) arguments[0]).size())
         : call;
+  }
+
+  /** Checks a kept call now, because another thread passes it on. */
+  private static void warnInTransaction(Object argument) {
+    if (argument instanceof Task task) {
+      TransactionWarning.check(task.kind());
+    } else if (argument instanceof List<?> list) {
+      list.forEach(EarlyCalls::warnInTransaction);
+    }
   }
 
   /** Turns the refusal of a batch into one outcome for each task. */

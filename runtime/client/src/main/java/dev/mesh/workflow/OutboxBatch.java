@@ -1,0 +1,184 @@
+package dev.mesh.workflow;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.json.JsonValues;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.Task;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.workflow.OutboxTable.Refusal;
+import dev.mesh.workflow.OutboxTable.Row;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The rows that a relay has read at once. They are submitted in waves: a row waits for the answers
+ * to the earlier rows of its key, and to its predecessors. Not thread-safe.
+ *
+ * <pre>
+ * answer                           the row
+ * accepted, or GONE                is deleted
+ * INVALID, after the deadline      is deleted, because the task has expired
+ * CONFLICT, TOO_LARGE              is refused for good, and holds back its key
+ * UNAVAILABLE, READ_ONLY, none     stays as it is, and the batch ends
+ * any other                        is tried again later, and holds back its key
+ * </pre>
+ *
+ * <p>INVALID is not final, because it also stands for an expired access token, a predecessor that
+ * is still in the table, and an unfinished upgrade.
+ */
+final class OutboxBatch {
+
+  private static final System.Logger LOG = System.getLogger(TaskOutbox.class.getName());
+
+  /** Older rows may be done and forgotten, for example after this process was frozen. */
+  private static final Duration ROWS_ARE_FRESH = Duration.ofSeconds(30);
+
+  /** A refused row waits for as long as it is old, within these bounds. */
+  private static final long FIRST_RETRY_MILLIS = 500;
+
+  private static final long LONGEST_RETRY_MILLIS = 60_000;
+
+  private record Entry(Row row, Task task) {}
+
+  private final Door door;
+  private final Instant readAt;
+  private final List<Entry> left = new ArrayList<>();
+  private final Set<String> heldKeys = new HashSet<>();
+  private final List<Long> finished = new ArrayList<>();
+  private final List<Refusal> refusals = new ArrayList<>();
+
+  OutboxBatch(Door door, List<Row> rows, Instant readAt) {
+    this.door = door;
+    this.readAt = readAt;
+    for (Row row : rows) {
+      if (!isHeld(row)) {
+        read(row);
+      }
+    }
+    heldKeys.clear(); // the rows before an unreadable one go on
+  }
+
+  private void read(Row row) {
+    try {
+      JsonNode json = JsonValues.read(Bytes.utf8(row.task()), JsonNode.class);
+      left.add(new Entry(row, NewTask.parse(json, readAt)));
+    } catch (RuntimeException e) { // an application with a later release may read it
+      refuse(row, retryAt(row), "the row cannot be read: " + e.getMessage());
+    }
+  }
+
+  private boolean isHeld(Row row) {
+    return row.key().filter(heldKeys::contains).isPresent();
+  }
+
+  boolean hasNextWave() {
+    return !left.isEmpty() && Instant.now().isBefore(readAt.plus(ROWS_ARE_FRESH));
+  }
+
+  /**
+   * Submits a wave, and notes its answers. Throws afterwards if the mesh was unavailable for a row.
+   *
+   * @param giveUp ends the wait for the answers
+   */
+  void submitWave(CompletableFuture<?> giveUp) {
+    List<Entry> wave = takeWave();
+    CompletableFuture<?>[] answers =
+        wave.stream()
+            .map(it -> door.enqueue(it.task()).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new);
+    CompletableFuture.anyOf(CompletableFuture.allOf(answers), giveUp)
+        .exceptionally(failure -> null)
+        .join();
+    RuntimeException failure = null;
+    for (int i = 0; i < answers.length; i++) {
+      try {
+        note(wave.get(i), answers[i]);
+      } catch (RuntimeException e) {
+        failure = e;
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+    left.removeIf(it -> isHeld(it.row()));
+  }
+
+  private List<Entry> takeWave() {
+    Set<String> keys = new HashSet<>();
+    Set<String> ids = new HashSet<>();
+    List<Entry> wave = new ArrayList<>();
+    List<Entry> later = new ArrayList<>();
+    for (Entry it : left) {
+      boolean isFirstOfKey = it.row().key().map(keys::add).orElse(true);
+      boolean isFree = isFirstOfKey && Collections.disjoint(ids, it.task().relations().after());
+      (isFree ? wave : later).add(it);
+      ids.add(it.task().id());
+    }
+    left.clear();
+    left.addAll(later);
+    return wave;
+  }
+
+  private void note(Entry entry, CompletableFuture<?> answer) {
+    if (!answer.isDone()) {
+      throw new TasksException(Code.UNAVAILABLE, "the outbox was closed before an answer", false);
+    }
+    try {
+      TaskHandle.join(answer);
+      finished.add(entry.row().seq());
+    } catch (TasksException e) {
+      noteRefusal(entry.row(), entry.task(), e);
+    }
+  }
+
+  private void noteRefusal(Row row, Task task, TasksException refusal) {
+    Code code = refusal.code();
+    boolean hasExpired = task.timing().deadline().filter(Instant.now()::isAfter).isPresent();
+    if (code == Code.UNAVAILABLE || code == Code.READ_ONLY) {
+      throw refusal;
+    } else if (code == Code.GONE) {
+      finished.add(row.seq()); // an earlier submission has run
+    } else if (code == Code.INVALID && hasExpired) {
+      LOG.log(Level.WARNING, "task {0} has expired in mesh_outbox, and is deleted", task.id());
+      finished.add(row.seq());
+    } else if (code == Code.CONFLICT || code == Code.TOO_LARGE) {
+      LOG.log(
+          Level.ERROR,
+          "the mesh has refused row {0} of mesh_outbox, which now holds back its key: {1}; delete the row, or set its retry_at to 0",
+          Long.toString(row.seq()),
+          refusal.getMessage());
+      refuse(row, OutboxTable.NEVER, refusal.getMessage());
+    } else {
+      refuse(row, retryAt(row), refusal.getMessage());
+    }
+  }
+
+  private static long retryAt(Row row) {
+    long now = System.currentTimeMillis();
+    return now
+        + Math.min(Math.max(now - row.createdAt(), FIRST_RETRY_MILLIS), LONGEST_RETRY_MILLIS);
+  }
+
+  private void refuse(Row row, long retryAt, String error) {
+    refusals.add(new Refusal(row.seq(), retryAt, error));
+    row.key().ifPresent(heldKeys::add);
+  }
+
+  /** Returns the numbers of the rows to delete. */
+  List<Long> finished() {
+    return finished;
+  }
+
+  List<Refusal> refusals() {
+    return refusals;
+  }
+}
