@@ -1,0 +1,358 @@
+package dev.mesh.spring;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.Mesh;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskContext;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.json.TransactionWarning;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.TaskHandle;
+import dev.mesh.workflow.Workflows;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanContext;
+import io.opentelemetry.api.trace.TraceFlags;
+import io.opentelemetry.api.trace.TraceState;
+import io.opentelemetry.context.Context;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.logging.Logger;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** The outbox in a Spring application. Most tests share one, which has just been restarted. */
+@Timeout(180)
+class MeshOutboxTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final Kind<String, String> SHIP = Kind.of("ship", String.class, String.class);
+  private static final DataSource SHOP = database("shop");
+  private static final DataSource OTHER = database("other");
+
+  private static final Logger WARNINGS = Logger.getLogger(TransactionWarning.class.getName());
+  private static final Queue<Object> WARNED_KINDS = new ConcurrentLinkedQueue<>();
+
+  @TempDir static Path folder;
+  private static ConfigurableApplicationContext context;
+  private static Workflows workflows;
+  private static String leftId;
+
+  static class Orders {
+    private final MeshOutbox outbox;
+
+    Orders(MeshOutbox outbox) {
+      this.outbox = outbox;
+    }
+
+    @Transactional
+    public void place(String id, Runnable beforeCommit) {
+      outbox.enqueue(SHIP.task(id).id(id));
+      beforeCommit.run();
+    }
+  }
+
+  @EnableAutoConfiguration
+  static class Shop {
+    @Bean
+    DataSource dataSource() {
+      return SHOP;
+    }
+
+    @Bean
+    Orders orders(MeshOutbox outbox) {
+      return new Orders(outbox);
+    }
+
+    @MeshHandler("ship")
+    String ship(String order) {
+      return "shipped " + order;
+    }
+
+    @MeshHandler("trace")
+    String trace(TaskContext task) {
+      return task.metadata().traceparent().orElse("none");
+    }
+  }
+
+  @EnableAutoConfiguration
+  static class WithoutOutbox {
+    @Bean
+    DataSource dataSource() {
+      return database("unused");
+    }
+  }
+
+  @EnableAutoConfiguration(exclude = DataSourceAutoConfiguration.class)
+  static class WithoutDatabase {}
+
+  @BeforeAll
+  static void startTwice() throws Exception {
+    // Unlike a handler, a filter stays when Spring Boot sets up the logging again.
+    WARNINGS.setFilter(line -> WARNED_KINDS.add(line.getParameters()[0]));
+    String manual = Files.readString(Path.of("..", "docs", "outbox.md"));
+    int start = manual.indexOf("CREATE TABLE");
+    Path schema =
+        Files.writeString(
+            folder.resolve("schema.sql"), manual.substring(start, manual.indexOf("```", start)));
+    try (var first = start(Shop.class, "spring.sql.init.schema-locations=" + schema.toUri())) {
+      MeshOutbox stopped = first.getBean(MeshOutbox.class);
+      stopped.close();
+      leftId = stopped.enqueue(SHIP.task("left").key("ada")).id();
+      assertEquals(1, stopped.backlog().waiting());
+    }
+    context = start(Shop.class);
+    workflows = context.getBean(Workflows.class);
+  }
+
+  @AfterAll
+  static void stop() {
+    WARNINGS.setFilter(null);
+    context.close();
+  }
+
+  @Test
+  void relaysTheRowsOfAnEarlierRun() {
+    assertEquals("shipped left", resultOf(workflows.task(SHIP, leftId)));
+  }
+
+  @Test
+  void runsATaskOnlyAfterTheCommit() {
+    context
+        .getBean(Orders.class)
+        .place(
+            "kept",
+            () -> {
+              // The relay has looked at the table since, because it has found a later row.
+              resultOf(
+                  CompletableFuture.supplyAsync(() -> outbox().enqueue(SHIP.task("later"))).join());
+              assertUnknown("kept");
+            });
+    assertEquals("shipped kept", resultOf(workflows.task(SHIP, "kept")));
+    assertFalse(WARNED_KINDS.contains("ship"));
+  }
+
+  @Test
+  void leavesNothingAfterARollback() {
+    Runnable failure =
+        () -> {
+          throw new ArithmeticException();
+        };
+    assertThrows(
+        ArithmeticException.class, () -> context.getBean(Orders.class).place("undone", failure));
+    assertFalse(waitingIds(SHOP).contains("undone"));
+    assertUnknown("undone");
+  }
+
+  @Test
+  void refusesATransactionOfAnotherDataSource() {
+    transaction(OTHER).executeWithoutResult(status -> assertRefused(outbox()));
+  }
+
+  @Test
+  void refusesAConnectionThatNobodyCommits() throws SQLException {
+    DataSource manual = database("manual;AUTOCOMMIT=OFF");
+    try (MeshOutbox own = new MeshOutbox(workflows, manual)) {
+      assertRefused(own);
+      transaction(OTHER)
+          .executeWithoutResult(
+              status -> {
+                assertRefused(own);
+                assertEquals(
+                    List.of(), waitingIds(manual)); // this binds a connection to the thread
+                assertRefused(own);
+              });
+      assertEquals(
+          "shipped own",
+          resultOf(transaction(manual).execute(status -> own.enqueue(SHIP.task("own")))));
+    }
+  }
+
+  /** JPA's transaction manager binds its connection like this. */
+  @Test
+  void usesAConnectionThatAnotherManagerLends() throws SQLException {
+    try (Connection lent = SHOP.getConnection()) {
+      lent.setAutoCommit(false);
+      TransactionSynchronizationManager.bindResource(SHOP, new ConnectionHolder(lent));
+      TaskHandle<String> task;
+      try {
+        task = transaction(OTHER).execute(status -> outbox().enqueue(SHIP.task("lent")));
+      } finally {
+        TransactionSynchronizationManager.unbindResource(SHOP);
+      }
+      assertFalse(waitingIds(SHOP).contains(task.id()));
+      lent.commit();
+      assertEquals("shipped lent", resultOf(task));
+    }
+  }
+
+  @Test
+  void readingTheBacklogDoesNotCommitTheCallersTransaction() throws SQLException {
+    DataSource proxy = new TransactionAwareDataSourceProxy(database("proxied"));
+    try (MeshOutbox own = new MeshOutbox(workflows, proxy)) {
+      transaction(proxy)
+          .executeWithoutResult(
+              status -> {
+                own.enqueue(SHIP.task("proxied").id("proxied"));
+                assertEquals(0, assertDoesNotThrow(own::backlog).waiting());
+                status.setRollbackOnly();
+              });
+      assertEquals(0, own.backlog().waiting());
+      assertUnknown("proxied");
+    }
+  }
+
+  @Test
+  void aTaskContinuesTheTraceOfItsTransaction() {
+    SpanContext span =
+        SpanContext.create(
+            "a".repeat(32), "b".repeat(16), TraceFlags.getSampled(), TraceState.getDefault());
+    String id =
+        Context.root()
+            .with(Span.wrap(span))
+            .wrapSupplier(() -> outbox().enqueue(Task.of("trace")))
+            .get();
+    String parent = resultOf(workflows.task(Kind.of("trace", Void.class, String.class), id));
+    assertTrue(parent.contains(span.getTraceId()), parent);
+  }
+
+  @Test
+  void warnsOnceOfEachKindThatIsSubmittedInsideATransaction() {
+    Mesh mesh = context.getBean(Mesh.class);
+    submitInEveryWay(mesh, "outside").join();
+    transaction(SHOP)
+        .executeWithoutResult(
+            status -> {
+              submitInEveryWay(mesh, "inside").join();
+              submitInEveryWay(mesh, "inside").join();
+              workflows.start(Kind.of("inside-start", String.class, String.class).task(""));
+            });
+    assertEquals(List.of(), warnedKinds("outside"));
+    assertEquals(
+        List.of("inside-enqueue", "inside-all", "inside-async", "inside-start"),
+        warnedKinds("inside"));
+  }
+
+  @Test
+  void startsWithoutADataSourceAndWarnsBeforeThePeerIsReady(@TempDir Path own) throws Exception {
+    try (ServerSocket silentSeed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        var alone =
+            start(
+                WithoutDatabase.class,
+                "mesh.data-dir=" + own,
+                "mesh.expect=0",
+                "mesh.seeds=127.0.0.1:" + silentSeed.getLocalPort())) {
+      assertEquals(List.of(), List.of(alone.getBeanNamesForType(DataSource.class)));
+      assertEquals(List.of(), List.of(alone.getBeanNamesForType(MeshOutbox.class)));
+      Mesh mesh = alone.getBean(Mesh.class);
+      CompletableFuture<?> calls =
+          transaction(OTHER).execute(status -> submitInEveryWay(mesh, "early"));
+      assertFalse(calls.isDone() || mesh.ready().toCompletableFuture().isDone());
+      assertEquals(List.of("early-enqueue", "early-all", "early-async"), warnedKinds("early"));
+    }
+  }
+
+  @Test
+  void createsNoTableUntilTheOutboxIsAskedFor(@TempDir Path own) {
+    try (var plain = start(WithoutOutbox.class, "mesh.data-dir=" + own)) {
+      JdbcTemplate jdbc = plain.getBean(JdbcTemplate.class);
+      String tables =
+          "SELECT table_name FROM information_schema.tables WHERE table_schema = 'PUBLIC'";
+      assertEquals(List.of(), jdbc.queryForList(tables, String.class));
+      plain.getBean(MeshOutbox.class);
+      assertEquals(List.of("MESH_OUTBOX"), jdbc.queryForList(tables, String.class));
+    }
+  }
+
+  // ---- helpers
+
+  private static ConfigurableApplicationContext start(Class<?> application, String... properties) {
+    return new SpringApplicationBuilder(application)
+        .properties(
+            "mesh.data-dir=" + folder.resolve("data"),
+            "mesh.replication.groups=1",
+            "pekko.logger-startup-timeout=2m",
+            "pekko.remote.artery.bind.bind-timeout=2m",
+            "pekko.remote.artery.canonical.port=0")
+        .properties(properties)
+        .run();
+  }
+
+  private static MeshOutbox outbox() {
+    return context.getBean(MeshOutbox.class);
+  }
+
+  private static DataSource database(String name) {
+    return new DriverManagerDataSource("jdbc:h2:mem:%s;DB_CLOSE_DELAY=-1".formatted(name));
+  }
+
+  private static TransactionTemplate transaction(DataSource database) {
+    return new TransactionTemplate(new DataSourceTransactionManager(database));
+  }
+
+  private static List<String> waitingIds(DataSource database) {
+    return new JdbcTemplate(database).queryForList("SELECT task_id FROM mesh_outbox", String.class);
+  }
+
+  private static CompletableFuture<?> submitInEveryWay(Mesh mesh, String prefix) {
+    return CompletableFuture.allOf(
+        mesh.tasks().enqueue(Task.of(prefix + "-enqueue")).toCompletableFuture(),
+        mesh.tasks().enqueueAll(List.of(Task.of(prefix + "-all"))).toCompletableFuture(),
+        mesh.workflows()
+            .startAsync(Kind.of(prefix + "-async", String.class, String.class).task(""))
+            .toCompletableFuture());
+  }
+
+  private static List<String> warnedKinds(String prefix) {
+    return WARNED_KINDS.stream().map(Object::toString).filter(it -> it.startsWith(prefix)).toList();
+  }
+
+  private static String resultOf(TaskHandle<String> task) {
+    return await()
+        .atMost(TIMEOUT)
+        .ignoreException(TasksException.class)
+        .until(task::result, any -> true);
+  }
+
+  private static void assertUnknown(String id) {
+    assertEquals(
+        TasksException.Code.NOT_FOUND,
+        assertThrows(TasksException.class, workflows.task(SHIP, id)::view).code());
+  }
+
+  private static void assertRefused(MeshOutbox outbox) {
+    assertThrows(
+        IllegalTransactionStateException.class, () -> outbox.enqueue(SHIP.task("refused")));
+  }
+}
