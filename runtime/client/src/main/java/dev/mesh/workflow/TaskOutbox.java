@@ -12,12 +12,14 @@ import java.util.Optional;
  * commits.
  *
  * <pre>{@code
- * try (TaskOutbox outbox = mesh.workflows().outbox(dataSource);
- *     Connection connection = dataSource.getConnection()) {
- *   connection.setAutoCommit(false);
- *   insertOrder(connection, order);
- *   outbox.enqueue(connection, SHIP.task(order));
- *   connection.commit();
+ * class Orders {
+ *   static final Kind<String, String> SHIP = Kind.of("ship", String.class, String.class);
+ *   TaskOutbox outbox; // from workflows.outbox(dataSource), open while the application runs
+ *
+ *   void place(java.sql.Connection transaction, String order) throws Exception {
+ *     outbox.enqueue(transaction, SHIP.task(order));
+ *     transaction.commit();
+ *   }
  * }
  * }</pre>
  *
