@@ -18,6 +18,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * The rows that a relay has read at once. They are submitted in waves: a row waits for the answers
@@ -46,6 +50,8 @@ final class OutboxBatch {
   private static final long FIRST_RETRY_MILLIS = 500;
 
   private static final long LONGEST_RETRY_MILLIS = 60_000;
+
+  private static final long GIVE_UP_CHECK_MILLIS = 100;
 
   private record Entry(Row row, Task task) {}
 
@@ -87,17 +93,22 @@ final class OutboxBatch {
   /**
    * Submits a wave, and notes its answers. Throws afterwards if the mesh was unavailable for a row.
    *
-   * @param giveUp ends the wait for the answers
+   * @param giveUp says whether to stop waiting for the answers
    */
-  void submitWave(CompletableFuture<?> giveUp) {
+  void submitWave(BooleanSupplier giveUp) throws InterruptedException {
     List<Entry> wave = takeWave();
     CompletableFuture<?>[] answers =
         wave.stream()
             .map(it -> door.enqueue(it.task()).toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
-    CompletableFuture.anyOf(CompletableFuture.allOf(answers), giveUp)
-        .exceptionally(failure -> null)
-        .join();
+    CountDownLatch answered = new CountDownLatch(1);
+    CompletionStage<?> all = CompletableFuture.allOf(answers);
+    all.whenComplete((done, failure) -> answered.countDown());
+    while (!answered.await(GIVE_UP_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
+      if (giveUp.getAsBoolean()) {
+        break;
+      }
+    }
     RuntimeException failure = null;
     for (int i = 0; i < answers.length; i++) {
       try {

@@ -6,7 +6,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -38,9 +37,9 @@ final class OutboxRelay {
   private final Door door;
   private final Semaphore wakeUps = new Semaphore(0);
   private final CountDownLatch stopped = new CountDownLatch(1);
-  private final CompletableFuture<Void> graceOver = new CompletableFuture<>();
   private final Thread thread = new Thread(this::run, "mesh-outbox");
 
+  private volatile boolean isGraceOver;
   private Instant warnOfFailureAt = Instant.MIN;
   private Instant warnOfOldRowsAt = Instant.MIN;
 
@@ -69,14 +68,15 @@ final class OutboxRelay {
   }
 
   /** Ends the thread without an interrupt, because some drivers then close their database. */
-  @SuppressWarnings("FutureReturnValueIgnored") // the result is graceOver itself
   void stop() {
     stopped.countDown();
-    graceOver.completeOnTimeout(null, GRACE_MILLIS, TimeUnit.MILLISECONDS);
     wake();
     try {
-      thread.join(STOP_MILLIS);
+      thread.join(GRACE_MILLIS);
+      isGraceOver = true;
+      thread.join(STOP_MILLIS - GRACE_MILLIS);
     } catch (InterruptedException e) {
+      isGraceOver = true;
       Thread.currentThread().interrupt();
     }
   }
@@ -112,7 +112,7 @@ final class OutboxRelay {
   }
 
   /** Submits one batch. */
-  private Look look() {
+  private Look look() throws InterruptedException {
     try {
       warnOfOldRows();
       Instant readAt = Instant.now();
@@ -120,7 +120,7 @@ final class OutboxRelay {
       OutboxBatch batch = new OutboxBatch(door, rows, readAt);
       try {
         while (batch.hasNextWave() && !isStopped()) {
-          batch.submitWave(graceOver);
+          batch.submitWave(() -> isGraceOver);
         }
       } finally {
         table.delete(batch.finished());
