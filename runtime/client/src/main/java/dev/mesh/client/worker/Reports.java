@@ -1,7 +1,7 @@
 package dev.mesh.client.worker;
 
 import dev.mesh.client.MeshClient;
-import dev.mesh.task.json.Claiming;
+import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.task.TaskClaims;
-import dev.mesh.task.json.Claiming;
+import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.wire.Wire;

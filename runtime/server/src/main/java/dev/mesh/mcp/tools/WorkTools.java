@@ -6,7 +6,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.ClaimJson;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.task.TaskClaims;
-import dev.mesh.task.json.RunReport;
+import dev.mesh.task.json.runs.RunReport;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.wire.JsonFields;

@@ -1,4 +1,4 @@
-package dev.mesh.task.json;
+package dev.mesh.task.json.runs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;

@@ -1,4 +1,4 @@
-package dev.mesh.task.json;
+package dev.mesh.task.json.runs;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Steps;
