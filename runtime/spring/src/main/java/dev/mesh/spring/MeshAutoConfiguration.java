@@ -9,6 +9,8 @@ import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -16,7 +18,11 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Starts a peer, and offers it as the bean {@link Mesh} and the health indicator {@code mesh}. */
-@AutoConfiguration
+@AutoConfiguration(
+    afterName = {
+      "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
+      "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
+    })
 public class MeshAutoConfiguration {
   @Bean(destroyMethod = "stop") // also if the context fails before its start
   MeshLifecycle meshLifecycle(ConfigurableApplicationContext context) {
@@ -39,6 +45,8 @@ public class MeshAutoConfiguration {
     @Bean
     @Lazy // it creates a table, so only an application that asks for it gets it
     @ConditionalOnMissingBean
+    @ConditionalOnSingleCandidate(DataSource.class)
+    @DependsOnDatabaseInitialization // a migration may create the table
     MeshOutbox meshOutbox(MeshLifecycle peer, DataSource database) throws SQLException {
       return new MeshOutbox(peer.mesh.workflows(), database);
     }
