@@ -247,7 +247,7 @@ public final class WorkflowKit implements HandlerRegistry {
     worker.stopIfRevoked();
   }
 
-  private void runUntil(long endMillis, BooleanSupplier isDone) {
+  void runUntil(long endMillis, BooleanSupplier isDone) {
     worker.sendLingering();
     long limit = worker.effort() + maxEffort;
     while (!isDone.getAsBoolean()) {

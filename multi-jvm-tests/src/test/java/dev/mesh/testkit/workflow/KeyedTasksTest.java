@@ -8,6 +8,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Pending;
@@ -32,6 +33,8 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Keys and tenants as a typed handler meets them. */
 class KeyedTasksTest extends KitFixture {
@@ -206,6 +209,47 @@ class KeyedTasksTest extends KitFixture {
       kit.runUntilIdle();
     }
     assertEffects("undo quick", "nothing of slow");
+  }
+
+  /** Cancels a transfer when a child has completed, and its parent has not heard of that. */
+  @ParameterizedTest
+  @CsvSource({"false, out, 0, 0", "false, in, -10, 10", "true, in, -10, 10"})
+  void aCancelLosesNoMoney(boolean isKeyed, String child, long from, long to) {
+    Kind<Long, Void> add = Kind.of("add", Long.class, Void.class);
+    Kind<Void, Void> transfer = Kind.of("transfer", Void.class, Void.class);
+    workflows.handle(
+        add,
+        (cents, steps) -> {
+          steps.setKeyState(steps.keyState(Long.class).orElse(0L) + cents);
+          return null;
+        });
+    workflows.handle(
+        transfer,
+        (none, steps) -> {
+          if (isKeyed) {
+            steps.setKeyState(-10);
+            return steps.start("in", add.task(10L).key("to")).get();
+          }
+          steps.start("out", add.task(-10L).key("from")).get();
+          try {
+            return steps.start("in", add.task(10L).key("to")).get();
+          } catch (Cancelled e) {
+            steps.uncancellable(() -> steps.run(add.task(10L).key("from")));
+            throw e;
+          }
+        });
+    String id =
+        workflows.start(isKeyed ? transfer.task(null).key("from") : transfer.task(null)).id();
+    kit.runUntil(
+        Long.MAX_VALUE,
+        () ->
+            kit.view(id).output().steps().stream()
+                .anyMatch(it -> it.name().equals("child:" + child)));
+    assertEquals(TaskStatus.CANCELLED, kit.cancel(id).status());
+    kit.runUntilIdle();
+    assertEquals(
+        List.of(from, to),
+        Stream.of("from", "to").map(it -> kit.key(it).stateAs(Long.class).orElse(0L)).toList());
   }
 
   private static long assertThrowsAfterWaits(Callable<String> call) throws Exception {

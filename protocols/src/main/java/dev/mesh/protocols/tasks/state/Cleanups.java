@@ -143,7 +143,9 @@ public final class Cleanups {
         (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count(), cancel);
     long notBefore = stopped.isHeld() ? entry.steady() + Holds.RUN_MILLIS : 0;
     TaskRow cleanup =
-        state.keys.handOver(stopped.id(), startingAt(task.with(Steps.of(history)), notBefore));
+        state.keys.handOver(
+            stopped.id(),
+            startingAt(task.with(StandIns.withResultsBeforeCancel(Steps.of(history))), notBefore));
     state.accept(cleanup);
     state.shared.acquire(cleanup, state.shared);
     return id;

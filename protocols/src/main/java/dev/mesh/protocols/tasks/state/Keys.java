@@ -205,13 +205,24 @@ final class Keys {
     }
   }
 
-  /** A clean-up completes after a cancel, which changes no state. */
   private void storeState(TaskRow head) {
     Steps steps = head.record().steps();
+    String key = serialOf(head).key();
     steps
         .find(StepNames.NEXT_KEY_STATE)
-        .filter(any -> !steps.has(StepNames.CANCEL))
-        .ifPresent(it -> rows.writeState(serialOf(head).key(), it.result()));
+        .filter(any -> !steps.has(StepNames.CANCEL) || hasOutrunCancel(steps, key))
+        .ifPresent(it -> rows.writeState(key, it.result()));
+  }
+
+  /**
+   * A cancel changes no state, with one exception. If a keyed child has completed, and the handler
+   * has come to its end without meeting the cancel, nothing has undone that child. Then both
+   * changes count.
+   */
+  private boolean hasOutrunCancel(Steps cleanup, String key) {
+    return !cleanup.has(StepNames.CANCELLED)
+        && cleanup.finished().stream().anyMatch(StandIns::isResult)
+        && cleanup.find(StepNames.KEY).map(Step::result).equals(Optional.of(rows.state(key)));
   }
 
   private KeyQueue answered(KeyQueue row) {

@@ -92,7 +92,11 @@ public final class Outcomes {
   static Steps withEnd(Steps steps, String name, TaskRecord child, LedgerState state) {
     End end = child.end().orElseThrow();
     if (end.status() == Status.COMPLETED) {
-      String peer = child.award().map(it -> it.worker().peer().value()).orElse("");
+      String peer =
+          child
+              .award()
+              .map(it -> it.worker().peer().value())
+              .orElse(child.steps().has(StepNames.CALL) ? StandIns.KIND : "");
       return withResult(steps, child.id(), new Step(name, end.at(), end.output(), peer), state);
     }
     String error = "task '%s' has ended as %s".formatted(child.id(), status(end));

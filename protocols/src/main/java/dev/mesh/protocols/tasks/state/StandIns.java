@@ -18,6 +18,8 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -64,6 +66,26 @@ public final class StandIns {
   /** Returns the id of the child for which a task stands in. */
   public static Optional<String> childOf(TaskRecord standIn) {
     return standIn.steps().find(StepNames.CALL).map(it -> it.result().asUtf8());
+  }
+
+  /**
+   * Returns whether an entry is the result of a keyed child. It has the kind in place of a peer.
+   */
+  static boolean isResult(Step entry) {
+    return entry.peer().equals(KIND);
+  }
+
+  /**
+   * Returns the history of a clean-up that has not begun, with the results of its keyed children
+   * before the cancel. Such a child has changed a state, so its parent must not take it for
+   * cancelled.
+   */
+  static Steps withResultsBeforeCancel(Steps history) {
+    List<Step> entries = new ArrayList<>(history.finished());
+    int cancel =
+        (int) entries.stream().takeWhile(it -> !it.name().equals(StepNames.CANCEL)).count();
+    entries.subList(cancel, entries.size()).sort(Comparator.comparing(it -> !isResult(it)));
+    return new Steps(entries, history.awaits(), history.until());
   }
 
   // ---- the parent's ledger

@@ -282,8 +282,15 @@ final class Workflows {
         .find(owner.parent())
         .filter(hasStarted)
         .filter(it -> !it.record().steps().has(StepNames.FAILED + owner.step()))
-        .ifPresent(it -> state.replace(it, it.informed(change, entry.stamp)));
+        .ifPresent(it -> state.replace(it, informed(it, change, child)));
     entry.task = child.id();
+  }
+
+  private TaskRow informed(TaskRow parent, UnaryOperator<Steps> change, TaskRecord child) {
+    TaskRow next = parent.informed(change, entry.stamp);
+    return parent.record().award().isEmpty() && child.steps().has(StepNames.CALL)
+        ? next.with(StandIns.withResultsBeforeCancel(next.record().steps()))
+        : next;
   }
 
   // ---- marks

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -324,6 +325,14 @@ final class TurnsOracle {
                 assertFalse(
                     child.isOpen(),
                     () -> "the clean-up of %s overtakes %s".formatted(parent, child.id()));
+                List<String> names =
+                    cleanup.task.steps().finished().stream().map(Steps.Step::name).toList();
+                if (is(Status.COMPLETED, child) && !names.contains("failed:child:child")) {
+                  met.add("completed child of a cancelled parent");
+                  assertTrue(
+                      names.subList(0, names.indexOf("cancel:")).contains("child:child"),
+                      () -> parent + " takes a completed child for cancelled");
+                }
               });
     }
   }

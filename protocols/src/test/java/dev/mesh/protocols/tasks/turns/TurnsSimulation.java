@@ -210,7 +210,9 @@ final class TurnsSimulation {
     Steps history = run.task.steps();
     Job job = run.job;
     if (run.isCleanup()) {
-      return result(run, Outcome.SUCCESS, Bytes.EMPTY, state(run, UNWANTED_STATE));
+      List<StepCommand> commands = new ArrayList<>(state(run, UNWANTED_STATE));
+      commands.add(new StepCommand.Store("cancelled:", Bytes.EMPTY));
+      return result(run, Outcome.SUCCESS, Bytes.EMPTY, commands);
     } else if (hasFaults && draws.chance(job.peer() < 0 ? 50 : 25)) {
       return draws.chance(25)
           ? result(

@@ -27,6 +27,7 @@ class TurnsSimulationTest {
                   "OVERTAKEN",
                   "restore",
                   "own key",
+                  "completed child of a cancelled parent",
                   "largest state",
                   "expired state",
                   "continued head",
