@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("lane2")
 class AlertRulesIT {
   @Test
-  void onlyAMeshWithoutAnyPeerIsDown(@TempDir Path folder) throws Exception {
+  void firesForAMeshWithoutAnyPeerAndForABlockedKey(@TempDir Path folder) throws Exception {
     assumeTrue(Programs.find("promtool").isPresent(), "promtool is not on the PATH");
     String test =
         """
@@ -24,11 +24,14 @@ class AlertRulesIT {
               - { series: 'mesh_connectivity_ratio{job="dead", instance="a"}', values: 1x10 stale }
               - { series: 'mesh_connectivity_ratio{job="alive", instance="a"}', values: 1x10 stale }
               - { series: 'mesh_connectivity_ratio{job="alive", instance="b"}', values: 1x200 }
+              - { series: 'mesh_alert{job="alive", instance="b", type="blocked-key", subject="k"}', values: 1x200 }
               - { series: 'up{job="other", instance="c"}', values: 0x200 }
             promql_expr_test:
               - expr: count by (job, alertname) (ALERTS{alertstate="firing"})
                 eval_time: 3h
-                exp_samples: [{ labels: '{job="dead", alertname="MeshDown"}', value: 1 }]
+                exp_samples:
+                  - { labels: '{job="dead", alertname="MeshDown"}', value: 1 }
+                  - { labels: '{job="alive", alertname="MeshKeyBlocked"}', value: 1 }
         """
             .formatted(Path.of("../config/prometheus-alerts.yml").toAbsolutePath());
     Path file = Files.writeString(folder.resolve("test.yml"), test);

@@ -1,7 +1,5 @@
 package dev.mesh.cli;
 
-import dev.mesh.cli.task.SerialCommand;
-
 import dev.mesh.cli.client.Arguments;
 import dev.mesh.cli.client.ByteWriter;
 import dev.mesh.cli.client.CliException;
@@ -27,6 +25,7 @@ import dev.mesh.cli.task.CancelCommand;
 import dev.mesh.cli.task.PauseCommand;
 import dev.mesh.cli.task.RetryCommand;
 import dev.mesh.cli.task.ScheduleCommand;
+import dev.mesh.cli.task.SerialCommand;
 import dev.mesh.cli.task.SignalCommand;
 import dev.mesh.cli.task.SubmitCommand;
 import dev.mesh.cli.task.TaskCommand;
@@ -85,7 +84,10 @@ public final class Main implements Runnable {
               ScheduleCommand.class,
               TaskGroupCommand.class,
               PauseCommand.class,
-              PauseCommand.Resume.class,SerialCommand.class, SerialCommand.Skip.class, SerialCommand.Tenants.class,
+              PauseCommand.Resume.class,
+              SerialCommand.class,
+              SerialCommand.Skip.class,
+              SerialCommand.Tenants.class,
               KvCommand.class,
               LockCommand.class,
               LocksCommand.class,

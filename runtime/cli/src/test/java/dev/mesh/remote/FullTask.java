@@ -28,6 +28,9 @@ final class FullTask {
   private final Set<String> empty;
   private final String changed;
 
+  /** Each task has its own key and further limit, so that no task waits for another one. */
+  private final String key;
+
   /**
    * @param empty the components that stay empty
    * @param changed the component that gets another value than usual
@@ -35,6 +38,7 @@ final class FullTask {
   FullTask(String id, Set<String> empty, String changed) {
     this.empty = empty;
     this.changed = changed;
+    this.key = id.replaceAll("\\W", "-");
     this.task = ((Task) fill("task", Task.class)).id(id);
   }
 
@@ -47,16 +51,20 @@ final class FullTask {
       return it.getRawType() == Optional.class ? value : value.stream().toList();
     }
     Class<?> raw = (Class<?>) type;
-    return raw.isRecord() ? create(raw) : leaf(name, raw, name.equals(changed) ? 1 : 0);
+    // Both limits and the turns have a component "key", and the keys must differ.
+    String prefix = name.startsWith("limit") ? name + "." : "";
+    return raw.isRecord() ? create(raw, prefix) : leaf(name, raw, name.equals(changed) ? 1 : 0);
   }
 
-  private Object create(Class<?> record) {
+  private Object create(Class<?> record, String prefix) {
     RecordComponent[] parts = record.getRecordComponents();
     try {
       return record
           .getConstructor(Stream.of(parts).map(RecordComponent::getType).toArray(Class<?>[]::new))
           .newInstance(
-              Stream.of(parts).map(it -> fill(it.getName(), it.getGenericType())).toArray());
+              Stream.of(parts)
+                  .map(it -> fill(prefix + it.getName(), it.getGenericType()))
+                  .toArray());
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("give the components of " + record + " valid values", e);
     }
@@ -83,15 +91,17 @@ final class FullTask {
     } else if (type == URI.class) {
       return URI.create(RemoteFixture.url() + "/" + name + step);
     } else if (type.isEnum()) {
-      return type.getEnumConstants()[1 + step];
+      return type.getEnumConstants()[(1 + step) % type.getEnumConstants().length];
     }
     throw new AssertionError("choose a value for the %s of type %s".formatted(name, type));
   }
 
-  private static String text(String name, int step) {
+  private String text(String name, int step) {
     return switch (name) {
       case "traceparent" -> "00-" + "1".repeat(32) + "-" + "2".repeat(15) + step + "-01";
       case "tracestate" -> "a=" + step;
+      case "limits.key" -> key + "-limit-" + step;
+      case "key" -> key + "-" + step;
       default -> name + "-" + step;
     };
   }

@@ -35,6 +35,9 @@ class RemoteClientTest {
   class RoundTrip extends RoundTripCases {}
 
   @Nested
+  class Keys extends KeyCases {}
+
+  @Nested
   class Released extends ReleasedCases {}
 
   @Nested

@@ -47,6 +47,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,15 +60,25 @@ import org.junit.jupiter.api.io.TempDir;
  */
 abstract class RoundTripCases extends RemoteFixture {
 
-  /** Only an application that embeds a peer can avoid peers. */
-  private static final Set<String> REMOTE = Set.of("avoided");
+  /** A verified task cannot have these. */
+  private static final Set<String> UNKEYED = Set.of("key", "mode", "keyTtl", "keyWait", "limits");
+
+  /** A verified task. Only an application that embeds a peer can avoid peers. */
+  private static final Set<String> VERIFIED = plus(UNKEYED, "avoided");
 
   /** A task that workers get as it is, and not as several runs. */
   private static final Set<String> PLAIN = Set.of("avoided", "agreement");
 
-  /** These may differ in a repeated submission, so {@link #assertStored} reads them. */
+  /**
+   * These may differ in a repeated submission, or are in the id, so {@link #assertStored} reads
+   * them.
+   */
   private static final Set<String> NOT_COMPARED =
-      Set.of("id", "notBefore", "deadline", "traceparent", "tracestate");
+      Set.of("id", "key", "notBefore", "deadline", "traceparent", "tracestate");
+
+  private static Set<String> plus(Set<String> names, String... more) {
+    return Stream.concat(names.stream(), Stream.of(more)).collect(Collectors.toSet());
+  }
 
   private static Tasks tasks() {
     return node.mesh().tasks();
@@ -91,7 +103,7 @@ abstract class RoundTripCases extends RemoteFixture {
 
   @Test
   void theLedgerKeepsEveryField() {
-    for (Set<String> empty : List.of(Set.<String>of(), Set.of("agreement"))) {
+    for (Set<String> empty : List.of(UNKEYED, Set.of("agreement"))) {
       String id = "kept-" + empty.size();
       FullTask original = new FullTask(id, empty, "");
       join(tasks().enqueue(original.task));
@@ -128,7 +140,7 @@ abstract class RoundTripCases extends RemoteFixture {
             "file", task -> runFile(task, folder));
     doors.forEach(
         (name, door) -> {
-          for (Set<String> empty : List.of(REMOTE, PLAIN)) {
+          for (Set<String> empty : List.of(VERIFIED, PLAIN)) {
             Task task = full(name + empty.size(), empty);
             door.accept(task);
             assertStored(task);
@@ -154,8 +166,22 @@ abstract class RoundTripCases extends RemoteFixture {
 
   @Test
   void theCommandLineHasAnOptionForEveryField(@TempDir Path folder) throws IOException {
-    Task task =
-        full("typed", Set.of("avoided", "notBefore", "deadline", "traceparent", "tracestate"));
+    for (Set<String> empty : List.of(VERIFIED, PLAIN)) {
+      // Only a child can wait for a key.
+      submitByOptions(
+          full(
+              "typed" + empty.size(),
+              plus(empty, "notBefore", "deadline", "traceparent", "tracestate", "keyWait")),
+          folder);
+    }
+  }
+
+  private static String limitOption(JsonNode limit) {
+    return "%s=%s/%s"
+        .formatted(limit.get("key").asText(), limit.get("max"), limit.get("per").asText());
+  }
+
+  private static void submitByOptions(Task task, Path folder) throws IOException {
     Path payload = Files.write(folder.resolve("payload"), task.payload().toArray());
     List<String> options = new ArrayList<>(List.of("--not-before=1h", "--deadline=2h"));
     for (Map.Entry<String, JsonNode> field : NewTask.write(task).properties()) {
@@ -166,23 +192,28 @@ abstract class RoundTripCases extends RemoteFixture {
             case "payload-base64" -> "--payload=@" + payload;
             case "backoff" ->
                 "--backoff=%s..%s".formatted(it.get("first").asText(), it.get("longest").asText());
-            case "limit" ->
-                "--limit=%s=%s/%s"
-                    .formatted(it.get("key").asText(), it.get("max"), it.get("per").asText());
+            case "limit" -> "--limit=" + limitOption(it);
+            case "limits" -> "--limits=" + limitOption(it.get(0));
+            case "fair-tenant", "fair-weight" ->
+                "--" + name.replace("fair-", "") + "=" + it.asText();
             case "agree" -> "--agree=%s/%s".formatted(it.get("matching"), it.get("of"));
             default -> "--" + name + "=" + (it.isArray() ? it.get(0) : it).asText();
           });
     }
     node.run(0, "submit", options.toArray(String[]::new));
     assertRepeats(task);
-    TaskDetails.Times times = mesh.describe("typed").times();
+    TaskDetails.Times times = mesh.describe(task.id()).times();
     assertEquals(
         Duration.ofHours(1), Duration.between(times.notBefore().get(), times.deadline().get()));
   }
 
   @Test
   void aScheduleKeepsEveryField() {
-    Task task = full("any", Set.of("avoided", "notBefore", "after"));
+    keepsEveryFieldInASchedule(full("any", plus(VERIFIED, "notBefore", "after")));
+    keepsEveryFieldInASchedule(full("any", plus(PLAIN, "notBefore", "after")));
+  }
+
+  private static void keepsEveryFieldInASchedule(Task task) {
     join(node.mesh().schedules().put(Schedule.of("embedded", "0 0 1 1 *", task)));
     mesh.schedules().put(RemoteSchedule.of("remote", "0 0 1 1 *", task));
     for (String name : List.of("embedded", "remote")) {
@@ -204,18 +235,38 @@ abstract class RoundTripCases extends RemoteFixture {
                 handlers.handle(
                     kind,
                     parent -> {
-                      parent.startDetached("child", full("any", REMOTE));
+                      parent.startDetached("child", full("any", VERIFIED));
+                      parent.startDetached("keyed", keyedChild(kind));
                       return completedStage(new byte[0]);
                     });
                 mesh.run(Task.of(kind).id(kind), LONG);
-                assertStored(full(kind + ":child", REMOTE));
+                assertStored(full(kind + ":child", VERIFIED));
+                assertStartedWithItsKey(keyedChild(kind));
               });
     }
   }
 
+  private static Task keyedChild(String key) {
+    return full(key, plus(PLAIN, "after"));
+  }
+
+  private static void assertStartedWithItsKey(Task child) {
+    String key = child.metadata().turns().key().orElseThrow();
+    until(() -> mesh.key(key).head().isPresent());
+    TaskDetails found = mesh.describe(mesh.key(key).head().orElseThrow());
+    assertEquals(child.metadata().withoutTrace(), found.metadata().withoutTrace());
+    assertEquals(Optional.of(child.payload()), found.payload());
+    assertEquals(child.relations().group(), found.group());
+    mesh.cancel(found.view().id());
+  }
+
   /** Returns a task that has nothing but a full metadata and a deadline. */
   private static Task carrying(String kind) {
-    Task full = full(kind, PLAIN);
+    return carrying(kind, PLAIN);
+  }
+
+  private static Task carrying(String kind, Set<String> empty) {
+    Task full = full(kind, empty);
     return Task.of(kind)
         .id(kind)
         .deadline(full.timing().deadline().get())
@@ -245,11 +296,14 @@ abstract class RoundTripCases extends RemoteFixture {
 
     mesh.submit(carrying("by-http"));
     ObjectNode claim = TestNode.json("worker: w, kinds: [by-http], wait: 30s");
-    assertHasMetadata(task, mesh.client().post("/v1/work", claim).get(0));
-    mesh.submit(carrying("by-mcp"));
-    assertHasMetadata(task, agent().call("task_claim", "kinds: [by-mcp], wait: 20s").get("task"));
-    assertHasMetadata(task, agent().call("task_status", "id: by-mcp"));
-    String printed = node.run(0, "task by-mcp");
+    assertHasMetadata(carrying("by-http"), mesh.client().post("/v1/work", claim).get(0));
+
+    Task other = carrying("by-mcp");
+    mesh.submit(other);
+    assertHasMetadata(other, agent().call("task_claim", "kinds: [by-mcp], wait: 20s").get("task"));
+    assertHasMetadata(other, agent().call("task_status", "id: \"%s\"".formatted(other.id())));
+    String printed = node.run(0, "task", other.id());
+    assertHas("\"key\":\"by-mcp-limit-0\"", printed);
     Wire.fields(TaskMetadata.class).forEach(field -> assertHas("\n" + field + " ", printed));
   }
 
@@ -273,7 +327,7 @@ abstract class RoundTripCases extends RemoteFixture {
 
   @Test
   void theRunsOfAVerifiedTaskGetTheMetadata() {
-    Task task = carrying("verified").agree(2, 2);
+    Task task = carrying("verified", VERIFIED).agree(2, 2);
     mesh.submit(task);
     TaskSearch runs = TaskSearch.all().idPrefix("verified:");
     until(() -> !mesh.search(runs).tasks().isEmpty());
@@ -287,7 +341,8 @@ abstract class RoundTripCases extends RemoteFixture {
     Config tools = ConfigFactory.parseResources("mcp-tools.conf").resolve();
     Set<String> missing = new HashSet<>(Wire.fields(TaskMetadata.class));
     missing.removeAll(tools.getObject("task_submit.inputSchema.properties").keySet());
-    assertEquals(Set.of(), missing);
+    // Only a child waits for a key. A schema for "limits" would refuse a client's own field.
+    assertEquals(Set.of("serialWait", "limits"), missing);
   }
 
   @Test

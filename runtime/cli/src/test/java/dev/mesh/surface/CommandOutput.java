@@ -47,6 +47,7 @@ final class CommandOutput {
 
   Set<String> run() throws IOException {
     tasks();
+    keysAndTenants();
     memory();
     coordination();
     operations();
@@ -77,6 +78,20 @@ final class CommandOutput {
     print("schedule resume", "c" + peer);
     print("schedule show", "c" + peer);
     print("schedule remove", "c" + peer);
+  }
+
+  private void keysAndTenants() {
+    print(
+        "submit",
+        "--kind=sleep --id=a --serial-key=c --retries=0 --timeout=1ms --payload={\"millis\":60000} --wait=60s"
+            + peer);
+    print("submit", "--kind=nobody --id=b --serial-key=c --serial-mode=debounce --tenant=c" + peer);
+    print("submit", "--kind=nobody --id=c --serial-key=c --serial-mode=debounce --tenant=c" + peer);
+    print("serial", peer);
+    print("serial", "c" + peer);
+    print("tenants", peer);
+    exits("skip", "the task blocks no key", "c~c" + peer);
+    print("skip", "c~a" + peer);
   }
 
   private void memory() {

@@ -23,6 +23,7 @@ final class WorkflowRoutes {
     JsonNode second = storeAndWait(first);
     continueAndFail(second);
     predecessors();
+    keysAndTenants();
   }
 
   private void submit(String json) {
@@ -118,5 +119,29 @@ final class WorkflowRoutes {
     JsonNode passed = report(run, "result", "'error':'old','wrongVersion':true").expect(200);
     assertEquals("queued", passed.path("status").asText());
     peer.ok("DELETE /v1/tasks/{id=f-next}");
+  }
+
+  private void keysAndTenants() {
+    String turns =
+        "'serialKey':'k','serialMode':'debounce','serialTtl':'1h','serialWait':'1s','fairTenant':'t','fairWeight':2,'limits':[{'key':'l','max':9,'per':'1s'}]";
+    submit("{'id':'old','kind':'flow',%s}".formatted(turns));
+    submit("{'id':'new','kind':'flow',%s}".formatted(turns));
+    assertEquals("k~new", peer.ok("GET /v1/tasks/{id=k~old}").path("supersededBy").asText());
+    assertEquals("k~old", peer.ok("GET /v1/tasks/{id=k~new}").path("replaces").asText());
+    assertEquals("t", peer.ok("GET /v1/tenants").at("/tenants/0/tenant").asText());
+    report(claim(""), "result", "'steps':[{'name':'note:key','value':'7'}],'result':1").expect(200);
+    assertTrue(peer.ok("GET /v1/serial-keys/{key=k}").has("expires"));
+
+    submit("{'id':'head','kind':'flow','serialKey':'k','serialMode':'singleton'}");
+    submit("{'id':'dropped','kind':'flow','serialKey':'k','serialMode':'singleton'}");
+    submit("{'id':'next','kind':'echo','serialKey':'k'}");
+    JsonNode head = claim("");
+    assertEquals("7", valueOf(head, "key:"));
+    report(head, "result", "'error':'no'").expect(200);
+    assertEquals("k~head", peer.ok("GET /v1/blocked-keys").at("/keys/0/head").asText());
+    assertEquals("k~next", peer.ok("GET /v1/serial-keys/{key=k}").at("/next/0").asText());
+    peer.call("POST /v1/tasks/{id=k~next}/skip").expect(409);
+    peer.ok("POST /v1/tasks/{id=k~head}/skip");
+    peer.call("POST /v1/tasks/{id=k~head}/retry").expect(409);
   }
 }

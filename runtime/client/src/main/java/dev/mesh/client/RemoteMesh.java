@@ -16,15 +16,20 @@ import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.json.NewTask;
+import dev.mesh.task.json.RefusedKeys;
 import dev.mesh.task.json.TransactionWarning;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -78,7 +83,8 @@ public record RemoteMesh(MeshClient client) {
 
   /**
    * Submits many tasks, in their order and with few requests. The mesh may accept some and refuse
-   * others. If this method fails, it is safe to submit all tasks again.
+   * others. A task that finds no room keeps the later ones of its key out. If this method fails, it
+   * is safe to submit all tasks again.
    *
    * @return why tasks were refused, by their ids; empty if a majority has stored all
    */
@@ -86,15 +92,46 @@ public record RemoteMesh(MeshClient client) {
     tasks.forEach(it -> TransactionWarning.check(it.kind()));
     List<ObjectNode> all = tasks.stream().map(NewTask::write).toList();
     Map<String, ClientException> refused = new LinkedHashMap<>();
+    RefusedKeys keys = new RefusedKeys();
     for (int first = 0, end; first < all.size(); first = end) {
       end = endOfBatch(tasks, first);
-      List<TaskCalls.Item> answers = calls().submitAll(all.subList(first, end), Duration.ZERO);
+      List<Optional<ClientException>> answers =
+          submitBatch(tasks.subList(first, end), all.subList(first, end), keys);
       for (int i = first; i < end; i++) {
-        String id = tasks.get(i).id();
-        answers.get(i - first).refusal().ifPresent(it -> refused.put(id, Failure.ofItem(it)));
+        Task task = tasks.get(i);
+        answers.get(i - first).ifPresent(it -> refused.put(task.id(), it));
+        answers
+            .get(i - first)
+            .filter(ClientException::isTemporary)
+            .ifPresent(any -> keys.add(task));
       }
     }
     return refused;
+  }
+
+  /** Submits the tasks whose keys are not refused. Returns the refusal of each task, if any. */
+  private List<Optional<ClientException>> submitBatch(
+      List<Task> tasks, List<ObjectNode> written, RefusedKeys keys) {
+    List<ObjectNode> sent =
+        IntStream.range(0, tasks.size())
+            .filter(i -> keys.refusal(tasks.get(i)).isEmpty())
+            .mapToObj(written::get)
+            .toList();
+    Iterator<TaskCalls.Item> answers =
+        sent.isEmpty()
+            ? Collections.emptyIterator()
+            : calls().submitAll(sent, Duration.ZERO).iterator();
+    List<Optional<ClientException>> refusals = new ArrayList<>();
+    for (Task task : tasks) {
+      refusals.add(
+          keys.refusal(task)
+              .map(
+                  it ->
+                      new ClientException(
+                          Reason.FAILED, it.getMessage(), true, true, "too-much", ""))
+              .or(() -> answers.next().refusal().map(Failure::ofItem)));
+    }
+    return refusals;
   }
 
   private static int endOfBatch(List<Task> tasks, int first) {

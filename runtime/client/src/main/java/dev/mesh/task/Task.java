@@ -477,7 +477,7 @@ public record Task(
   }
 
   /**
-   * * Puts the task into a group. An application can wait until all tasks of a group have ended.
+   * Puts the task into a group. An application can wait until all tasks of a group have ended.
    *
    * @param name a name of your choice: 1 to 100 characters of {@code [A-Za-z0-9._-]}
    */

@@ -97,7 +97,7 @@ public interface Tasks extends HandlerRegistry {
   }
 
   /**
-   * * Assigns a waiting task to the given peer, and returns the task. The assignment ignores the
+   * Assigns a waiting task to the given peer, and returns the task. The assignment ignores the
    * task's placement, capabilities and start time. A task that is not waiting is left unchanged.
    * The stage fails with {@code CONFLICT} if the peer cannot run the task, if the task's kind is
    * paused, or if the task waits for another task, for a signal, or because of its {@link

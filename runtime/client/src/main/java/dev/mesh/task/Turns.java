@@ -104,10 +104,14 @@ public record Turns(
 
   /** Returns an id that begins with the key, if there is one. */
   String idWithKey(String id) {
-    return key.map(it -> it + Serial.MARK)
-        .filter(it -> !id.startsWith(it))
-        .map(it -> it + id)
-        .orElse(id);
+    return key.map(it -> idWithKey(it, id)).orElse(id);
+  }
+
+  /** Returns an id that begins with a key. */
+  @API(status = API.Status.INTERNAL)
+  public static String idWithKey(String key, String id) {
+    String start = key + Serial.MARK;
+    return id.startsWith(start) ? id : start + id;
   }
 
   /** Returns an id without the key. */

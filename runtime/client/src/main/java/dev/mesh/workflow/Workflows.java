@@ -46,8 +46,8 @@ public interface Workflows extends AutoCloseable {
   TaskOutbox outbox(DataSource database) throws SQLException;
 
   /**
-   * * Lets the running handlers finish, and stops what runs them: the peer of {@code Mesh.start},
-   * or the worker outside the mesh. A peer in a borrowed actor system goes on.
+   * Lets the running handlers finish, and stops what runs them: the peer of {@code Mesh.start}, or
+   * the worker outside the mesh. A peer in a borrowed actor system goes on.
    */
   @Override
   void close();

@@ -5,6 +5,7 @@ import dev.mesh.client.operator.Alerts;
 import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
+import dev.mesh.protocols.tasks.state.StandIns;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.schedule.rules.LateSchedule;
@@ -133,6 +134,7 @@ public final class AlertRules {
     return "'mesh tasks %s --status %s'".formatted(ShellWords.option("--kind", kind), status);
   }
 
+  /** Words the blocked keys. */
   public static Alerts ofKeys(Answers.BlockedKeys blocked) {
     List<Alert> first =
         blocked.keys().stream().limit(Alerts.MAX_OF_TYPE).map(AlertRules::blocked).toList();
@@ -150,7 +152,7 @@ public final class AlertRules {
   }
 
   /**
-   * * Words the late schedules.
+   * Words the late schedules.
    *
    * @param count the number of all late schedules, of which {@code first} are the first
    */
@@ -193,12 +195,15 @@ public final class AlertRules {
     return new Alert(Alert.LATE_SCHEDULE, schedule.name(), what, remedy);
   }
 
-  /** Finds the kinds with tasks that have failed lately, and have not been run again. */
+  /**
+   * Finds the kinds with tasks that have failed lately, and have not been run again. Leaves out the
+   * stand-ins, which repeat the failures of keyed children.
+   */
   public static Alerts ofFailures(FailureSample sample, Instant now) {
     Instant since = now.minus(NEW_FAILURE);
     return Alerts.first(
         sample.tasks().stream()
-            .filter(it -> it.ended().isAfter(since))
+            .filter(it -> it.ended().isAfter(since) && !it.kind().equals(StandIns.KIND))
             .collect(Collectors.groupingBy(FailedTask::kind, TreeMap::new, Collectors.toList()))
             .values()
             .stream()
@@ -227,7 +232,13 @@ public final class AlertRules {
   private static String afterFailures(String kind, List<FailedTask> tasks) {
     List<FailedTask> curable = tasks.stream().filter(it -> !it.isPermanent()).toList();
     if (curable.size() == tasks.size()) {
-      return "fix the cause, and then: mesh retry --all " + ShellWords.option("--kind", kind);
+      String ofKeys =
+          tasks.stream().anyMatch(FailedTask::hasKey)
+              ? "; that leaves out the tasks that have passed their keys on, for which 'mesh retry ID' names the way"
+              : "";
+      return "fix the cause, and then: mesh retry --all "
+          + ShellWords.option("--kind", kind)
+          + ofKeys;
     } else if (curable.isEmpty()) {
       return "the handler says that a retry cannot help, so submit corrected tasks, or change the handler; to see an input: mesh task "
           + ShellWords.operand(tasks.get(0).id());

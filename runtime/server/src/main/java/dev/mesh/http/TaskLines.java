@@ -15,6 +15,8 @@ import dev.mesh.persistence.Errors;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.json.RefusedKeys;
 import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -32,8 +34,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * Submits tasks that arrive as NDJSON, one on each line, and answers with one line for each task in
  * the same order, while the request is still arriving. An invalid line is answered with an error
- * object; the other tasks are still submitted. Blank lines are skipped. With a wait, a task's line
- * comes when the task has ended.
+ * object; the other tasks are still submitted, except for {@link RefusedKeys}. Blank lines are
+ * skipped. With a wait, a task's line comes when the task has ended.
  *
  * <p>Lines are submitted in bounded batches, one batch at a time, which slows down a client that
  * sends faster than the mesh accepts. Some clients read no answers until they have sent everything,
@@ -67,6 +69,7 @@ final class TaskLines implements Exchange.BodyReader {
   private final Queue<Line> unsubmitted = new ArrayDeque<>();
   private final Queue<CompletableFuture<byte[]>> answers = new ArrayDeque<>();
   private final AtomicBoolean isStepDue = new AtomicBoolean();
+  private final RefusedKeys refusedKeys = new RefusedKeys();
 
   /** The size of the lines that are read, and not yet accepted by the mesh. */
   private long heldBytes;
@@ -138,8 +141,8 @@ final class TaskLines implements Exchange.BodyReader {
 
   /** Does whatever can be done now: submits, answers, and reads on or pauses. */
   private void step() {
-    if (!isSubmitting && !unsubmitted.isEmpty()) {
-      submit(takeBatch());
+    while (!isSubmitting && !unsubmitted.isEmpty()) {
+      submit(withoutRefusedKeys(takeBatch()));
     }
     while (!answers.isEmpty() && answers.peek().isDone()) {
       byte[] answer = answers.remove().join();
@@ -222,7 +225,25 @@ final class TaskLines implements Exchange.BodyReader {
     return batch;
   }
 
+  /** Refuses the lines that would overtake a refused line of their key, and returns the others. */
+  private List<Line> withoutRefusedKeys(List<Line> batch) {
+    List<Line> others = new ArrayList<>(batch.size());
+    for (Line line : batch) {
+      Optional<TasksException> refusal = refusedKeys.refusal(line.sent().task());
+      if (refusal.isPresent()) {
+        heldBytes -= line.size();
+        refuse(line, refusal.get());
+      } else {
+        others.add(line);
+      }
+    }
+    return others;
+  }
+
   private void submit(List<Line> batch) {
+    if (batch.isEmpty()) {
+      return;
+    }
     isSubmitting = true;
     List<Task> all = batch.stream().map(it -> it.sent().task()).toList();
     CompletableFuture.completedStage(all)
@@ -235,6 +256,7 @@ final class TaskLines implements Exchange.BodyReader {
                 if (failure == null) {
                   answer(line, outcomes.get(i));
                 } else {
+                  refusedKeys.add(line.sent().task());
                   refuse(line, failure);
                 }
               }
@@ -248,6 +270,8 @@ final class TaskLines implements Exchange.BodyReader {
     if (outcome.refusal().isEmpty()) {
       accept(line, outcome.submitted().orElseThrow());
       return;
+    } else if (outcome.refusal().get().isTemporary()) {
+      refusedKeys.add(line.sent().task());
     }
     line.sent()
         .repeatRounded(tasks, outcome.refusal().get())

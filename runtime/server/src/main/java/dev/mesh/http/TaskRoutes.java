@@ -59,7 +59,7 @@ final class TaskRoutes {
         Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))),
         Route.post("/v1/tasks/{id}/retry", call -> answer(tasks().retry(id(call)))),
         Route.post("/v1/tasks/{id}/skip", call -> answer(tasks().skip(id(call)))),
-Route.post("/v1/tasks/{id}/signals/{name}", call -> answer(signal(call))).taking("id"));
+        Route.post("/v1/tasks/{id}/signals/{name}", call -> answer(signal(call))).taking("id"));
   }
 
   private CompletionStage<TaskView> signal(Call call) {

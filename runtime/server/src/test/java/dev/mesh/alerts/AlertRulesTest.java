@@ -7,6 +7,7 @@ import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.FakeTasks;
 import dev.mesh.task.TaskCounts;
+import dev.mesh.task.json.Answers;
 import dev.mesh.task.schedule.rules.LateSchedule;
 import dev.mesh.task.schedule.rules.Run;
 import java.time.Duration;
@@ -142,6 +143,25 @@ class AlertRulesTest {
     assertTrue(remedy(permanent).endsWith("to see an input: mesh task -- -a"));
     assertTrue(remedy(permanent, curable).contains("cannot help 1 of the tasks"));
     assertTrue(remedy(permanent, curable).endsWith(": mesh retry b"));
+  }
+
+  @Test
+  void saysThatARetryLeavesOutSomeTasksWithAKey() {
+    String remedy = remedy(FailedTask.of("k~a", "mail", NOW, "port 25 is closed", false, true));
+
+    assertTrue(remedy.contains("--kind mail; that leaves out the tasks that have passed"), remedy);
+  }
+
+  @Test
+  void countsTheBlockedKeysThatItDoesNotList() {
+    Alerts alerts =
+        AlertRules.ofKeys(
+            new Answers.BlockedKeys(
+                101, Collections.nCopies(100, new Answers.BlockedKey("-k", "-k~a"))));
+
+    assertEquals(101, alerts.count());
+    assertEquals(Alerts.MAX_OF_TYPE, alerts.listed().size());
+    assertTrue(alerts.listed().get(0).remedy().endsWith(": mesh skip -- '-k~a'"));
   }
 
   private static String remedy(FailedTask... tasks) {

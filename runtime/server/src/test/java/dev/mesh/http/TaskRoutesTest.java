@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.json.Submission;
@@ -20,11 +21,14 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -309,6 +313,25 @@ class TaskRoutesTest extends RouteTest {
     List<String> answers = sendLines(lines.toString()).body().lines().toList();
     assertEquals(count, answers.size());
     assertEquals("n1999", parse(answers.get(count - 1)).path("id").asText());
+  }
+
+  @Test
+  void aLineThatFindsNoRoomKeepsTheLaterLinesOfItsKeyOut() {
+    // The first batch of the peer, and the first request of the client, have no other task of the
+    // key.
+    List<Task> tasks = new ArrayList<>(List.of(Task.of("echo").key("k").id("first")));
+    IntStream.range(0, 1_100).forEach(i -> tasks.add(Task.of("echo").id("n" + i)));
+    tasks.add(600, Task.of("echo").key("k").id("same-request"));
+    tasks.add(Task.of("echo").key("k").id("next-request"));
+    tasks.add(Task.of("echo").key("other").id("last"));
+    peer.fakeTasks().failWith(new TasksException(TasksException.Code.TOO_MUCH, "no room"), 1);
+
+    Map<String, ClientException> refused = RemoteMesh.at(peer.url().toString()).submitAll(tasks);
+
+    assertEquals(
+        List.of("k~first", "k~same-request", "k~next-request"), List.copyOf(refused.keySet()));
+    refused.values().forEach(it -> assertEquals(Optional.of("too-much"), it.code()));
+    assertEquals(tasks.size() - 3, peer.fakeTasks().submitted().size());
   }
 
   private HttpResponse<String> sendLines(String lines) throws Exception {

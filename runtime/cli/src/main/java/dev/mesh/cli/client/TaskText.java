@@ -33,6 +33,8 @@ public final class TaskText {
                   "why",
                   "progress",
                   "error",
+                  "replaces",
+                  "supersededBy",
                   "group",
                   "submitted",
                   "notBefore",
@@ -106,7 +108,11 @@ public final class TaskText {
   private static String line(String field, JsonNode value) {
     Stream<JsonNode> parts = value.isArray() ? value.valueStream() : Stream.of(value);
     return "%-9s %s"
-        .formatted(field, parts.map(JsonNode::asText).collect(Collectors.joining(", ")));
+        .formatted(
+            field,
+            parts
+                .map(it -> it.isObject() ? it.toString() : it.asText())
+                .collect(Collectors.joining(", ")));
   }
 
   private static void printPayload(Console console, JsonNode task) {

@@ -35,7 +35,7 @@ public final class RetryCommand implements Callable<Integer> {
   @Option(
       names = "--all",
       description =
-          "Retry all failed tasks that the mesh still keeps, except children whose parents have gone on from the failure.")
+          "Retry all failed tasks that the mesh still keeps, except children whose parents have gone on from the failure, and tasks that have passed their keys on.")
   private boolean all;
 
   @Option(names = "--kind", description = "With --all: only tasks of this kind.")
@@ -68,23 +68,32 @@ public final class RetryCommand implements Callable<Integer> {
               "mesh: left out %d of %d tasks, because their parents have gone on from the failure; retry such a task by its id"
                   .formatted(failed.size() - wanted.size(), failed.size()));
     }
+    int passed = 0;
     for (String id : wanted) {
-      complete &= retry(new TaskCalls(client.client()), id);
+      try {
+        complete &= retry(new TaskCalls(client.client()), id);
+      } catch (ClientException e) {
+        if (!e.code().equals(Optional.of("conflict"))) {
+          throw e;
+        } else if (all) {
+          passed++;
+        } else {
+          mesh.console().report("mesh: " + e.getMessage());
+          complete = false;
+        }
+      }
+    }
+    if (passed > 0) {
+      mesh.console()
+          .report(
+              "mesh: left out %d of %d tasks, because they have passed their keys on; submit such a task again under a new id"
+                  .formatted(passed, failed.size()));
     }
     return complete ? ExitCode.DONE : ExitCode.FAILED;
   }
 
   private boolean retry(TaskCalls tasks, String id) {
-    Reply<TaskView> task;
-    try {
-      task = tasks.retry(id);
-    } catch (ClientException e) {
-      if (!e.code().equals(Optional.of("conflict"))) {
-        throw e;
-      }
-      mesh.console().report("mesh: " + e.getMessage()); // the task has passed its key on
-      return false;
-    }
+    Reply<TaskView> task = tasks.retry(id);
     TaskStatus status = task.value().status();
     boolean open = !status.terminal();
     if (open || mesh.json()) {

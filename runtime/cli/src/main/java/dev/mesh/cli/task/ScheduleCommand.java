@@ -1,7 +1,5 @@
 package dev.mesh.cli.task;
 
-import dev.mesh.wire.Wire;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
@@ -13,6 +11,7 @@ import dev.mesh.cli.client.Table;
 import dev.mesh.client.RemoteSchedules;
 import dev.mesh.client.RemoteSchedules.Status;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -52,7 +51,9 @@ public final class ScheduleCommand implements Runnable {
         "Add a schedule, or replace the schedule with the same name. Prints the name and the time of the first run.",
         "Example: mesh schedule add \"0 3 * * *\" --zone Europe/Berlin -- ./backup.sh"
       })
-  void add(@Mixin ClientOptions mesh, @Mixin TurnOptions turns,
+  void add(
+      @Mixin ClientOptions mesh,
+      @Mixin TurnOptions turns,
       @Option(names = "--name", description = "Name of the schedule. Default: random.") String name,
       @Option(names = "--zone", description = "Time zone, like Europe/Berlin. Default: UTC.")
           String zone,
@@ -112,7 +113,9 @@ public final class ScheduleCommand implements Runnable {
       }
     }
     if (retries != null) {
-      task.put("retries", retries); }task.setAll(Wire.write(turns.toTurns()));
+      task.put("retries", retries);
+    }
+    task.setAll(Wire.write(turns.toTurns()));
     String id = name == null ? UUID.randomUUID().toString().substring(0, NAME_LENGTH) : name;
     RemoteSchedules.Request request =
         new RemoteSchedules.Request(

@@ -47,7 +47,7 @@ public final class SerialCommand implements Runnable {
     long more = blocked.count() - blocked.keys().size();
     return blocked.count() == 0
         ? "no key is blocked"
-        : table + (more > 0 ? "\nand %d more".formatted(more) : "");
+        : String.join("\n", table.lines()) + (more > 0 ? "\nand %d more".formatted(more) : "");
   }
 
   private static String textOf(KeyStatus key) {
@@ -104,7 +104,9 @@ public final class SerialCommand implements Runnable {
           .forEach(it -> table.row(it.tenant(), it.kind(), Long.toString(it.open())));
       mesh.print(
           found.json(),
-          found.value().tenants().isEmpty() ? "no tenant has open tasks" : table.toString());
+          found.value().tenants().isEmpty()
+              ? "no tenant has open tasks"
+              : String.join("\n", table.lines()));
     }
   }
 }

@@ -1,7 +1,5 @@
 package dev.mesh.cli.task;
 
-import dev.mesh.task.json.Answers;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
@@ -18,6 +16,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
+import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
@@ -45,7 +44,7 @@ public final class SubmitCommand implements Callable<Integer> {
   private static final Pattern AGREE = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
 
   @Mixin private ClientOptions mesh;
-@Mixin private TurnOptions turns;
+  @Mixin private TurnOptions turns;
 
   @Option(
       names = "--kind",
@@ -165,9 +164,12 @@ public final class SubmitCommand implements Callable<Integer> {
     }
     TaskCalls tasks = mesh.tasks();
     Reply<TaskView> answer = tasks.submit(task());
-    mesh.print(answer.json(), answer.value().id());Answers.Accepted accepted = Reply.of(answer.json(), Answers.Accepted.class).value();
-accepted.replaces().ifPresent(it -> mesh.console().report("mesh: the task replaces " + it));
-accepted.supersededBy().ifPresent(it -> mesh.console().report("mesh: the task is dropped in favour of " + it));
+    mesh.print(answer.json(), answer.value().id());
+    Answers.Accepted accepted = Reply.of(answer.json(), Answers.Accepted.class).value();
+    accepted.replaces().ifPresent(it -> mesh.console().report("mesh: the task replaces " + it));
+    accepted
+        .supersededBy()
+        .ifPresent(it -> mesh.console().report("mesh: the task is dropped in favour of " + it));
     if (answer.value().status() == TaskStatus.QUEUED) {
       warnIfUnhandled(tasks, answer.value().id());
     }

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Judges the fields of a submitted task that {@link NewTask} does not have. A misspelt field is
@@ -26,7 +27,8 @@ public final class ForeignFields {
   private static final Set<String> KNOWN = Wire.fields(NewTask.class);
 
   /**
-   * The fields that 0.3 took for a client's own. They still are if their values have another shape.
+   * The fields that are newer than 0.3. A released client may use such a name, or a similar one,
+   * for a field of its own, so another shape and a near miss get only the warning.
    */
   private static final Set<String> LATER = Wire.fields(Turns.class);
 
@@ -72,16 +74,28 @@ public final class ForeignFields {
       return Optional.empty();
     }
     task.remove(own);
-    String hint =
+    Stream<String> misshapen =
         own.stream()
-            .flatMap(
-                it -> (LATER.contains(it) ? Optional.of(it) : Spelling.nearest(it, LATER)).stream())
-            .findFirst()
-            .map(it -> ", unless you mean '%s', which is %s".formatted(it, shapeOf(it)))
-            .orElse("");
+            .filter(LATER::contains)
+            .map(
+                it ->
+                    "'%s' is not %s, so it is ignored; correct it, or put it into the payload"
+                        .formatted(it, shapeOf(it)));
+    List<String> unknown = own.stream().filter(it -> !LATER.contains(it)).toList();
     return Optional.of(
-        "a task has no field '%.200s', so it is ignored; leave it out, or put it into the payload%s"
-            .formatted(String.join("', '", own), hint));
+        Stream.concat(misshapen, warningOf(unknown).stream()).collect(Collectors.joining("; ")));
+  }
+
+  private static Optional<String> warningOf(List<String> unknown) {
+    String remedy =
+        unknown.stream()
+            .flatMap(it -> Spelling.nearest(it, LATER).stream())
+            .findFirst()
+            .map("did you mean '%s'?"::formatted)
+            .orElse("leave it out, or put it into the payload");
+    return Optional.of(String.join("', '", unknown))
+        .filter(any -> !unknown.isEmpty())
+        .map(it -> "a task has no field '%.200s', so it is ignored; %s".formatted(it, remedy));
   }
 
   /** Returns whether a task may be accepted without a field. */
@@ -98,7 +112,7 @@ public final class ForeignFields {
     return switch (field) {
       case "limits" ->
           value.isArray() && value.valueStream().allMatch(it -> it.has("key") && it.has("max"));
-      case "fairWeight" -> value.isNumber();
+      case "fairWeight" -> value.isIntegralNumber();
       default -> value.isTextual();
     };
   }
@@ -106,7 +120,7 @@ public final class ForeignFields {
   private static String shapeOf(String field) {
     return switch (field) {
       case "limits" -> "an array of objects with 'key' and 'max'";
-      case "fairWeight" -> "a number";
+      case "fairWeight" -> "a whole number";
       default -> "a string";
     };
   }

@@ -8,6 +8,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.Turns;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
@@ -81,9 +82,12 @@ public record NewTask(
     return write(task).without("id");
   }
 
-  /** Returns the id of a task that is written as JSON. */
+  /** Returns the id of a task that is written as JSON, with the task's key in front. */
   public static String idOf(JsonNode task) {
-    return task.path("id").asText();
+    String id = task.path("id").asText();
+    return task.path("serialKey").isTextual()
+        ? Turns.idWithKey(task.get("serialKey").asText(), id)
+        : id;
   }
 
   /**
@@ -94,19 +98,24 @@ public record NewTask(
    */
   public static Task parse(JsonNode json, Instant now) {
     ForeignFields.refuseRequests(json);
-    if (json.path("limit") instanceof ObjectNode limit) {
-      JsonFields.refuseUnknown("a limit", limit, Wire.fields(Task.Limit.class));
-      for (String field : List.of("key", "max")) {
-        if (!limit.hasNonNull(field)) {
-          throw new WireException("'limit' has no '%s'; add it".formatted(field));
-        }
-      }
-    }
+    checkLimit("'limit'", json.path("limit"));
+    json.path("limits").forEach(it -> checkLimit("an item of 'limits'", it));
     NewTask task = Wire.parse("a task", json, NewTask.class);
     if (!json.hasNonNull("kind")) {
       throw new WireException("'kind' is missing; name one, like \"echo\"");
     }
     return task.toTask(now);
+  }
+
+  private static void checkLimit(String what, JsonNode json) {
+    if (json instanceof ObjectNode limit) {
+      JsonFields.refuseUnknown("a limit", limit, Wire.fields(Task.Limit.class));
+      for (String field : List.of("key", "max")) {
+        if (!limit.hasNonNull(field)) {
+          throw new WireException("%s has no '%s'; add it".formatted(what, field));
+        }
+      }
+    }
   }
 
   private Task toTask(Instant now) {

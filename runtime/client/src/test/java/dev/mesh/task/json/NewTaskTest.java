@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class NewTaskTest {
@@ -99,18 +100,54 @@ class NewTaskTest {
   }
 
   @Test
+  void warnsOfAnotherShapeOrANearMissOfAFieldThatIsNewerThan03() throws IOException {
+    String correct = ", so it is ignored; correct it, or put it into the payload";
+    Map<String, String> warnings =
+        Map.of(
+            "'serialKey':42", "'serialKey' is not a string" + correct,
+            "'fairWeight':0.5", "'fairWeight' is not a whole number" + correct,
+            "'limits':[{'cpu':2}]",
+                "'limits' is not an array of objects with 'key' and 'max'" + correct,
+            "'serial_key':'a'",
+                "a task has no field 'serial_key', so it is ignored; did you mean 'serialKey'?",
+            "'key':'a','tenant':'b'",
+                "a task has no field 'key', 'tenant', so it is ignored; leave it out, or put it into the payload");
+    for (Map.Entry<String, String> it : warnings.entrySet()) {
+      ObjectNode task = json(it.getKey());
+      assertEquals(Optional.of(it.getValue()), ForeignFields.removeOwn(task));
+      assertEquals(json(""), task);
+    }
+  }
+
+  @Test
+  void findsTheIdThatAKeyedTaskWillHave() throws IOException {
+    for (String fields :
+        List.of("'id':'a'", "'id':'a','serialKey':'k'", "'id':'k~a','serialKey':'k'")) {
+      ObjectNode task = json(fields).put("kind", "echo");
+      assertEquals(NewTask.parse(task, Instant.EPOCH).id(), NewTask.idOf(task));
+    }
+  }
+
+  @Test
   void explainsAWrongForm() throws IOException {
     Map<String, String> messages =
         Map.of(
-            "'limit':{'key':'a'}", "'limit' has no 'max'; add it",
-            "'limit':{'key':'a','mx':1}", "a limit has no field 'mx'; did you mean 'max'?",
+            "'limit':{'key':'a'}",
+            "'limit' has no 'max'; add it",
+            "'limit':{'key':'a','mx':1}",
+            "a limit has no field 'mx'; did you mean 'max'?",
+            "'limits':[{'key':'a','max':1,'pre':'1s'}]",
+            "a limit has no field 'pre'; did you mean 'per'?",
             "'limit':3",
-                "'limit' must be an object like {\"key\":\"github\",\"max\":10,\"per\":\"1s\"}, not 3",
+            "'limit' must be an object like {\"key\":\"github\",\"max\":10,\"per\":\"1s\"}, not 3",
             "'agree':{'of':3}",
-                "'agree' must be an object like {\"of\":3,\"matching\":2}, not {\"of\":3}",
-            "'placement':'x'", "'placement' must be auction, hash or capability, not \"x\"",
-            "'after':'a'", "'after' must be an array of strings, not \"a\"",
-            "'priority':1.5", "'priority' must be a whole number, not 1.5");
+            "'agree' must be an object like {\"of\":3,\"matching\":2}, not {\"of\":3}",
+            "'placement':'x'",
+            "'placement' must be auction, hash or capability, not \"x\"",
+            "'after':'a'",
+            "'after' must be an array of strings, not \"a\"",
+            "'priority':1.5",
+            "'priority' must be a whole number, not 1.5");
     for (Map.Entry<String, String> it : messages.entrySet()) {
       assertEquals(it.getValue(), refusal(json(it.getKey())));
     }

@@ -44,14 +44,15 @@ final class ListCursor {
   }
 
   private static ListKey read(String cursor, TaskSearch search) {
-    Matcher byTime = BY_TIME.matcher(cursor);
-    if (byTime.matches() != search.isOrderedByTime()) {
-      throw new InvalidTaskException(
-          "'%.60s' is no cursor of a list in the order of %s; use the one that came with the previous page of the same list"
-              .formatted(cursor, search.isOrderedByTime() ? "time" : "ids"));
+    if (!search.isOrderedByTime()) {
+      return new ListKey(0, Task.checkId(cursor)); // an id whose key is a number looks like a time
     }
-    return search.isOrderedByTime()
-        ? new ListKey(Long.parseLong(byTime.group(1)), Task.checkId(byTime.group(2)))
-        : new ListKey(0, Task.checkId(cursor));
+    Matcher byTime = BY_TIME.matcher(cursor);
+    if (!byTime.matches()) {
+      throw new InvalidTaskException(
+          "'%.60s' is no cursor of a list in the order of time; use the one that came with the previous page of the same list"
+              .formatted(cursor));
+    }
+    return new ListKey(Long.parseLong(byTime.group(1)), Task.checkId(byTime.group(2)));
   }
 }

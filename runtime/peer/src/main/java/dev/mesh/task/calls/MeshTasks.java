@@ -1,18 +1,11 @@
 package dev.mesh.task.calls;
 
-import java.util.function.Supplier;
-import java.util.Set;
-import java.util.HashSet;
-import dev.mesh.task.InvalidTaskException;
-import dev.mesh.task.json.TransactionWarning;
-import dev.mesh.protocols.directory.Build;
-import dev.mesh.task.KeyStatus;
-
 import dev.mesh.lock.service.LockService;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
 import dev.mesh.protocols.tasks.Call;
@@ -20,6 +13,8 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskCounts;
@@ -34,6 +29,8 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.json.RefusedKeys;
+import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.Notification;
@@ -48,6 +45,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Implements {@link Tasks} with calls to the mesh's ledgers. A call about one task goes to the
@@ -141,32 +139,38 @@ public final class MeshTasks implements ActivityReads, Tasks {
   @Override
   public CompletionStage<List<Outcome>> enqueueAll(List<Task> tasks) {
     List<Outcome> outcomes = new ArrayList<>(tasks.size());
-    return enqueueFrom(0, tasks, outcomes, new HashSet<>()).thenApply(done -> outcomes);
+    return enqueueFrom(0, tasks, outcomes, new RefusedKeys()).thenApply(done -> outcomes);
   }
 
   /**
    * Submits the tasks in chunks. Each chunk waits until all tasks of the previous chunk are
    * accepted or refused. A task that has found no room keeps the later ones of its key out.
    */
-  private CompletionStage<Void> enqueueFrom(int first, List<Task> tasks, List<Outcome> outcomes, Set<String> fullKeys) {
+  private CompletionStage<Void> enqueueFrom(
+      int first, List<Task> tasks, List<Outcome> outcomes, RefusedKeys refused) {
     if (first >= tasks.size()) {
       return CompletableFuture.completedStage(null);
     }
     List<Task> chunk = tasks.subList(first, endOfChunk(first, tasks));
-    return Stages.each(chunk, task -> enqueueUnlessFull(task, fullKeys))
+    return Stages.each(chunk, task -> enqueueInOrder(task, refused))
         .thenCompose(
             done -> {
               outcomes.addAll(done);
               for (int i = 0; i < chunk.size(); i++) {
-if (done.get(i).refusal().filter(TasksException::isTemporary).isPresent()) { chunk.get(i).metadata().turns().key().ifPresent(fullKeys::add); }
-}
-return enqueueFrom(first + chunk.size(), tasks, outcomes, fullKeys); }); }
+                if (done.get(i).refusal().filter(TasksException::isTemporary).isPresent()) {
+                  refused.add(chunk.get(i));
+                }
+              }
+              return enqueueFrom(first + chunk.size(), tasks, outcomes, refused);
+            });
+  }
 
-private CompletionStage<Outcome> enqueueUnlessFull(Task task, Set<String> fullKeys) {
-if (task.metadata().turns().key().filter(fullKeys::contains).isEmpty()) { return enqueueOne(task); }
-String message = "task '%s' was not accepted, because an earlier task of its key was not; submit both again, in their order";
-return CompletableFuture.completedStage(Outcome.refused(new TasksException(Code.TOO_MUCH, message.formatted(task.id()))));
-}
+  private CompletionStage<Outcome> enqueueInOrder(Task task, RefusedKeys refused) {
+    return refused
+        .refusal(task)
+        .map(it -> CompletableFuture.completedStage(Outcome.refused(it)))
+        .orElseGet(() -> enqueueOne(task));
+  }
 
   private int endOfChunk(int first, List<Task> tasks) {
     int end = first;
@@ -217,7 +221,7 @@ return CompletableFuture.completedStage(Outcome.refused(new TasksException(Code.
 
   private Optional<TasksException> refusal(Task task) {
     TransactionWarning.check(task.kind());
-return ledgers.refusal().or(() -> settings.refusal(task, ledgers.level()));
+    return ledgers.refusal().or(() -> settings.refusal(task, ledgers.level()));
   }
 
   private CompletionStage<Answer> open(Task task, boolean untilEnd, Optional<Duration> limit) {
@@ -289,19 +293,29 @@ return ledgers.refusal().or(() -> settings.refusal(task, ledgers.level()));
   }
 
   @Override
-public CompletionStage<TaskView> skip(String id) { return needingKeys(() -> change(id, number -> new Call.Skip(number, id))); }
+  public CompletionStage<TaskView> skip(String id) {
+    return needingKeys(() -> change(id, number -> new Call.Skip(number, id)));
+  }
 
-@Override
-public CompletionStage<KeyStatus> key(String name) {
-int ledger = ledgers.ledgerOf(Task.checkKey(name));
-return needingKeys(() -> ledgers.call(ledger, number -> new Call.GetKey(number, name), Duration.ZERO).thenApply(TaskViews::key));
-}
+  @Override
+  public CompletionStage<KeyStatus> key(String name) {
+    int ledger = ledgers.ledgerOf(Task.checkKey(name));
+    return needingKeys(
+        () ->
+            ledgers
+                .call(ledger, number -> new Call.GetKey(number, name), Duration.ZERO)
+                .thenApply(TaskViews::key));
+  }
 
-private <T> CompletionStage<T> needingKeys(Supplier<CompletionStage<T>> call) {
-return ledgers.level() >= Build.LEVEL_2 ? call.get() : CompletableFuture.failedStage(new InvalidTaskException("peers of 0.3 know no keys; finish the upgrade first"));
-}
+  private <T> CompletionStage<T> needingKeys(Supplier<CompletionStage<T>> call) {
+    return ledgers.level() >= Build.LEVEL_2
+        ? call.get()
+        : CompletableFuture.failedStage(
+            new InvalidTaskException("peers of 0.3 know no keys; finish the upgrade first"));
+  }
 
-@Override public CompletionStage<TaskView> assign(String id, PeerId peer) {
+  @Override
+  public CompletionStage<TaskView> assign(String id, PeerId peer) {
     return change(id, number -> new Call.Assign(number, id, peer));
   }
 

@@ -1,13 +1,11 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.protocols.tasks.ledger.KeyView;
-import dev.mesh.task.KeyStatus;
-
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -18,6 +16,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
+import dev.mesh.task.KeyStatus;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
@@ -51,7 +50,8 @@ public final class TaskViews {
     Optional<String> error =
         end.filter(it -> it.status() == Status.FAILED)
             .map(it -> it.output().asUtf8())
-            .or(() -> whySuperseded(task)).or(() -> lastError(task));
+            .or(() -> whySuperseded(task))
+            .or(() -> lastError(task));
     return new TaskView(
         task.id(),
         task.content().readKind(),
@@ -157,16 +157,25 @@ public final class TaskViews {
   }
 
   private static Optional<String> whySuperseded(TaskRecord task) {
-return task.steps().find(StepNames.SUPERSEDED).map(it -> "task '%s' runs in its place".formatted(it.result().asUtf8()));
-}
+    return task.steps()
+        .find(StepNames.SUPERSEDED)
+        .map(it -> "task '%s' runs in its place".formatted(it.result().asUtf8()));
+  }
 
-/** Returns the key in an answer. */
-public static KeyStatus key(Answer answer) {
-KeyView key = ((Answer.FoundKey) answer).key();
-return new KeyStatus(key.key(), Optional.of(key.state()).filter(it -> !it.isEmpty()), key.head(), key.isBlocked(), key.waiting(), key.next(), time(key.expiresAt()));
-}
+  /** Returns the key in an answer. */
+  public static KeyStatus key(Answer answer) {
+    KeyView key = ((Answer.FoundKey) answer).key();
+    return new KeyStatus(
+        key.key(),
+        Optional.of(key.state()).filter(it -> !it.isEmpty()),
+        key.head(),
+        key.isBlocked(),
+        key.waiting(),
+        key.next(),
+        time(key.expiresAt()));
+  }
 
-private static Optional<String> lastError(TaskRecord task) {
+  private static Optional<String> lastError(TaskRecord task) {
     List<Note> notes = task.tries().notes();
     return task.tries().failures() == 0 || notes.isEmpty()
         ? Optional.empty()

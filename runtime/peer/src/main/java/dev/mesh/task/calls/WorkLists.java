@@ -1,17 +1,15 @@
 package dev.mesh.task.calls;
 
 import dev.mesh.protocols.directory.Build;
-import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.TenantUse;
-
-import dev.mesh.task.json.Answers;
-
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.ledger.TenantUse;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.json.Answers;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,7 +24,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Lists the task groups, claimed tasks, blocked keys and tenants of all ledgers. No list reads waiting tasks. */
+/**
+ * Lists the task groups, claimed tasks, blocked keys and tenants of all ledgers. No list reads
+ * waiting tasks.
+ */
 public final class WorkLists {
   /** The most groups in a page. */
   public static final int MAX_GROUPS = 1000;
@@ -142,25 +143,52 @@ public final class WorkLists {
         bySession, parts.stream().anyMatch(it -> it.isCut() || it.tasks().size() == MAX_HELD));
   }
 
-private CompletionStage<List<Answer.Backlogs>> backlogs() {
-return ledgers.level() < Build.LEVEL_2 ? CompletableFuture.completedStage(List.of())
- : ledgers.callAll(Call.GetBacklogs::new).thenApply(all -> all.stream().map(Answer.Backlogs.class::cast).toList());
-}
+  private CompletionStage<List<Answer.Backlogs>> backlogs() {
+    return ledgers.level() < Build.LEVEL_2
+        ? CompletableFuture.completedStage(List.of())
+        : ledgers
+            .callAll(Call.GetBacklogs::new)
+            .thenApply(all -> all.stream().map(Answer.Backlogs.class::cast).toList());
+  }
 
-/** Returns the first blocked keys, in alphabetical order. */
-public CompletionStage<Answers.BlockedKeys> blockedKeys() {
-return backlogs().thenApply(all -> new Answers.BlockedKeys(all.stream().mapToLong(Answer.Backlogs::blockedKeys).sum(),
- all.stream().flatMap(it -> it.blockers().stream()).map(id -> new Answers.BlockedKey(Serial.keyOf(id).orElseThrow(), id))
- .sorted(Comparator.comparing(Answers.BlockedKey::key)).limit(Answer.Backlogs.MAX).toList()));
-}
+  /** Returns the first blocked keys, in alphabetical order. */
+  public CompletionStage<Answers.BlockedKeys> blockedKeys() {
+    return backlogs()
+        .thenApply(
+            all ->
+                new Answers.BlockedKeys(
+                    all.stream().mapToLong(Answer.Backlogs::blockedKeys).sum(),
+                    all.stream()
+                        .flatMap(it -> it.blockers().stream())
+                        .map(id -> new Answers.BlockedKey(Serial.keyOf(id).orElseThrow(), id))
+                        .sorted(Comparator.comparing(Answers.BlockedKey::key))
+                        .limit(Answer.Backlogs.MAX)
+                        .toList()));
+  }
 
-/** Adds up the largest tenants of each ledger. */
-public CompletionStage<Answers.Tenants> tenants() {
-return backlogs().thenApply(all -> {
-Map<List<String>, TenantUse> sums = new HashMap<>();
-all.forEach(part -> part.tenants().forEach(it -> sums.merge(List.of(it.kind(), it.tenant()), it, (sum, more) -> sum.plus(more.tasks(), more.bytes()))));
-return new Answers.Tenants(sums.values().stream().sorted(Comparator.<TenantUse>comparingLong(it -> -it.tasks()).thenComparing(TenantUse::tenant))
- .limit(Answer.Backlogs.MAX).map(it -> new Answers.Tenant(it.tenant(), it.kind(), it.tasks(), it.bytes())).toList());
-});
-}
+  /** Adds up the largest tenants of each ledger. */
+  public CompletionStage<Answers.Tenants> tenants() {
+    return backlogs()
+        .thenApply(
+            all -> {
+              Map<List<String>, TenantUse> sums = new HashMap<>();
+              all.forEach(
+                  part ->
+                      part.tenants()
+                          .forEach(
+                              it ->
+                                  sums.merge(
+                                      List.of(it.kind(), it.tenant()),
+                                      it,
+                                      (sum, more) -> sum.plus(more.tasks(), more.bytes()))));
+              return new Answers.Tenants(
+                  sums.values().stream()
+                      .sorted(
+                          Comparator.<TenantUse>comparingLong(it -> -it.tasks())
+                              .thenComparing(TenantUse::tenant))
+                      .limit(Answer.Backlogs.MAX)
+                      .map(it -> new Answers.Tenant(it.tenant(), it.kind(), it.tasks(), it.bytes()))
+                      .toList());
+            });
+  }
 }

@@ -1,12 +1,5 @@
 package dev.mesh.task.service;
 
-import java.util.stream.Stream;
-import dev.mesh.task.Turns;
-import java.util.List;
-import dev.mesh.protocols.tasks.ledger.Tenant;
-import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.Queueing;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Backoff;
@@ -17,20 +10,26 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
+import dev.mesh.protocols.tasks.ledger.Queueing;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.ledger.Tenant;
 import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.Turns;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunInput;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Converts the tasks of applications to the form that the ledger keeps, and back. */
 public final class TaskContents {
@@ -49,31 +48,55 @@ public final class TaskContents {
             Way.valueOf(peer.placement().name()),
             peer.avoided());
     List<Limit> limits = limitsOf(task);
-int firstLimits = Math.max(0, limits.size() - 1);
-TaskSpec spec = new TaskSpec(
+    int firstLimits = Math.max(0, limits.size() - 1);
+    TaskSpec spec =
+        new TaskSpec(
             requirement.toBytes(),
             task.priority(),
             attempts(task),
             task.timing().notBefore().map(Instant::toEpochMilli).orElse(0L),
             task.timing().deadline().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE),
             new Predecessors(relations.after(), relations.anyEnd()),
-            limits.isEmpty() ? Optional.empty() : Optional.of(limits.get(firstLimits)), relations.group(), store(task.metadata()), queueing(task.metadata().turns(), limits.subList(0, firstLimits)));
+            limits.isEmpty() ? Optional.empty() : Optional.of(limits.get(firstLimits)),
+            relations.group(),
+            store(task.metadata()),
+            queueing(task.metadata().turns(), limits.subList(0, firstLimits)));
     return TaskContent.of(spec, task.payload(), TraceHeaders.traceOf(task));
   }
 
   private static List<Limit> limitsOf(Task task) {
-List<Task.Limit> further = task.metadata().turns().limits();
-return further.isEmpty() ? task.relations().limit().map(it -> List.of(limit(it))).orElse(List.of())
- : Stream.concat(task.relations().limit().stream(), further.stream()).map(TaskContents::limit).sorted(Queueing.LIMIT_ORDER).toList();
-}
+    List<Task.Limit> further = task.metadata().turns().limits();
+    return further.isEmpty()
+        ? task.relations().limit().map(it -> List.of(limit(it))).orElse(List.of())
+        : Stream.concat(task.relations().limit().stream(), further.stream())
+            .map(TaskContents::limit)
+            .sorted(Queueing.LIMIT_ORDER)
+            .toList();
+  }
 
-private static Queueing queueing(Turns turns, List<Limit> firstLimits) {
-Optional<Serial> serial = turns.key().map(key -> new Serial(key, turns.mode().map(it -> Serial.Mode.valueOf(it.name())).orElse(Serial.Mode.QUEUE),
- turns.keyTtl().map(Duration::toMillis).orElse(0L), turns.keyWait().map(Duration::toMillis).orElse(Serial.DEFAULT_WAIT_MILLIS), Optional.empty()));
-return new Queueing(serial, turns.tenant().map(it -> new Tenant(it, turns.weight().orElse(1))), firstLimits, Optional.empty());
-}
+  private static Queueing queueing(Turns turns, List<Limit> firstLimits) {
+    Optional<Serial> serial =
+        turns
+            .key()
+            .map(
+                key ->
+                    new Serial(
+                        key,
+                        turns
+                            .mode()
+                            .map(it -> Serial.Mode.valueOf(it.name()))
+                            .orElse(Serial.Mode.QUEUE),
+                        turns.keyTtl().map(Duration::toMillis).orElse(0L),
+                        turns.keyWait().map(Duration::toMillis).orElse(Serial.DEFAULT_WAIT_MILLIS),
+                        Optional.empty()));
+    return new Queueing(
+        serial,
+        turns.tenant().map(it -> new Tenant(it, turns.weight().orElse(1))),
+        firstLimits,
+        Optional.empty());
+  }
 
-/** Encodes the metadata without its trace, which has a place of its own; empty if that is all. */
+  /** Encodes the metadata without its trace, which has a place of its own; empty if that is all. */
   public static Bytes store(TaskMetadata metadata) {
     TaskMetadata fields = metadata.withoutTrace();
     return fields.equals(TaskMetadata.NONE)
@@ -92,8 +115,13 @@ return new Queueing(serial, turns.tenant().map(it -> new Tenant(it, turns.weight
   public static TaskMetadata metadataOf(TaskContent task) {
     Optional<Trace> trace = task.readTrace();
     TaskMetadata own = restore(task.readMetadata());
-// A child may have the tenant of its parent.
-return task.readQueueing().tenant().filter(any -> own.turns().tenant().isEmpty()).map(it -> own.with(own.turns().withTenant(it.name(), it.weight()))).orElse(own).withTrace(trace.map(Trace::traceparent), trace.flatMap(Trace::tracestate));
+    // A child may have the tenant of its parent.
+    return task.readQueueing()
+        .tenant()
+        .filter(any -> own.turns().tenant().isEmpty())
+        .map(it -> own.with(own.turns().withTenant(it.name(), it.weight())))
+        .orElse(own)
+        .withTrace(trace.map(Trace::traceparent), trace.flatMap(Trace::tracestate));
   }
 
   private static Attempts attempts(Task task) {

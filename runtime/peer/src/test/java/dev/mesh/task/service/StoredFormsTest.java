@@ -1,13 +1,12 @@
 package dev.mesh.task.service;
 
-import dev.mesh.protocols.tasks.ledger.Queueing;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Queueing;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.Trace;
@@ -97,6 +96,28 @@ class StoredFormsTest {
   }
 
   @Test
+  void theScheduleOfAKeyedTask() {
+    Task task =
+        Task.of("k")
+            .id("t")
+            .key("a")
+            .debounce()
+            .keyTtl(Duration.ofDays(1))
+            .keyWait(Duration.ofSeconds(2))
+            .tenant("b", 3)
+            .limits(Task.Limit.of("c", 4, Duration.ofSeconds(5)));
+
+    assertEquals(
+        json(
+"""
+{'serialKey':'a','serialMode':'debounce','serialTtl':'PT24H','serialWait':'PT2S',
+'fairTenant':'b','fairWeight':3,'limits':[{'key':'c','max':4,'per':'PT5S'}]}""")
+            .asUtf8(),
+        TaskContents.store(task.metadata()).asUtf8());
+    assertEquals(task, Job.decode(Job.of(task, Instant.EPOCH).encode()).task("t", Instant.EPOCH));
+  }
+
+  @Test
   void theLedgerCarriesMetadataOfALaterRelease() {
     TaskContent plain = TaskContents.of(Task.of("k"));
     TaskSpec it = plain.readSpec();
@@ -111,7 +132,8 @@ class StoredFormsTest {
             it.after(),
             it.limit(),
             it.group(),
-            later, Queueing.NONE);
+            later,
+            Queueing.NONE);
     TaskContent task =
         TaskContent.of(spec, Bytes.EMPTY, Optional.of(new Trace(PARENT, Optional.empty(), 1)));
     TaskSpec.checkReadable(task.spec());

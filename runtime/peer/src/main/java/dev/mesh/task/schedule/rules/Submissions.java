@@ -1,8 +1,7 @@
 package dev.mesh.task.schedule.rules;
 
-import dev.mesh.protocols.tasks.ledger.Serial;
-
 import dev.mesh.protocols.Backoff;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -58,7 +57,12 @@ public final class Submissions {
     Entry.Pending oldest = entry.pending().get(0);
     String own = oldest.run().taskId(entry.name());
     Optional<String> unlessOpen =
-        entry.lastTask().filter(last -> oldest.definition().skipsOverlap() && !(Serial.MARK + last).endsWith(Serial.MARK + own));
+        entry
+            .lastTask()
+            .filter(
+                last ->
+                    oldest.definition().skipsOverlap()
+                        && !(Serial.MARK + last).endsWith(Serial.MARK + own));
     Attempt attempt = new Attempt(entry.name(), oldest.run(), oldest.definition(), unlessOpen);
     underWay.put(entry.name(), attempt);
     bytesUnderWay += attempt.definition().size();

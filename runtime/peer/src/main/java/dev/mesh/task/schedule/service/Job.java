@@ -58,9 +58,11 @@ public record Job(
     return JsonValues.write(this);
   }
 
-  Optional<String> key() { return TaskContents.restore(Bytes.utf8(metadata.orElse(""))).turns().key(); }
+  Optional<String> key() {
+    return TaskContents.restore(Bytes.utf8(metadata.orElse(""))).turns().key();
+  }
 
-/** Returns the task for one run of the schedule. */
+  /** Returns the task for one run of the schedule. */
   public Task task(String id, Instant start) {
     return new Task(
         id,

@@ -4,6 +4,9 @@ import dev.mesh.clock.MeshClock;
 import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Stages;
+import dev.mesh.persistence.machine.directory.FeatureGate;
+import dev.mesh.protocols.directory.Build;
+import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.schedule.rules.Definition;
@@ -71,11 +74,29 @@ public final class ScheduleClient implements Extension {
 
   public CompletionStage<Overview> put(String name, Definition definition, int payloadBytes) {
     Optional<TasksException> refusal =
-        connection.flatMap(it -> sizeRefusal(it.peer(), name, definition, payloadBytes));
+        connection.flatMap(
+            it ->
+                sizeRefusal(it.peer(), name, definition, payloadBytes)
+                    .or(() -> levelRefusal(it.peer(), name, definition)));
     return refusal.isPresent()
         ? CompletableFuture.failedStage(refusal.get())
         : find(name, Access.WRITE, to -> new Call.Put(name, definition, to))
             .thenApply(Optional::orElseThrow);
+  }
+
+  /** A peer without a majority may not know the level, and refuses the write anyway. */
+  private Optional<TasksException> levelRefusal(
+      Environment peer, String name, Definition definition) {
+    if (FeatureGate.get(system).level() >= Build.LEVEL_2 || peer.readOnly().get().isPresent()) {
+      return Optional.empty();
+    }
+    return Job.decode(definition.job())
+        .metadata()
+        .map(
+            it ->
+                new InvalidTaskException(
+                    "the task of schedule '%s' has %s, which peers of 0.3 cannot store; finish the upgrade first"
+                        .formatted(name, it)));
   }
 
   private static Optional<TasksException> sizeRefusal(
@@ -147,7 +168,8 @@ public final class ScheduleClient implements Extension {
 
   private CompletionStage<String> awaitRun(
       String name, Run begun, Optional<Overview> found, int looks) {
-    String task = begun.taskId(name);
+    String task =
+        begun.withKey(found.flatMap(it -> Job.decode(it.definition().job()).key())).taskId(name);
     Optional<Run> run =
         found.stream().flatMap(it -> it.runs().stream()).filter(begun::matches).findFirst();
     if (run.isPresent() && run.get().outcome() != Run.Outcome.PENDING) {

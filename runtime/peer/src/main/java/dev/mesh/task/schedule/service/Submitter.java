@@ -33,7 +33,12 @@ final class Submitter {
                         .enqueue(taskOf(attempt, now))
                         .thenApply(it -> run.with(Outcome.SUBMITTED)))
         .exceptionally(failure -> after(Failures.unwrap(failure), run))
-        .thenApply(it -> it.outcome() == Outcome.SUBMITTED ? it.withKey(Job.decode(attempt.definition().job()).key()) : it).thenApply(outcome -> new Result(attempt.name(), outcome));
+        .thenApply(
+            it ->
+                it.outcome() == Outcome.SUBMITTED
+                    ? it.withKey(Job.decode(attempt.definition().job()).key())
+                    : it)
+        .thenApply(outcome -> new Result(attempt.name(), outcome));
   }
 
   private static Task taskOf(Attempt attempt, Instant now) {

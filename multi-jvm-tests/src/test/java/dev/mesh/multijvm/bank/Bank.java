@@ -1,0 +1,92 @@
+package dev.mesh.multijvm.bank;
+
+import dev.mesh.task.TasksException;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.TypedTask;
+import dev.mesh.workflow.Workflows;
+import java.time.Duration;
+
+/**
+ * Moves money in two ways. A transfer has no key, and calls one account after the other. A payment
+ * holds its own account while it calls the other one, so opposite payments wait for each other.
+ *
+ * @param name the beginning of this bank's kinds. All banks share the accounts
+ */
+public record Bank(String name) {
+  /** The bank that the peers and the worker handle. */
+  public static final Bank SHARED = new Bank("shared");
+
+  /** The bank that only the worker handles. The peers may leave it nothing of the other one. */
+  public static final Bank OUTSIDE = new Bank("outside");
+
+  private static final Duration KEY_WAIT = Duration.ofMillis(500);
+
+  /** An amount on its way between two accounts. */
+  public record Move(int number, String from, String to, int amount) {}
+
+  /** How a move has ended. */
+  public enum Outcome {
+    DONE,
+    NOT_COVERED,
+    BUSY
+  }
+
+  public TypedTask<Outcome> transfer(Move move) {
+    return kind("transfer").task(move);
+  }
+
+  public TypedTask<Outcome> payment(Move move) {
+    return kind("pay").task(move).key(move.from());
+  }
+
+  private Kind<Move, Outcome> kind(String action) {
+    return Kind.of(name + "-" + action, Move.class, Outcome.class).retries(10);
+  }
+
+  void handleAt(Workflows workflows) {
+    workflows.handle(kind("withdraw"), Bank::withdraw);
+    workflows.handle(kind("deposit"), Bank::deposit);
+    workflows.handle(kind("transfer"), this::runTransfer);
+    workflows.handle(kind("pay"), this::pay);
+  }
+
+  private static Account accountOf(Steps steps) {
+    return steps.keyState(Account.class).orElse(Account.NEW);
+  }
+
+  private static Outcome withdraw(Move move, Steps steps) {
+    Account account = accountOf(steps);
+    if (account.balance() < move.amount()) {
+      return Outcome.NOT_COVERED;
+    }
+    steps.setKeyState(account.book(-move.amount()));
+    return Outcome.DONE;
+  }
+
+  private static Outcome deposit(Move move, Steps steps) {
+    steps.setKeyState(accountOf(steps).book(move.amount()));
+    return Outcome.DONE;
+  }
+
+  private Outcome runTransfer(Move move, Steps steps) throws Exception {
+    Outcome withdrawal = steps.run(kind("withdraw").task(move).key(move.from()));
+    return withdrawal == Outcome.DONE
+        ? steps.run(kind("deposit").task(move).key(move.to()))
+        : withdrawal;
+  }
+
+  private Outcome pay(Move move, Steps steps) throws Exception {
+    Account account = accountOf(steps).withPayment(move.number());
+    steps.setKeyState(account);
+    if (account.balance() < move.amount()) {
+      return Outcome.NOT_COVERED;
+    }
+    try {
+      steps.run(kind("deposit").task(move).key(move.to()).with(it -> it.keyWait(KEY_WAIT)));
+    } catch (TasksException neverRun) {
+      return Outcome.BUSY;
+    }
+    return withdraw(move, steps);
+  }
+}

@@ -1,0 +1,251 @@
+package dev.mesh.remote;
+
+import static dev.mesh.cli.node.TestNode.assertHas;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.cli.node.TestNode;
+import dev.mesh.client.operator.Alert;
+import dev.mesh.client.operator.Alerts;
+import dev.mesh.mcp.TestAgent;
+import dev.mesh.protocols.tasks.state.StandIns;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskPage;
+import dev.mesh.task.TaskSearch;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.wire.Wire;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Workflows;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Uses keys and tenants through HTTP, MCP, schedules and the command line. */
+abstract class KeyCases extends RemoteFixture {
+
+  private static Workflows workflows() {
+    return node.mesh().workflows();
+  }
+
+  private static List<Alert> alerts(String type) {
+    return Wire.read(mesh.client().get("/v1/status"), Alerts.class).listed().stream()
+        .filter(it -> it.type().equals(type))
+        .toList();
+  }
+
+  private static List<String> rowsOf(String command) {
+    return node.run(0, command).lines().map(it -> it.strip().replaceAll(" +", " ")).toList();
+  }
+
+  /** Handles a kind that appends its payload to the state of its key. */
+  private static Kind<String, String> appending(String name, AtomicBoolean isBroken) {
+    Kind<String, String> kind = Kind.of(name, String.class, String.class).retries(0);
+    workflows()
+        .handle(
+            kind,
+            (text, steps) -> {
+              if (text.equals("!") && isBroken.get()) {
+                throw new IllegalStateException("the printer is jammed");
+              }
+              String all = steps.keyState(String.class).orElse("") + text;
+              steps.setKeyState(all);
+              return all;
+            });
+    return kind;
+  }
+
+  @Test
+  void aBatchKeepsTheOrderOfAKey() {
+    Kind<String, String> kind = appending("appended", new AtomicBoolean());
+    List<String> parts = IntStream.range(0, 30).mapToObj(i -> i + ",").toList();
+    List<Task> tasks = parts.stream().map(it -> kind.task(it).key("batch").untyped()).toList();
+
+    assertEquals(Map.of(), mesh.submitAll(tasks));
+
+    mesh.result(tasks.get(29).id(), LONG);
+    assertEquals(Optional.of(String.join("", parts)), mesh.key("batch").stateAs(String.class));
+  }
+
+  @Test
+  void theAnswersOfABatchNameReplacedAndDroppedTasks() {
+    Task task = Task.of("nobody").key("rivals");
+    mesh.submit(task.id("a").debounce());
+    List<JsonNode> answers =
+        mesh.client()
+            .postLines(
+                "/v1/tasks",
+                Stream.of(
+                        task.id("b").debounce(), task.id("c").singleton(), task.id("d").singleton())
+                    .map(NewTask::write)
+                    .toList());
+
+    assertEquals(
+        Stream.of(
+                "id: rivals~b, status: queued, replaces: rivals~a",
+                "id: rivals~c, status: queued",
+                "id: rivals~d, status: cancelled, supersededBy: rivals~c")
+            .map(TestNode::json)
+            .toList(),
+        answers);
+    assertHas("supersededBy rivals~b", node.run(0, "task rivals~a"));
+    assertHas("head:    rivals~b\nwaiting: 1\n         rivals~c", node.run(0, "serial rivals"));
+  }
+
+  @Test
+  void theCommandSaysWhichTaskHasGivenWay() {
+    String submit = "submit --kind=nobody --serial-key=typed --serial-mode=";
+    assertHas("typed~a", node.run(0, submit + "debounce --id=a"));
+    assertHas("the task replaces typed~a", node.run(0, submit + "debounce --id=b"));
+    node.run(0, submit + "singleton --id=c");
+    assertHas("dropped in favour of typed~c", node.run(0, submit + "singleton --id=d"));
+    assertHas("task 'typed~c' runs in its place", node.run(1, submit + "singleton --wait=30s"));
+    assertHas("debounce", node.run(2, submit + "other"));
+    assertHas("need a key", node.run(2, "submit --kind=echo --serial-mode=debounce"));
+  }
+
+  @Test
+  void commandsWaitForTasksWhoseIdsHaveGainedAKey(@TempDir Path folder) throws IOException {
+    String line = "{\"kind\":\"sleep\",\"payload\":\"1ms\",\"serialKey\":\"filed\"%s}\n";
+    Path file =
+        Files.writeString(
+            folder.resolve("tasks"), line.formatted("") + line.formatted(",\"id\":\"b\""));
+
+    assertHas("\"id\":\"filed~b\"", node.run(0, "run --json --keep-order", file.toString()));
+    assertHas(
+        "id        filed~c",
+        node.run(0, "submit --kind=echo --serial-key=filed --id=c --wait=30s"));
+  }
+
+  @Test
+  void aListGoesOnAfterAnIdWhoseKeyIsANumber() {
+    Stream.of("a", "b").forEach(id -> mesh.run(Task.of("echo").key("42").id(id), LONG));
+
+    for (TaskSearch search :
+        List.of(
+            TaskSearch.all().idPrefix("42~").limit(1),
+            TaskSearch.all().kind("echo").newestFirst().limit(1))) {
+      TaskPage first = mesh.search(search);
+      TaskPage second = mesh.search(search.after(first.next().orElseThrow()));
+      assertNotEquals(first.tasks().get(0).view().id(), second.tasks().get(0).view().id());
+    }
+  }
+
+  @Test
+  void aBlockedKeyIsAnAlertWithTheWaysOut() {
+    AtomicBoolean isBroken = new AtomicBoolean(true);
+    Kind<String, String> kind = appending("printing", isBroken);
+    for (String key : List.of("skipped", "retried")) {
+      Stream.of("a", "!", "b")
+          .forEach(it -> workflows().start(kind.task(it).key(key).id(it.replace("!", "bad"))));
+    }
+
+    until(() -> alerts(Alert.BLOCKED_KEY).size() == 2);
+    assertHas("mesh skip 'skipped~bad'", alerts(Alert.BLOCKED_KEY));
+    assertEquals(
+        List.of("key failed head", "retried retried~bad", "skipped skipped~bad"), rowsOf("serial"));
+    assertHas(
+        "mesh_alert{subject=\"retried\",type=\"blocked-key\"} 1.0",
+        new String(mesh.client().read("/metrics").body(), UTF_8));
+    assertHas("retried~bad (failed: retry it, or skip it)", node.run(0, "serial retried"));
+    assertHas("blocks no key", node.run(1, "skip skipped~b"));
+
+    assertEquals("skipped skipped~bad", node.run(0, "skip skipped~bad"));
+    isBroken.set(false);
+    assertHas("skipped~bad", node.run(1, "retry skipped~bad"));
+    assertHas(
+        "left out 1 of 2 tasks, because they have passed their keys on",
+        node.run(0, "retry --all --kind=printing"));
+    assertEquals("ab", workflows().task(kind, "skipped~b").result());
+    assertEquals("a!b", workflows().task(kind, "retried~b").result());
+    assertEquals("no key is blocked", node.run(0, "serial"));
+  }
+
+  @Test
+  void aFailedChildWithAKeyIsRetriedByItsStandIn() {
+    AtomicBoolean isBroken = new AtomicBoolean(true);
+    Kind<String, String> child = appending("called", isBroken);
+    Kind<String, String> parent = Kind.of("calling", String.class, String.class).retries(0);
+    workflows().handle(parent, (text, steps) -> steps.run(child.task(text).key("callee")));
+    workflows().start(parent.task("!").id("caller"));
+    assertEquals(TaskStatus.FAILED, mesh.await("caller", LONG).status());
+
+    until(() -> alerts(Alert.FAILURES).stream().anyMatch(it -> it.subject().equals("calling")));
+    Map<String, String> remedies =
+        alerts(Alert.FAILURES).stream().collect(Collectors.toMap(Alert::subject, Alert::remedy));
+    assertHas("'mesh retry ID' names the way", remedies.get("called"));
+    assertFalse(remedies.containsKey(StandIns.KIND));
+
+    isBroken.set(false);
+    String failed = mesh.search(TaskSearch.all().idPrefix("callee~")).tasks().get(0).view().id();
+    assertHas("retry 'caller:called', which starts it again", node.run(1, "retry", failed));
+    node.run(0, "retry caller caller:called");
+    assertEquals("!", workflows().task(parent, "caller").result());
+  }
+
+  @Test
+  void aScheduleGivesItsRunsAKey() {
+    node.run(
+        0, "schedule add @yearly --name=keyed --kind=nobody --serial-key=nightly --overlap=skip");
+    String id = mesh.schedules().runNow("keyed");
+
+    assertTrue(id.startsWith("nightly~keyed:"), id);
+    assertEquals(Optional.of(id), mesh.key("nightly").head());
+    assertHas(id, node.run(0, "schedule show keyed"));
+    assertHas("skips overlapping runs", node.run(1, "schedule run keyed"));
+    mesh.cancel(id);
+    String next = mesh.schedules().runNow("keyed");
+    assertEquals(Optional.of(next), mesh.key("nightly").head());
+    mesh.schedules().remove("keyed");
+  }
+
+  @Test
+  void listsTheTenants() {
+    Stream.of("large", "large", "small")
+        .forEach(it -> node.run(0, "submit --kind=rented --tenant=" + it));
+
+    assertEquals(
+        List.of("large rented 2", "small rented 1"),
+        rowsOf("tenants").stream().filter(it -> it.contains("rented")).toList());
+  }
+
+  @Test
+  void anAgentWaitsForAKeyedTask() {
+    TestAgent agent = new TestAgent(mesh.client(), "agent=keys");
+    JsonNode task =
+        agent.call("task_submit", "id: a, kind: echo, payload: hi, serialKey: chat, wait: 20s");
+
+    assertEquals("chat~a", task.path("id").asText());
+    assertEquals("hi", task.path("result").asText());
+  }
+
+  @Test
+  void everyDoorAcceptsAClientsOwnFieldWithANewName() {
+    String task = "kind: echo, limits { cpu: 2 }, serialKeys: [a], id: own-";
+    assertHas(
+        "'limits' is not an array",
+        mesh.client().post("/v1/tasks", TestNode.json(task + 1)).get("warning"));
+    assertHas(
+        "did you mean 'serialKey'?",
+        mesh.client()
+            .postLines("/v1/tasks", List.of(TestNode.json(task + 2)))
+            .get(0)
+            .get("warning"));
+    JsonNode answer = new TestAgent(mesh.client(), "agent=keys").call("task_submit", task + 3);
+    assertEquals("own-3", answer.path("id").asText());
+    assertHas("'limits'", answer.get("warnings"));
+  }
+}
