@@ -154,7 +154,7 @@ abstract class KeyCases extends RemoteFixture {
     }
 
     until(() -> alerts(Alert.BLOCKED_KEY).size() == 2);
-    assertHas("mesh skip 'skipped~bad'", alerts(Alert.BLOCKED_KEY));
+    assertHas("mesh skip --mesh %s 'skipped~bad'".formatted(url()), node.run(0, "status"));
     assertEquals(
         List.of("key failed head", "retried retried~bad", "skipped skipped~bad"), rowsOf("serial"));
     assertHas(

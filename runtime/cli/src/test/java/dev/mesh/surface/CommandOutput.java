@@ -83,7 +83,7 @@ final class CommandOutput {
   private void keysAndTenants() {
     print(
         "submit",
-        "--kind=sleep --id=a --serial-key=c --retries=0 --timeout=1ms --payload={\"millis\":60000} --wait=60s"
+        "--kind=sleep --id=a --serial-key=c --retries=0 --timeout=100ms --payload=60s --wait=60s"
             + peer);
     print("submit", "--kind=nobody --id=b --serial-key=c --serial-mode=debounce --tenant=c" + peer);
     print("submit", "--kind=nobody --id=c --serial-key=c --serial-mode=debounce --tenant=c" + peer);

@@ -25,6 +25,12 @@ public record TaskMetadata(
     tracestate = tracestate.filter(it -> !it.isEmpty());
   }
 
+  /** Creates the fields of a task without a key, a tenant or further limits. */
+  @API(status = API.Status.INTERNAL)
+  public TaskMetadata(Optional<String> traceparent, Optional<String> tracestate) {
+    this(traceparent, tracestate, Turns.NONE);
+  }
+
   /** Returns the same fields with another trace. */
   public TaskMetadata withTrace(Optional<String> parent, Optional<String> state) {
     return new TaskMetadata(parent, state, turns);

@@ -35,15 +35,21 @@ public interface Workflows extends AutoCloseable {
   <R> TaskHandle<R> task(Kind<?, R> kind, String id);
 
   /** Returns the state, the head and the queue of a key, without waiting for the key's tasks. */
-  KeyStatus key(String name);
+  default KeyStatus key(String name) {
+    throw unsupported("key");
+  }
 
-  CompletionStage<KeyStatus> keyAsync(String name);
+  default CompletionStage<KeyStatus> keyAsync(String name) {
+    throw unsupported("keyAsync");
+  }
 
   /**
    * Opens the outbox in a database, and begins to submit its rows. Creates its table if that is
    * missing. Close the outbox before these workflows.
    */
-  TaskOutbox outbox(DataSource database) throws SQLException;
+  default TaskOutbox outbox(DataSource database) throws SQLException {
+    throw unsupported("outbox");
+  }
 
   /**
    * Lets the running handlers finish, and stops what runs them: the peer of {@code Mesh.start}, or
@@ -51,4 +57,9 @@ public interface Workflows extends AutoCloseable {
    */
   @Override
   void close();
+
+  private UnsupportedOperationException unsupported(String method) {
+    return new UnsupportedOperationException(
+        getClass().getName() + " does not implement " + method);
+  }
 }

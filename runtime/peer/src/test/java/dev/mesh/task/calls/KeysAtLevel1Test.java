@@ -41,8 +41,7 @@ class KeysAtLevel1Test {
       tasks.handle(
           "parent",
           it -> {
-            it.startDetached("child", plain.key("k"));
-            return CompletableFuture.completedStage(new byte[0]);
+            return CompletableFuture.completedStage(it.start("child", plain.key("k")).get());
           });
       assertRefused(tasks.submit(Task.of("parent")));
     }
