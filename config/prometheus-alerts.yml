@@ -16,6 +16,12 @@ groups:
         annotations:
           summary: "Nobody handles the waiting tasks of kind {{ $labels.subject }}."
           description: "Start a peer or a worker with a handler for the kind, or cancel the tasks on the live page."
+      - alert: MeshKeyBlocked
+        expr: max by (job, subject) (mesh_alert{type="blocked-key"})
+        labels: { severity: warning }
+        annotations:
+          summary: "The key {{ $labels.subject }} is blocked by a failed task."
+          description: "`mesh status` names the task. Retry it, or skip it."
       - alert: MeshBacklog
         expr: max by (job, subject) (mesh_alert{type="backlog"})
         for: 5m
@@ -23,12 +29,6 @@ groups:
         annotations:
           summary: "The backlog of kind {{ $labels.subject }} grows or stands still."
           description: "Add workers. `mesh status` has the command that says why the tasks wait."
-      - alert: MeshKeyBlocked
-        expr: max by (job, subject) (mesh_alert{type="blocked-key"})
-        labels: { severity: warning }
-        annotations:
-          summary: "The key {{ $labels.subject }} is blocked by a failed task."
-          description: "`mesh status` names the task. Retry it, or skip it."
       - alert: MeshScheduleLate
         expr: max by (job, subject) (mesh_alert{type="late-schedule"})
         for: 1m

@@ -34,7 +34,7 @@ class KeysAtLevel1Test {
         assertRefused(app.mesh().schedules().put(Schedule.of("s", "@daily", task)));
       }
       assertRefused(tasks.enqueue(plain.id("k~a")));
-      assertRefused(tasks.enqueue(plain.after(List.of("k~a"))));
+      assertRefused(tasks.enqueue(plain.after("k~a")));
       assertRefused(tasks.key("k"));
       assertRefused(tasks.skip("k~a"));
 
