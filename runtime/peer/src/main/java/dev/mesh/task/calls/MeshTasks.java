@@ -29,6 +29,7 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.json.RefusedKeys;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.task.service.Handlers;
@@ -140,7 +141,7 @@ public final class MeshTasks implements ActivityReads, Tasks {
   @Override
   public CompletionStage<List<Outcome>> enqueueAll(List<Task> tasks) {
     List<Outcome> outcomes = new ArrayList<>(tasks.size());
-    return enqueueFrom(0, tasks, outcomes, new HashSet<>()).thenApply(done -> outcomes);
+    return enqueueFrom(0, tasks, outcomes, new RefusedKeys()).thenApply(done -> outcomes);
   }
 
   /**
@@ -148,32 +149,29 @@ public final class MeshTasks implements ActivityReads, Tasks {
    * accepted or refused. A task that has found no room keeps the later ones of its key out.
    */
   private CompletionStage<Void> enqueueFrom(
-      int first, List<Task> tasks, List<Outcome> outcomes, Set<String> fullKeys) {
+      int first, List<Task> tasks, List<Outcome> outcomes, RefusedKeys refused) {
     if (first >= tasks.size()) {
       return CompletableFuture.completedStage(null);
     }
     List<Task> chunk = tasks.subList(first, endOfChunk(first, tasks));
-    return Stages.each(chunk, task -> enqueueUnlessFull(task, fullKeys))
+    return Stages.each(chunk, task -> enqueueInOrder(task, refused))
         .thenCompose(
             done -> {
               outcomes.addAll(done);
               for (int i = 0; i < chunk.size(); i++) {
                 if (done.get(i).refusal().filter(TasksException::isTemporary).isPresent()) {
-                  chunk.get(i).metadata().turns().key().ifPresent(fullKeys::add);
+                  refused.add(chunk.get(i));
                 }
               }
-              return enqueueFrom(first + chunk.size(), tasks, outcomes, fullKeys);
+              return enqueueFrom(first + chunk.size(), tasks, outcomes, refused);
             });
   }
 
-  private CompletionStage<Outcome> enqueueUnlessFull(Task task, Set<String> fullKeys) {
-    if (task.metadata().turns().key().filter(fullKeys::contains).isEmpty()) {
-      return enqueueOne(task);
-    }
-    String message =
-        "task '%s' was not accepted, because an earlier task of its key was not; submit both again, in their order";
-    return CompletableFuture.completedStage(
-        Outcome.refused(new TasksException(Code.TOO_MUCH, message.formatted(task.id()))));
+  private CompletionStage<Outcome> enqueueInOrder(Task task, RefusedKeys refused) {
+    return refused
+        .refusal(task)
+        .map(it -> CompletableFuture.completedStage(Outcome.refused(it)))
+        .orElseGet(() -> enqueueOne(task));
   }
 
   private int endOfChunk(int first, List<Task> tasks) {

@@ -96,6 +96,28 @@ class StoredFormsTest {
   }
 
   @Test
+  void theScheduleOfAKeyedTask() {
+    Task task =
+        Task.of("k")
+            .id("t")
+            .key("a")
+            .debounce()
+            .keyTtl(Duration.ofDays(1))
+            .keyWait(Duration.ofSeconds(2))
+            .tenant("b", 3)
+            .limits(Task.Limit.of("c", 4, Duration.ofSeconds(5)));
+
+    assertEquals(
+        json(
+"""
+{'serialKey':'a','serialMode':'debounce','serialTtl':'PT24H','serialWait':'PT2S',
+'fairTenant':'b','fairWeight':3,'limits':[{'key':'c','max':4,'per':'PT5S'}]}""")
+            .asUtf8(),
+        TaskContents.store(task.metadata()).asUtf8());
+    assertEquals(task, Job.decode(Job.of(task, Instant.EPOCH).encode()).task("t", Instant.EPOCH));
+  }
+
+  @Test
   void theLedgerCarriesMetadataOfALaterRelease() {
     TaskContent plain = TaskContents.of(Task.of("k"));
     TaskSpec it = plain.readSpec();
