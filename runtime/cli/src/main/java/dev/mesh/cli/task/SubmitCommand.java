@@ -16,6 +16,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
+import dev.mesh.task.Turns;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.wire.JsonFields;
@@ -191,7 +192,7 @@ public final class SubmitCommand implements Callable<Integer> {
   private ObjectNode task() {
     return Wire.write(
         new NewTask(
-            Optional.of(id == null ? UUID.randomUUID().toString() : id),
+            Optional.of(idWithKey()),
             kind,
             payload == null ? Bytes.EMPTY : content(),
             capabilities,
@@ -210,6 +211,12 @@ public final class SubmitCommand implements Callable<Integer> {
             Optional.ofNullable(agree).map(SubmitCommand::agreement),
             Optional.ofNullable(notify).map(it -> JsonFields.url("notify", it)),
             TaskMetadata.NONE.with(turns.toTurns())));
+  }
+
+  /** A peer of 0.3 refuses such an id, and so does not run a keyed task out of its order. */
+  private String idWithKey() {
+    String own = id == null ? UUID.randomUUID().toString() : id;
+    return turns.toTurns().key().map(it -> Turns.idWithKey(it, own)).orElse(own);
   }
 
   private static Task.Backoff backoff(String text) {

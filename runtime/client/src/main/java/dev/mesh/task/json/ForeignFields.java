@@ -89,13 +89,23 @@ public final class ForeignFields {
   private static Optional<String> warningOf(List<String> unknown) {
     String remedy =
         unknown.stream()
-            .flatMap(it -> Spelling.nearest(it, LATER).stream())
+            .flatMap(it -> laterFieldLike(it).stream())
             .findFirst()
             .map("did you mean '%s'?"::formatted)
             .orElse("leave it out, or put it into the payload");
     return Optional.of(String.join("', '", unknown))
         .filter(any -> !unknown.isEmpty())
         .map(it -> "a task has no field '%.200s', so it is ignored; %s".formatted(it, remedy));
+  }
+
+  /** Returns the later field that a name resembles or ends: {@code key} ends {@code serialKey}. */
+  private static Optional<String> laterFieldLike(String name) {
+    return Spelling.nearest(name, LATER)
+        .or(
+            () ->
+                LATER.stream()
+                    .filter(it -> it.replaceFirst("^(serial|fair)", "").equalsIgnoreCase(name))
+                    .findAny());
   }
 
   /** Returns whether a task may be accepted without a field. */

@@ -111,7 +111,7 @@ class NewTaskTest {
             "'serial_key':'a'",
                 "a task has no field 'serial_key', so it is ignored; did you mean 'serialKey'?",
             "'key':'a','tenant':'b'",
-                "a task has no field 'key', 'tenant', so it is ignored; leave it out, or put it into the payload");
+                "a task has no field 'key', 'tenant', so it is ignored; did you mean 'serialKey'?");
     for (Map.Entry<String, String> it : warnings.entrySet()) {
       ObjectNode task = json(it.getKey());
       assertEquals(Optional.of(it.getValue()), ForeignFields.removeOwn(task));
