@@ -29,12 +29,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Uses sessions, elections and decisions at three peers in one JVM, while peers are killed and cut
  * off.
  */
+@Tag("lane2")
 @MeshTest(
     mode = MeshTest.Mode.ONE_JVM,
     application = CoordinationIT.Deployer.class,

@@ -15,11 +15,12 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Checks how fast crashes are detected. To run more seeds and larger meshes:
  *
  * <pre>
- * mvn -B -pl runtime/cli -am test -Dtest=DetectionFiguresTest -Dsurefire.failIfNoSpecifiedTests=false \
+ * mvn -B -Plane2 -pl runtime/cli -am test -Dtest=DetectionFiguresTest -Dsurefire.failIfNoSpecifiedTests=false \
  *     -Dmesh.sim.seeds=200 -Dmesh.sim.peers=1000
  * </pre>
  */
 @Tag("simulation")
+@Tag("lane2")
 class DetectionFiguresTest {
   private static final HeartbeatSettings DEFAULTS =
       new HeartbeatSettings(Duration.ofSeconds(3), Duration.ofSeconds(10));

@@ -20,7 +20,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
@@ -107,12 +108,24 @@ class SeveralWorkersTest {
 
   @Test
   void waitsFailWhenNoPeerHasASlotLeftToLend() throws InterruptedException {
+    CountDownLatch freeThreads = new CountDownLatch(6);
     for (Tasks tasks : peers) {
-      tasks.handle("parent", task -> tasks.submit(Task.of("echo")).thenApply(it -> new byte[0]));
+      tasks.handle(
+          "parent",
+          task -> {
+            freeThreads.countDown();
+            return tasks.submit(Task.of("echo")).thenApply(it -> new byte[0]);
+          });
     }
-    // The parents are more urgent than their children, so they get every slot that is lent.
-    List<TaskView> ended =
-        run(Stream.generate(() -> Task.of("parent").priority(1)).limit(9).toList());
+    // No child runs before the parents have every slot that can be lent.
+    Stages.await(peers.get(0).pause("echo"));
+    List<Task> parents = new ArrayList<>();
+    while (!freeThreads.await(50, TimeUnit.MILLISECONDS)) {
+      parents.add(Task.of("parent").priority(1));
+      Stages.await(peers.get(0).enqueue(parents.get(parents.size() - 1)));
+    }
+    Stages.await(peers.get(0).resume("echo"));
+    List<TaskView> ended = run(parents);
     List<String> errors = ended.stream().flatMap(it -> it.error().stream()).toList();
     assertTrue(ended.stream().allMatch(it -> it.status().terminal()), ended::toString);
     assertFalse(errors.isEmpty());
