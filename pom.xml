@@ -336,7 +336,9 @@
       <properties>
         <mesh.test.tags>any() | none()</mesh.test.tags>
         <mesh.sim.factor>5</mesh.sim.factor>
-        <surefire.timeout>3600</surefire.timeout>
+        <!-- The time-outs grow with the seeds. -->
+        <mesh.test.timeout>25 m</mesh.test.timeout>
+        <surefire.timeout>6000</surefire.timeout>
         <failsafe.timeout>21600</failsafe.timeout>
       </properties>
     </profile>

@@ -37,6 +37,9 @@ public final class Seeds {
   }
 
   private static void run(long seed, boolean twice, LongUnaryOperator simulation) {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new AssertionError("the test has timed out before seed " + seed);
+    }
     long trace = trace(seed, simulation);
     if (twice && trace != trace(seed, simulation)) {
       throw new AssertionError("seed " + seed + " does not replay: two runs differ");
