@@ -1,6 +1,7 @@
-// The rules for the page and the examples. .ci/lint installs ESLint and these two modules.
+// The rules for the page, the examples and the template of mesh new. .ci/lint installs ESLint and these modules.
 const js = require('@eslint/js');
 const globals = require('globals');
+const ts = require('typescript-eslint');
 
 module.exports = [
   js.configs.recommended,
@@ -14,4 +15,5 @@ module.exports = [
   },
   { files: ['**/mesh-page/*.js'], languageOptions: { globals: globals.browser } },
   { files: ['**/*.mjs'], languageOptions: { globals: globals.node } },
+  ...ts.configs.recommended.map((config) => ({ ...config, files: ['**/*.ts'] })),
 ];
