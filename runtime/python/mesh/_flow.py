@@ -147,7 +147,7 @@ class _Flow:
         if is_late and self.history.is_replayed() and not self.history.wait_ahead:
             raise self.run.wrong_version(
                 f"the handler asks for '{timer}' at a later point than an earlier run did; keep each sleep"
-                " and time-out for older tasks (see version), and retry this task")
+                " and time-out for older tasks (task.version tells them apart), and retry this task")
 
     def start_timer(self, entry: str, span: Seconds) -> Pending[None]:
         if self._is_new(entry):

@@ -15,7 +15,7 @@ from ._values import Json, _bytes_of
 if TYPE_CHECKING:
     from ._steps import _Step
 
-_OLD_WAY = "let older tasks take their old way (see version), and retry this task"
+_OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task"
 _OF_A_CALL = re.compile(r"(taken|first|version|reply|cancelled):|start:(?!retry:)")
 _TIMERS = ("sleep:", "timer:", "retry:")
 

@@ -73,7 +73,7 @@ export class Flow {
     if (!timer.isLate || !this.history.isAtEnd) return;
     throw this.host.wrongVersion(
       `the handler asks for '${timer.entry}' at a later point than an earlier run did;` +
-        " keep each sleep and time-out for older tasks (see version), and retry this task",
+        " keep each sleep and time-out for older tasks (task.version tells them apart), and retry this task",
     );
   }
 

@@ -3,7 +3,7 @@ import { BY_HANDLER, Outbox, showsSteps, storing, type Unsent } from "./outbox.j
 import type { HistoryPage } from "./run.js";
 import { type Data, dataOf, textOf } from "./values.js";
 
-export const OLD_WAY = "let older tasks take their old way (see version), and retry this task";
+export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
 export const TIMER = /^(sleep|timer|retry):/;
 const OF_A_CALL = /^((taken|first|version|reply|cancelled):|start:(?!retry:))/;
 

@@ -67,7 +67,7 @@ final class ChildChecks {
       return;
     } else if (loose.containsKey(asked.check())) {
       throw end.wrongVersion(
-          "the handler asks for a task of kind '%s' as '%s', which an earlier run has started as '%s'; let older tasks take their old way (see version), and retry this task"
+          "the handler asks for a task of kind '%s' as '%s', which an earlier run has started as '%s'; let older tasks take their old way (steps.version tells them apart), and retry this task"
               .formatted(asked.task().kind(), asked.name(), loose.get(asked.check())));
     } else if (stored.isEmpty()) {
       return;
@@ -106,7 +106,7 @@ final class ChildChecks {
 
   private Error wrongVersion(StepRequest.Child asked, Started.Child stored, String difference) {
     return end.wrongVersion(
-        "the handler asks for a task of kind '%s' as '%s', but an earlier run has started task '%s' there, with %s; let older tasks take their old way (see version), and retry this task"
+        "the handler asks for a task of kind '%s' as '%s', but an earlier run has started task '%s' there, with %s; let older tasks take their old way (steps.version tells them apart), and retry this task"
             .formatted(asked.task().kind(), asked.name(), stored.id(), difference));
   }
 

@@ -96,7 +96,7 @@ final class Flow {
                 () ->
                     "takes the signal '%s' at another point than an earlier run did"
                         .formatted(history.movedSignal()));
-    return "the handler %s, but %s; let older tasks take their old way (see version), and retry this task"
+    return "the handler %s, but %s; let older tasks take their old way (steps.version tells them apart), and retry this task"
         .formatted(what, difference);
   }
 
@@ -138,7 +138,7 @@ final class Flow {
   void checkPlace(String timer, boolean isLate) {
     if (isLate && history.isReplayed() && !history.hasWaitAhead()) {
       throw end.wrongVersion(
-          "the handler asks for '%s' at a later point than an earlier run did; keep each sleep and time-out for older tasks (see version), and retry this task"
+          "the handler asks for '%s' at a later point than an earlier run did; keep each sleep and time-out for older tasks (steps.version tells them apart), and retry this task"
               .formatted(timer));
     }
   }
@@ -290,7 +290,7 @@ final class Flow {
     int first = awaitables.stream().map(Awaitable::entry).toList().indexOf(stored);
     if (first < 0) {
       throw end.wrongVersion(
-          "in an earlier run, '%s' came first at '%s', where the handler no longer waits for it; let older tasks take their old way (see version), and retry this task"
+          "in an earlier run, '%s' came first at '%s', where the handler no longer waits for it; let older tasks take their old way (steps.version tells them apart), and retry this task"
               .formatted(stored, entry));
     }
     for (int i = 0; i < awaitables.size(); i++) {

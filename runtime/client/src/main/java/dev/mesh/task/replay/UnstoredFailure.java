@@ -13,7 +13,7 @@ final class UnstoredFailure extends IllegalStateException {
 
   UnstoredFailure(String missing, RunHistory history) {
     super(
-        "the handler asks for '%s', but has left out '%s' of a run before the upgrade; catch this exception if that run has caught a failure there, or else let older tasks take their old way (see version), and retry this task"
+        "the handler asks for '%s', but has left out '%s' of a run before the upgrade; catch this exception if that run has caught a failure there, or else let older tasks take their old way (steps.version tells them apart), and retry this task"
             .formatted(
                 RunTexts.plain(missing), RunTexts.plain(history.firstUnreplayed().orElseThrow())));
   }
