@@ -238,7 +238,10 @@ final class Results {
         result.commands().stream()
             .filter(it -> StepNames.isReplacing(it.name()) || !steps.has(it.entry()))
             .toList();
-    List<StepCommand> counted = commands.stream().filter(it -> !it.isNote()).toList();
+    List<StepCommand> counted =
+        commands.stream()
+            .filter(it -> !it.isNote() && !it.equals(StepCommand.Store.BEGUN))
+            .toList();
     if (result.outcome() != Outcome.SUCCESS && !fit(steps, counted)) {
       String error =
           "the history is full at '%s': a task can have %d steps with %d bytes; store large results elsewhere, or continue the task as new"
@@ -276,14 +279,16 @@ final class Results {
     return command.name().equals(StepNames.STATE);
   }
 
-  /** A published state takes the place of the previous one. */
+  /** A published state takes the place of the previous one, and {@code begun:} takes no room. */
   private boolean fit(Steps steps, List<StepCommand> commands) {
     Optional<Step> replaced =
         steps.find(StepNames.STATE).filter(any -> commands.stream().anyMatch(Results::isState));
-    int entries = commands.size() - (replaced.isPresent() ? 1 : 0);
+    int marks = steps.has(StepNames.BEGUN) ? 1 : 0;
+    int entries = commands.size() - (replaced.isPresent() ? 1 : 0) - marks;
     int bytes =
         commands.stream().mapToInt(StepCommand::entryBytes).sum()
-            - replaced.map(Step::bytes).orElse(0);
+            - replaced.map(Step::bytes).orElse(0)
+            - marks * StepNames.BEGUN.length();
     return commands.isEmpty() || steps.hasRoom(Author.HANDLER, entries, bytes, state.bounds());
   }
 

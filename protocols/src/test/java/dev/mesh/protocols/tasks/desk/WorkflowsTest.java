@@ -421,6 +421,28 @@ class WorkflowsTest {
   }
 
   @Test
+  void theMarkOfABegunRunLeavesAllRoomToTheSteps() {
+    AwardedTask run = start("t");
+    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.Store.BEGUN);
+    int left = Steps.MAX_BYTES;
+    for (int done = 0; done < Steps.MAX; ) {
+      StepCommand[] some = new StepCommand[1_000];
+      for (int i = 0; i < some.length; i++, done++) {
+        String name = "s" + done;
+        int bytes = left / (Steps.MAX - done);
+        some[i] = new StepCommand.Store(name, Bytes.wrap(new byte[bytes - name.length()]));
+        left -= bytes;
+      }
+      desk.end(A, run, Outcome.STEP, Bytes.EMPTY, some);
+    }
+
+    desk.end(A, run, Outcome.STEP, Bytes.EMPTY, new StepCommand.Store("x", Bytes.EMPTY));
+
+    String error = desk.view("t").record().end().orElseThrow().output().asUtf8();
+    assertTrue(error.startsWith("the history is full at 'x'"), error);
+  }
+
+  @Test
   void aRefusedChildDoesNotGetTheResultOfAChildFromBeforeAFreshStart() {
     Bytes afresh = new Continuation(Bytes.EMPTY, List.of()).toBytes();
     desk.end(A, start("p"), Outcome.CONTINUED, afresh, child("run:1", "other", false));
