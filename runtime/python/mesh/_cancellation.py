@@ -25,7 +25,7 @@ class _Cancellation:
         self.known: set[Pending[Any]] = set()  # the outcomes that the handler has got
         self._history = history
         self._steps = steps
-        self._wants_sticky = wants_sticky
+        self.wants_sticky = wants_sticky
         self._is_seen = False
         self._repeats = 0
 
@@ -42,7 +42,7 @@ class _Cancellation:
         """Raises the cancel from a new call, if it is due."""
         if self.is_due():
             self._history.store("cancelled:", call.encode())
-            if self._wants_sticky:
+            if self.wants_sticky:
                 self._history.store("cancelled:sticky")
             raise self.cancel()
 

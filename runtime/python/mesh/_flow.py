@@ -381,7 +381,8 @@ class _Flow:
             return self.stored[name]
         if name in history:
             return None
-        if "unkept:" + name in history:  # that task has succeeded, so the handler must not compensate
+        # That task has succeeded, so the handler must not compensate. One with the rules of 0.3 may catch a failure.
+        if "unkept:" + name in history and self.cancels.wants_sticky:
             raise self.run.refuse(history.text("ended:" + name))
         if isinstance(pending, _Step) and pending.failure:
             if isinstance(pending.failure.error, Cancelled):

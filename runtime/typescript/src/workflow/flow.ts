@@ -210,7 +210,9 @@ export class Flow {
     }
     if (history.has(name)) return undefined;
     // That task has succeeded, so the handler must not compensate.
-    if (history.has(`unkept:${name}`)) throw this.host.refuse(history.text(`ended:${name}`));
+    if (history.has(`unkept:${name}`) && !this.host.run.cancelsOnce) {
+      throw this.host.refuse(history.text(`ended:${name}`));
+    }
     const failure = (source instanceof Step ? source.failure : this.caught.get(name)) ?? this.failureOfTask(name);
     if (failure.frozen) this.caught.set(name, failure);
     return failure.error;

@@ -64,7 +64,7 @@ final class Cases {
               MACHINE),
           new Untried("an uploaded value that no task uses", SLOW),
           new Untried("a handler's large value without room on the disk", SLOW),
-          heavy("a chunk; its stream", ValueTrials::stream),
+          cheap("a chunk; its stream", ValueTrials::stream),
           heavy("a reply; its replies", ValueTrials::replies),
           cheap("tags of a task", ValueTrials::tags),
           cheap(RETENTION, ValueTrials::retention),
@@ -156,12 +156,12 @@ final class Cases {
               "each hung thread keeps its slot for seconds"),
           heavy(HISTORY, HistoryTrials::entries),
           heavy(HISTORY, HistoryTrials::children),
-          heavy(HISTORY, HistoryTrials::bytes),
+          cheap(HISTORY, HistoryTrials::bytes),
           new HeldBy(
               "a caught failure of a Java handler",
               "FailureEntriesTest#keepsAllUpToTheBoundAndThenLeavesOutTheLargestField",
               NO_PEER),
-          heavy("results of its children and predecessors", HistoryTrials::resultsOfOthers),
+          cheap("results of its children and predecessors", HistoryTrials::resultsOfOthers),
           heavy("its signals", HistoryTrials::signals),
           heavy("its signals", HistoryTrials::signalBytes),
           heavy(

@@ -93,7 +93,9 @@ final class ValueTrials {
     peer.handle(
         "chunks",
         task -> {
-          for (int i = 0; i < kept; i++) {
+          // The oldest chunk stays until the others fill the stream by themselves.
+          int count = numberIn(task) == chunk ? kept + 1 : kept;
+          for (int i = 0; i < count; i++) {
             task.emit(new byte[numberIn(task)]);
           }
           return "";

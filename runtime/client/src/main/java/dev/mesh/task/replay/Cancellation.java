@@ -39,6 +39,10 @@ final class Cancellation {
     wantsSticky = true;
   }
 
+  boolean wantsSticky() {
+    return wantsSticky;
+  }
+
   boolean isShielded() {
     return shields > 0;
   }

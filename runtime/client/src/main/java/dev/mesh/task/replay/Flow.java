@@ -207,8 +207,9 @@ final class Flow {
       return Optional.of(failures.restore(name, stored.get().value()));
     } else if (history.has(name)) {
       return Optional.empty();
-    } else if (history.has(StepNames.UNKEPT + name)) {
-      // The other task has succeeded, so the handler must not compensate for a failure.
+    } else if (history.has(StepNames.UNKEPT + name) && cancels.wantsSticky()) {
+      // The other task has succeeded, so the handler must not compensate for a failure. A handler
+      // with the rules of 0.3 may count on catching one.
       throw end.abort(errorOf(awaitable).orElseThrow().value().asUtf8());
     }
     Throwable failure =
