@@ -16,6 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 
 /**
@@ -77,23 +79,32 @@ public final class UnknownFields {
 
   /** Refuses a value that has lost one field and lacks another, as it does after a rename. */
   public static void checkNoneIsRenamed(byte[] json, Object value) {
-    if (isChecked(value)) {
-      views(json, value).ifPresent(UnknownFields::checkNoneIsRenamed);
+    Optional<String> mismatch = mismatch(json, value);
+    if (mismatch.isPresent()) {
+      throw new IllegalArgumentException(
+          mismatch.get() + "; keep the old fields, or give their names to @JsonAlias");
     }
   }
 
-  private static void checkNoneIsRenamed(Views views) {
+  /** Names the fields if a value has lost one and lacks another, as after a rename or a typo. */
+  public static Optional<String> mismatch(byte[] json, Object value) {
+    return isChecked(value)
+        ? views(json, value).flatMap(UnknownFields::mismatch)
+        : Optional.empty();
+  }
+
+  private static Optional<String> mismatch(Views views) {
     List<String> lost =
         views.unknown().stream().filter(it -> !isUnset(views.stored().get(it))).toList();
     if (!lost.isEmpty() && !views.missing().isEmpty()) {
-      throw new IllegalArgumentException(
-          "it has the fields %s, but the type has %s; keep the old fields, or give their names to @JsonAlias"
-              .formatted(lost, views.missing()));
+      return Optional.of(
+          "it has the fields %s, but the type has %s".formatted(lost, views.missing()));
     }
-    fieldsOf(views.seen()).forEach(it -> checkNoneIsRenamed(views.at(it)));
-    for (int i = 0; views.seen().isArray() && i < views.seen().size(); i++) {
-      checkNoneIsRenamed(views.at(i));
-    }
+    Stream<Views> parts =
+        views.seen().isArray()
+            ? IntStream.range(0, views.seen().size()).mapToObj(views::at)
+            : fieldsOf(views.seen()).stream().map(views::at);
+    return parts.flatMap(it -> mismatch(it).stream()).findFirst();
   }
 
   private static boolean isChecked(Object value) {

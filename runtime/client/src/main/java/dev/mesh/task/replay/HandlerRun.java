@@ -5,6 +5,7 @@ import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Stand;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.InvalidTaskException;
@@ -72,14 +73,22 @@ public final class HandlerRun extends ChildCalls {
       failures.loadClassesWith(
           Objects.requireNonNullElse(
               Thread.currentThread().getContextClassLoader(), handler.getClass().getClassLoader()));
-      return report(Outcome.SUCCESS, resultOf(handler), Optional.empty());
+      return logged(report(Outcome.SUCCESS, resultOf(handler), Optional.empty()));
     } catch (Throwable failure) {
-      return report(StoredFailures.unwrap(failure));
+      return logged(report(StoredFailures.unwrap(failure)));
     } finally {
       steps.close();
       outbox.close();
       leave();
     }
+  }
+
+  private RunOutput logged(RunOutput report) {
+    Outcome outcome = report.outcome();
+    if (rules.isPresent() && (outcome.isFailure() || outcome == Outcome.WRONG_VERSION)) {
+      host.warn("an attempt has failed: " + report.output().asUtf8());
+    }
+    return report;
   }
 
   private Bytes resultOf(TaskHandler handler) throws Throwable {
@@ -312,6 +321,7 @@ public final class HandlerRun extends ChildCalls {
   public void follow(Kind<?, ?> kind) {
     rules = Optional.of(new KindRules(kind));
     failures.hasCauses = true;
+    steps.warnsOfRetries = true;
     stickyCancel();
     if (host.takesNotes()) {
       rules.get().announce(history, outbox);
@@ -355,6 +365,11 @@ public final class HandlerRun extends ChildCalls {
       } catch (IllegalArgumentException e) {
         throw end.wrongVersion("the handler cannot use its payload: " + e.getMessage());
       }
+    } else if (rules.isPresent()
+        && task.attempt() == 1
+        && LargeValue.lengthBehind(task.payload()) == 0) {
+      UnknownFields.mismatch(payload(), payload)
+          .ifPresent(it -> host.warn("check the spelling in its payload: " + it));
     }
     return payload;
   }

@@ -75,6 +75,8 @@ final class StepRunner {
   /** Gets the name of each step whose result is stored, on the thread that has done its work. */
   volatile Consumer<String> afterStep = any -> {};
 
+  volatile boolean warnsOfRetries;
+
   StepRunner(
       RunHistory history,
       Outbox outbox,
@@ -379,6 +381,9 @@ final class StepRunner {
     Duration pause = step.backoff.after(++step.retried - step.forgiven);
     String note = RunTexts.shortenProgress("'%s': %s".formatted(step.name, host.describe(failure)));
     history.startTimer(step.retryTimer(step.retried), pause.toMillis(), note);
+    if (warnsOfRetries) {
+      host.warn("a step has failed, and is retried in %d ms: %s".formatted(pause.toMillis(), note));
+    }
     enqueue(step);
   }
 

@@ -13,6 +13,9 @@ import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Handler;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.KindHandler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,19 +55,23 @@ class HandlerRunTest {
   private volatile Runnable duringReport = () -> {};
   private final Semaphore hanging = new Semaphore(0);
   private final Semaphore interrupted = new Semaphore(0);
-  private final HandlerRun run =
-      new HandlerRun(
-          new RunInput(
-              "t",
-              "order",
-              Bytes.EMPTY,
-              1,
-              1,
-              Optional.empty(),
-              TaskMetadata.NONE,
-              HistoryPage.EMPTY,
-              1_000),
-          new Host());
+  private final List<String> warnings = new CopyOnWriteArrayList<>();
+  private final HandlerRun run = runOf("");
+
+  private HandlerRun runOf(String payload) {
+    return new HandlerRun(
+        new RunInput(
+            "t",
+            "order",
+            Bytes.utf8(payload),
+            1,
+            1,
+            Optional.empty(),
+            TaskMetadata.NONE,
+            HistoryPage.EMPTY,
+            1_000),
+        new Host());
+  }
 
   /** Keeps only the names of the entries. The test ends the timers. */
   private final class Host implements RunHost {
@@ -74,7 +81,9 @@ class HandlerRunTest {
     }
 
     @Override
-    public void warn(String message) {}
+    public void warn(String message) {
+      warnings.add(message);
+    }
 
     @Override
     public void store(List<StepRequest> requests) {
@@ -409,5 +418,38 @@ class HandlerRunTest {
     assertEquals(Outcome.FAILURE, end.outcome());
     assertTrue(end.output().asUtf8().contains("could not store a value of 300002 bytes"));
     assertFalse((reports + " " + entriesOf(end.requests())).matches(".*(compensate|:big).*"));
+  }
+
+  record Order(String customer, int parcels) {}
+
+  private String warningsOf(String payload, Handler<Order, String> handler) {
+    takesNotes = true;
+    warnings.clear();
+    runOf(payload).run(new KindHandler<>(Kind.of("order", Order.class, String.class), handler));
+    return String.join("\n", warnings);
+  }
+
+  @Test
+  void aTypedKindWarnsOfAMisspeltField() {
+    Handler<Order, String> handler = (order, steps) -> "";
+    assertEquals(
+        "check the spelling in its payload: it has the fields [parcel], but the type has [parcels]",
+        warningsOf("{\"customer\": \"Cy\", \"parcel\": 2}", handler));
+    assertEquals("", warningsOf("{\"customer\": \"Cy\"}", handler));
+    assertEquals("", warningsOf("{\"customer\": \"Cy\", \"parcels\": 2, \"gift\": true}", handler));
+  }
+
+  @Test
+  void aTypedKindWarnsOfEachFailure() {
+    Callable<String> charge =
+        () -> {
+          throw new IOException("bank down");
+        };
+    assertEquals(
+        "an attempt has failed: bank down", warningsOf("{}", (order, steps) -> charge.call()));
+    String unreadable = warningsOf("{\"parcels\": \"two\"}", (order, steps) -> "");
+    assertTrue(unreadable.matches("an attempt has failed: .*at 'parcels'.*"), unreadable);
+    String retried = warningsOf("{}", (order, steps) -> steps.step("charge", String.class, charge));
+    assertTrue(retried.matches("a step has failed, .* ms: 'charge': bank down"), retried);
   }
 }
