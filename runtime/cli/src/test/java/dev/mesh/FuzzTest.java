@@ -18,12 +18,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Lets Jazzer feed the decoders that face the network. A decoder may refuse its input, but must not
- * hang, exhaust the heap, or fail in an unexpected way. {@code -Dmesh.fuzz.seconds} sets the time
- * for each target.
+ * hang, exhaust the heap, or fail in an unexpected way. {@code -Dmesh.fuzz.inputs} sets the number
+ * of inputs for each target. A time would not do, because loading the classes can use it up.
  */
 @Tag("long")
 class FuzzTest {
-  private static final int SECONDS = Integer.getInteger("mesh.fuzz.seconds", 20);
+  private static final int INPUTS = Integer.getInteger("mesh.fuzz.inputs", 100_000);
 
   @ParameterizedTest
   @ValueSource(
@@ -43,15 +43,16 @@ class FuzzTest {
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx512m",
+                "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
                 Jazzer.class.getName(),
                 "--target_class=" + target.getName(),
                 "--instrumentation_includes=dev.mesh.**",
-                // This hook fails in the queues of Netty's allocator.
-                "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.UnsafeSanitizer",
-                "-max_total_time=" + SECONDS,
-                "-timeout=60",
+                // Hooks in the libraries take minutes to set, and one fails in Netty's allocator.
+                "--custom_hook_includes=dev.mesh.**",
+                "-runs=" + INPUTS,
+                "-timeout=180",
                 corpus.toString())
             .directory(folder.toFile())
             .redirectErrorStream(true)
