@@ -1,5 +1,6 @@
 package dev.mesh.cli.bench;
 
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -53,15 +55,22 @@ final class RestartLoad implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private final AtomicBoolean ended = new AtomicBoolean();
   private final AtomicLong numbers = new AtomicLong();
+  private final Map<Thread, RemoteMesh> inUse = new ConcurrentHashMap<>();
   private volatile RemoteMesh mesh;
 
   RestartLoad(List<URI> peers) {
     useOnly(peers);
   }
 
-  /** Sends all following operations to these peers only. */
+  /** Sends all following operations to these peers only, and waits for the earlier ones. */
   void useOnly(List<URI> peers) {
     mesh = new RemoteMesh(new MeshClient(peers, Credentials.NONE, RETRY_TIMEOUT));
+    Duration timeout = RETRY_TIMEOUT.multipliedBy(2);
+    if (!Pause.until(timeout, PAUSE_MILLIS, () -> inUse.values().stream().allMatch(mesh::equals))) {
+      throw CliException.timedOut(
+          "an operation has not ended within %d s; add --keep, and read the peers' logs"
+              .formatted(timeout.toSeconds()));
+    }
   }
 
   void start() {
@@ -91,6 +100,7 @@ final class RestartLoad implements AutoCloseable {
 
   private void operate(Kind kind, long number) {
     RemoteMesh current = mesh;
+    inUse.put(Thread.currentThread(), current);
     RemoteMemory memory = current.memory("bench-" + number % NAMESPACES);
     switch (kind) {
       case WRITE -> memory.put("key", "value".getBytes(StandardCharsets.UTF_8));

@@ -10,7 +10,8 @@ import java.nio.file.Path;
 /** Replaces {@code runtime/bin/mesh}, with which commands start peers. */
 public final class FakeLauncher {
   /** The script that starts a {@link FakePeerMain}. */
-  public static final String PEER = "exec '%s' -cp '%s' dev.mesh.cli.demo.FakePeerMain \"$@\"";
+  public static final String PEER =
+      "exec '%s' -XX:TieredStopAtLevel=1 -cp '%s' dev.mesh.cli.demo.FakePeerMain \"$@\"";
 
   private static final String PROPERTY = "mesh.launcher";
 
