@@ -58,6 +58,9 @@ final class Life {
 
   boolean hasOwnRetention;
 
+  /** When the end was applied. A stalled log does that long after the leader's decision. */
+  long endAppliedAt;
+
   /** Whether the whole record was dropped, so that at most previews are left. */
   boolean isDropped;
 

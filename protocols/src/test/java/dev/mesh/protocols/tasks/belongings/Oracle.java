@@ -182,6 +182,7 @@ final class Oracle {
       life.keepOnly("", token);
     }
     announced.add(Map.entry(life.payload, Map.copyOf(life.tags)));
+    life.endAppliedAt = stage.ledgers.now;
     life.hasOwnRetention =
         !life.is(Status.FAILED) && retentions(stage.ledgers.of(life.id)).containsKey(life.kind);
     life.retention =

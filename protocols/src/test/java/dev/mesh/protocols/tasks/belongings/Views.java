@@ -203,7 +203,7 @@ final class Views {
     for (Life life : oracle.lives.values()) {
       assertTrue(
           !life.hasOwnRetention
-              || life.end.orElseThrow().at() + oracle.retentionOf(life) >= stage.ledgers.now,
+              || life.endAppliedAt + oracle.retentionOf(life) >= stage.ledgers.now,
           () -> life.id + " outlives its retention");
     }
   }
