@@ -49,12 +49,12 @@ final class Audience {
   }
 
   /** Reads on in a task's stream, and reads all of it as a reader who comes late. */
-  void read(String id) {
-    read(id, readers.computeIfAbsent(id, any -> new Reader()));
-    read(id, new Reader());
+  void read(String id, String stream) {
+    read(id, stream, readers.computeIfAbsent(stream, any -> new Reader()));
+    read(id, stream, new Reader());
   }
 
-  private void read(String id, Reader reader) {
+  private void read(String id, String stream, Reader reader) {
     if (play.call(number -> new Call.ReadStream(number, id, reader.last, 0))
         instanceof Answer.Streamed page) {
       require(!page.hasGap(), "a short stream has a gap", id);
@@ -70,7 +70,7 @@ final class Audience {
       Map<String, List<String>> texts = new TreeMap<>();
       reader.chunks.forEach(
           it -> texts.computeIfAbsent(it.step(), any -> new ArrayList<>()).add(it.data().asUtf8()));
-      story.screens.add(new Screen(id, texts, play.now()));
+      story.screens.add(new Screen(stream, texts, play.now()));
     }
   }
 

@@ -47,7 +47,7 @@ record OutputOracle(Story story) {
   private void checkScreen(Screen screen) {
     List<Work> works =
         story.works.stream()
-            .filter(it -> it.run.id().equals(screen.stream()) && it.at.isBefore(screen.at()))
+            .filter(it -> it.run.stream().equals(screen.stream()) && it.at.isBefore(screen.at()))
             .toList();
     screen
         .texts()
@@ -90,7 +90,7 @@ record OutputOracle(Story story) {
         story.runs.stream()
             .filter(
                 it ->
-                    it.id().equals(screen.stream())
+                    it.stream().equals(screen.stream())
                         && it.hasEnded(End.COMPLETED, End.CONTINUED)
                         && hasGoneOn(it, screen))
             .filter(it -> isAfterRerun(it.confirmed.orElseThrow()) == isAfterRerun(screen.at()))

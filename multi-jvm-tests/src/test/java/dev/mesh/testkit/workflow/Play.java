@@ -187,7 +187,7 @@ final class Play extends KitLedger {
               .task(Kind.of(Interpreter.KIND, String.class, String.class), TASK)
               .repair(TaskRepair.rerunFrom(step.id()));
       story.rerun = Optional.of(new Story.Rerun(step, done.again(), now()));
-      audience.read(TASK);
+      audience.read(TASK, TASK);
     } catch (TasksException refused) {
       // The result is still under way, or the task has gone too far.
     }
@@ -360,7 +360,7 @@ final class Play extends KitLedger {
       replies.forEach((signal, reply) -> run.events.add(new Story.Replied(signal, reply, now())));
     }
     if (plan.level() > 1) {
-      audience.read(run.id());
+      audience.read(run.id(), run.stream());
     }
     if (run.hasEnded(End.WAITS, End.COMPLETED, End.CONTINUED)) {
       audience.list(run);

@@ -114,6 +114,11 @@ final class Story {
     }
 
     /** Returns the id under which the mesh has this run. */
+    /** Names its stream. Another child may get the id of one that the mesh has forgotten. */
+    String stream() {
+      return task.equals(Play.TASK) ? id() : id() + " " + part;
+    }
+
     String id() {
       return isCleanup ? task + ":cleanup" : task;
     }

@@ -36,15 +36,14 @@ class WorkflowSimulationTest {
   @Test
   void workflowsDoWhatAProcessWithoutCrashesCouldDo() {
     Long only = Long.getLong("mesh.sim.seed");
-    long last =
-        only == null
-            ? Long.getLong("mesh.sim.seeds", SEEDS * Long.getLong("mesh.sim.factor", 1))
-            : only;
+    long first = only == null ? Long.getLong("mesh.sim.first", 1) : only;
+    long count = Long.getLong("mesh.sim.seeds", SEEDS * Long.getLong("mesh.sim.factor", 1));
+    long last = only == null ? first + count - 1 : only;
     Set<String> drawn = new TreeSet<>();
-    for (long seed = only == null ? 1 : only; seed <= last; seed++) {
+    for (long seed = first; seed <= last; seed++) {
       plays(seed, true).forEach(it -> noteRareEvents(it, drawn));
     }
-    if (only == null && last >= SEEDS) {
+    if (only == null && count >= SEEDS) {
       assertEquals(Set.of("approved", "rejected", "expired", "replied", "rerun", "large"), drawn);
     }
   }
