@@ -11,9 +11,11 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Checks that leaders leave a peer that answers late, and a drained one, but follow a transfer. */
 @Tag("long")
+@Isolated("beside another mesh, all peers are slow")
 class LeadersIT {
   private static final int GROUP = 1;
 

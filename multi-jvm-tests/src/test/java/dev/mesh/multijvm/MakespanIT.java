@@ -19,6 +19,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +29,7 @@ import org.slf4j.LoggerFactory;
  * total time with the shortest time that the available slots would have allowed.
  */
 @Tag("long")
+@Isolated("it measures a time")
 class MakespanIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(9);
 

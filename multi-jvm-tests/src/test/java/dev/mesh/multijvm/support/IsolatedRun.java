@@ -34,7 +34,14 @@ public final class IsolatedRun {
             + " util-linux, as root or with user namespaces");
     try (ChildJvm run =
         ChildJvm.startTest(isolation.orElseThrow(), test, main, options, arguments)) {
-      assertEquals(0, run.awaitExit(timeout), run::logTail);
+      try {
+        assertEquals(0, run.awaitExit(timeout), run::logTail);
+      } finally {
+        // A run that is killed cannot stop its peers.
+        ProcessHandle.of(run.pid())
+            .filter(any -> run.isAlive())
+            .ifPresent(it -> it.descendants().forEach(ProcessHandle::destroyForcibly));
+      }
     }
   }
 
