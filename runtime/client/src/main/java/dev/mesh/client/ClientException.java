@@ -80,7 +80,7 @@ public final class ClientException extends MeshException {
       return Optional.of(call.get());
     } catch (ClientException e) {
       // A route that does not exist has the code of a missing thing, but another reason.
-      if (!e.code.equals(code) || (code.equals("not-found") && e.reason != Reason.NOT_FOUND)) {
+      if (code.equals("not-found") ? e.reason != Reason.NOT_FOUND : !e.code.equals(code)) {
         throw e;
       }
       return Optional.empty();

@@ -10,6 +10,7 @@ import dev.mesh.client.ClientException.Reason;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** A client reads the subject of an error, and the words only if a peer sends no subject. */
@@ -42,6 +43,16 @@ class OldPeerTest {
         Reason.FAILED, refusedWith(404, notFound + "`other words`,`subject`:`route`").reason());
     assertEquals(Reason.FAILED, refusedWith(404, notFound + "`there is no route '/a'`").reason());
     assertEquals(Reason.NOT_FOUND, refusedWith(404, notFound + "`there is no task 't'`").reason());
+  }
+
+  @Test
+  void aThingIsMissingWhateverTheCodeOfItsRefusal() throws IOException {
+    ClientException missing = refusedWith(404, "`error`:`unknown`,`message`:`no such key`");
+    Supplier<String> call =
+        () -> {
+          throw missing;
+        };
+    assertTrue(ClientException.unless("not-found", call).isEmpty());
   }
 
   @Test
