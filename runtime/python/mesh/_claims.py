@@ -50,6 +50,7 @@ class _Claims:
         self._share = min(math.ceil(slots / 2), self.MAX_TASKS)
         self._free = slots
         self._claimers = 2
+        self._has_warned = False
         self._room = threading.Condition(threading.Lock())
         self._polls: set[socket.socket] = set()
         self._claimed: queue.SimpleQueue[tuple[Json, float, _ClaimSession] | None] = queue.SimpleQueue()
@@ -88,6 +89,7 @@ class _Claims:
             asked_at, tasks = time.monotonic(), []
             try:
                 tasks, pause = self._ask(session, max=room), 0.05
+                self._note_success()
             except MeshError as error:
                 self._note_failure(session, error, is_logged=pause == 0.4)  # once, and not for a change of peer
                 self._stopping.wait(pause)
@@ -130,6 +132,12 @@ class _Claims:
             self._claimed.put((task, asked_at, session))
         return tasks
 
+    def _note_success(self) -> None:
+        with self._room:
+            had_warned, self._has_warned = self._has_warned, False
+        if had_warned:
+            _log.warning("can claim tasks again")
+
     def _note_failure(self, session: _ClaimSession, error: MeshError, is_logged: bool) -> None:
         if session.id:
             _start_thread("mesh-strays", lambda: self._adopt_strays(session))
@@ -137,6 +145,7 @@ class _Claims:
             self.refusal = error
             self._stopping.set()
         elif is_logged:
+            self._has_warned = True
             _log.warning("cannot claim tasks, and keeps trying: %s", error)
 
     def _adopt_strays(self, session: _ClaimSession) -> None:

@@ -101,6 +101,17 @@ describe("a worker", atPeer, () => {
     assert.match(warnings.join(), /aborts 1 of its runs/);
   });
 
+  it("says when it can claim tasks again", async (t) => {
+    let isCut = true;
+    const [client, warnings] = await through(t, (line) => (isCut && line === "POST /v1/work" ? "drop request" : undefined));
+    const [served] = serve(t, () => 1, client);
+    await until(() => warnings.some((it) => it.includes("cannot claim tasks")));
+    isCut = false;
+    await direct.run(served, null);
+    await direct.run(served, null);
+    assert.deepEqual(warnings.filter((it) => !it.includes("cannot claim tasks")), ["the worker can claim tasks again"]);
+  });
+
   it("keeps its task and its lock while a step blocks the event loop, and finishes it after SIGTERM", async (t) => {
     const name = unique();
     const program = `

@@ -72,7 +72,12 @@ export class Claims {
       if (this.#isStopping) return;
       const { signal } = this.#asking;
       try {
-        await (this.#runs.room > 0 ? this.#claim(signal) : this.#runs.changed());
+        if (this.#runs.room <= 0) {
+          await this.#runs.changed();
+          continue;
+        }
+        await this.#claim(signal);
+        if (shown) this.api.warn("the worker can claim tasks again");
         [failures, shown, wasAccepted] = [0, "", true];
       } catch (error) {
         if (signal.aborted) continue;

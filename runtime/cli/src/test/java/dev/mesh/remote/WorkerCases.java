@@ -29,6 +29,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -351,6 +352,26 @@ abstract class WorkerCases extends RemoteFixture {
       proxy.fail();
       worker(mesh, ONE_SLOT, "cut", steps -> completedStage(effects.toString().getBytes(UTF_8)));
       assertEquals("[started, stopped]", mesh.result(id, LONG).value().asUtf8());
+    }
+  }
+
+  @Test
+  void saysWhenItCanClaimTasksAgain() throws Exception {
+    List<String> messages = new CopyOnWriteArrayList<>();
+    Logger log = Logger.getLogger(RemoteWorker.class.getName());
+    log.setFilter(it -> messages.add(it.getMessage()));
+    try (Proxy proxy = new Proxy(url())) {
+      proxy.loses = answer -> answer.contains("\"back\"");
+      worker(RemoteMesh.at(proxy.url()), ONE_SLOT, "back", steps -> completedStage(DONE));
+      String id = mesh.submit(Task.of("back"));
+      until(() -> messages.toString().contains("cannot claim tasks"));
+      proxy.loses = answer -> false;
+      mesh.result(id, LONG);
+      mesh.run(Task.of("back"), LONG);
+      assertHas("the worker can claim tasks again", messages);
+      workers.get(0).close();
+    } finally {
+      log.setFilter(null);
     }
   }
 

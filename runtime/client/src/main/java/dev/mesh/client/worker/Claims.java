@@ -114,7 +114,6 @@ final class Claims {
       try {
         claim(room);
         pauseMillis = 0;
-        lastProblem = "";
       } catch (RuntimeException e) {
         pauseAfter(e);
       }
@@ -137,6 +136,7 @@ final class Claims {
       RemoteSession session = sessions.forClaim(this::replaceClaim);
       JsonNode tasks = ask(session, room);
       isAnswered = true;
+      noteRecovery();
       room.results().forEach(it -> slots.reported(it.run(), false));
       start(tasks, session);
     } catch (ClientException e) {
@@ -238,6 +238,13 @@ final class Claims {
 
   private void deliverSingly(List<Slots.Result> results) {
     results.forEach(it -> pool.execute(() -> it.run().deliver(it.report())));
+  }
+
+  private void noteRecovery() {
+    if (!lastProblem.isEmpty()) {
+      LOG.log(Level.INFO, "the worker can claim tasks again");
+      lastProblem = "";
+    }
   }
 
   private void pauseAfter(RuntimeException failure) {
