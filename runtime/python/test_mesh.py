@@ -287,6 +287,20 @@ class Waits(Case):
         self.assertIn("sold out", self.outcome(handler))
         self.assertEqual({"child": 1}, self.calls)
 
+    def test_warns_of_failures_in_place_of_results_that_do_not_fit(self):
+        def handler(task):
+            if task.payload == "page":
+                return "x" * 250_000
+            kept = 0
+            for page in [task.child(f"page{it}", self.kind, "page") for it in range(19)]:
+                with contextlib.suppress(mesh.NotCompleted):
+                    kept += bool(page.get())
+            return kept
+
+        with self.assertLogs("mesh", "WARNING") as logs:
+            self.assertEqual((4 << 20) // 250_000, self.outcome(handler))
+        self.assertIn("a failure for a task that has completed", str(logs.output))
+
     def test_knows_the_id_of_a_child_whose_usual_id_is_taken(self) -> None:
         def handler(task: mesh.Task) -> object:
             child = task.child("c", "echo", "own")
@@ -533,6 +547,26 @@ class Workers(Case):
             worker.stop()
         self.assertGreaterEqual(self.calls.pop("stores"), 2)
         self.assertEqual({"a": 1, "b": 1}, self.calls)
+
+    def test_says_when_it_can_claim_tasks_again(self):
+        is_back = threading.Event()
+
+        class CutOff(mesh.Client):
+            async def _exchange(self, index, target, call):
+                if not is_back.is_set():
+                    raise ConnectionResetError()
+                return await super()._exchange(index, target, call)
+
+        cut_off = CutOff(URL)
+        self.addCleanup(cut_off.close)
+        with self.assertLogs("mesh", "WARNING") as logs:
+            worker = self.start(lambda task: 1, cut_off, concurrency=1)
+            until(lambda: "cannot claim tasks" in str(logs.output))
+            is_back.set()
+            for _ in range(3):
+                client.result(self.submit(), PATIENCE)
+            worker.stop()
+        self.assertEqual(1, logs.output.count("WARNING:mesh:can claim tasks again"), logs.output)
 
     def test_a_worker_that_the_mesh_refuses_ends_with_the_reason(self):
         worker = mesh.Worker(client, name="no name", concurrency=1)

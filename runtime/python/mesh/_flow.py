@@ -9,7 +9,7 @@ from collections import Counter
 from typing import Any, Callable, Iterable, Iterator
 
 from ._cancellation import _Cancellation
-from ._errors import Cancelled, NotCompleted, PermanentFailure, WrongVersion, _Left
+from ._errors import Cancelled, NotCompleted, PermanentFailure, WrongVersion, _Left, _log
 from ._failures import _freeze, _thaw
 from ._history import _OLD_WAY, _TIMERS, _Entry, _History
 from ._kinds import Kind
@@ -55,6 +55,7 @@ class _Flow:
         self.next_key_state: bytes | None = None  # leaves only with the end of the run
         self._thread = threading.current_thread()
         self._is_in_call = False
+        self._has_warned_of_unkept = False
         self._names: set[str] = set()
         self._counts: Counter[str] = Counter()
         self._versions: dict[str, bool] = {}
@@ -381,9 +382,8 @@ class _Flow:
             return self.stored[name]
         if name in history:
             return None
-        # That task has succeeded, so the handler must not compensate. One with the rules of 0.3 may catch a failure.
-        if "unkept:" + name in history and self.cancels.wants_sticky:
-            raise self.run.refuse(history.text("ended:" + name))
+        if "unkept:" + name in history:
+            self._refuse_or_warn(history.text("ended:" + name))
         if isinstance(pending, _Step) and pending.failure:
             if isinstance(pending.failure.error, Cancelled):
                 return pending.failure.error
@@ -392,6 +392,15 @@ class _Flow:
             frozen = self._cause_of(name) or _freeze(NotCompleted(history.text("ended:" + name)))
             self._caught[name] = _Failure(history.position("ended:" + name), _thaw(frozen), frozen)
         return self._caught[name].error
+
+    def _refuse_or_warn(self, reason: str) -> None:
+        """Deals with a result that the mesh could not keep. Only a handler with the rules of 0.3 gets a failure."""
+        if self.cancels.wants_sticky:
+            raise self.run.refuse(reason)
+        if not self._has_warned_of_unkept:
+            self._has_warned_of_unkept = True
+            _log.warning("task '%s' gets a failure for a task that has completed: %s. To fail the task instead,"
+                         " use a Kind or sticky_cancel=True", self.run.id, reason)
 
     def _cause_of(self, child: str) -> bytes | None:
         """Returns the exception of a child of a typed kind, if this code knows its class."""

@@ -207,7 +207,9 @@ record SuiteRun(
 
     @Override
     public void warn(String message) {
-      throw new AssertionError(message);
+      if (!message.contains("a task that has completed")) {
+        throw new AssertionError(message);
+      }
     }
 
     @Override

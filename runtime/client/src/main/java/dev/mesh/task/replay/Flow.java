@@ -40,6 +40,8 @@ final class Flow {
   private final StoredFailures failures;
   private final Cancellation cancels;
   private final Waits waits;
+  private final RunHost host;
+  private boolean hasWarnedOfUnkept;
 
   /** The marks of the signals that the handler has got and not yet acted on. */
   private final Map<String, Bytes> takenSignals = new LinkedHashMap<>();
@@ -53,13 +55,15 @@ final class Flow {
       RunEnd end,
       StoredFailures failures,
       Cancellation cancels,
-      Waits waits) {
+      Waits waits,
+      RunHost host) {
     this.history = history;
     this.steps = steps;
     this.end = end;
     this.failures = failures;
     this.cancels = cancels;
     this.waits = waits;
+    this.host = host;
   }
 
   // ---- the border
@@ -207,10 +211,8 @@ final class Flow {
       return Optional.of(failures.restore(name, stored.get().value()));
     } else if (history.has(name)) {
       return Optional.empty();
-    } else if (history.has(StepNames.UNKEPT + name) && cancels.wantsSticky()) {
-      // The other task has succeeded, so the handler must not compensate for a failure. A handler
-      // with the rules of 0.3 may count on catching one.
-      throw end.abort(errorOf(awaitable).orElseThrow().value().asUtf8());
+    } else if (history.has(StepNames.UNKEPT + name)) {
+      abortOrWarn(errorOf(awaitable).orElseThrow().value().asUtf8());
     }
     Throwable failure =
         awaitable instanceof StepWork step
@@ -220,6 +222,21 @@ final class Flow {
       failures.seen(name, failure);
     }
     return Optional.of(failure);
+  }
+
+  /**
+   * Deals with a result that the mesh could not keep. The other task has succeeded, so the handler
+   * must not compensate for a failure. A handler with the rules of 0.3 may count on catching one.
+   */
+  private void abortOrWarn(String reason) {
+    if (cancels.wantsSticky()) {
+      throw end.abort(reason);
+    } else if (!hasWarnedOfUnkept) {
+      hasWarnedOfUnkept = true;
+      host.warn(
+          "the handler gets a failure for a task that has completed: %s. To fail this task instead, use a typed kind or stickyCancel()"
+              .formatted(reason));
+    }
   }
 
   /** Waits for an outcome, and returns the result or throws the failure. */

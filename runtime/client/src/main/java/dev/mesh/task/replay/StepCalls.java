@@ -86,7 +86,7 @@ abstract class StepCalls implements KindHandler.Run {
     this.types = new ReadTypes(history);
     this.checkpoints = new Checkpoints(outbox, host);
     this.waits = new Waits(this);
-    this.flow = new Flow(history, steps, end, failures, cancels, waits);
+    this.flow = new Flow(history, steps, end, failures, cancels, waits, host);
   }
 
   /** Returns whether the handler has asked which attempt this is, and so may take another way. */

@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Handler;
@@ -68,7 +69,7 @@ class HandlerRunTest {
             1,
             Optional.empty(),
             TaskMetadata.NONE,
-            HistoryPage.EMPTY,
+            new HistoryPage(List.copyOf(history), false),
             1_000),
         new Host());
   }
@@ -156,6 +157,25 @@ class HandlerRunTest {
     } finally {
       interrupted.release();
     }
+  }
+
+  @Test
+  void warnsOnceOfFailuresInPlaceOfResults() {
+    for (String id : List.of("a", "b")) {
+      add("unkept:after:" + id);
+      history.add(new Steps.Step("ended:after:" + id, 0, Bytes.utf8(id + " does not fit")));
+    }
+    RunOutput end =
+        runOf("")
+            .run(
+                steps -> {
+                  assertThrows(TasksException.class, () -> steps.resultOf("a").get());
+                  assertThrows(TasksException.class, () -> steps.resultOf("b").get());
+                  return CompletableFuture.completedStage(Bytes.utf8("caught").toArray());
+                });
+    assertEquals("caught", end.output().asUtf8());
+    assertEquals(1, warnings.size(), warnings::toString);
+    assertTrue(warnings.get(0).contains("has completed: a does not fit"), warnings::toString);
   }
 
   @Test
