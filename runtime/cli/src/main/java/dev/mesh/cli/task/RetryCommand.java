@@ -2,10 +2,12 @@ package dev.mesh.cli.task;
 
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.cli.client.TaskText;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.Reply;
 import dev.mesh.client.TaskCalls;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import java.util.ArrayList;
@@ -26,6 +28,9 @@ import picocli.CommandLine.Spec;
     description =
         "Run failed tasks again, predecessors first. Each task gets its full number of retries again.")
 public final class RetryCommand implements Callable<Integer> {
+  private static final String STORED_FAILURE =
+      "mesh: step %2$s of task %1$s does not run again, because the handler has gone on from its failure; to run it again, use 'mesh repair rerun %1$s --from %2$s'";
+
   @Spec private CommandSpec spec;
   @Mixin private ClientOptions mesh;
 
@@ -93,6 +98,9 @@ public final class RetryCommand implements Callable<Integer> {
   }
 
   private boolean retry(TaskCalls tasks, String id) {
+    if (!all && reportIfOpen(tasks.get(id))) {
+      return true;
+    }
     Reply<TaskView> task = tasks.retry(id);
     TaskStatus status = task.value().status();
     boolean open = !status.terminal();
@@ -101,7 +109,36 @@ public final class RetryCommand implements Callable<Integer> {
     }
     if (!open) {
       mesh.console().report("mesh: task %s has not failed: it is %s".formatted(id, status.text()));
+    } else {
+      reportStoredFailure(task.value());
     }
     return open;
+  }
+
+  /** Says that an open task needs no retry, which the answer to a retry would not show. */
+  private boolean reportIfOpen(Reply<TaskView> task) {
+    TaskView view = task.value();
+    if (view.status().terminal() || view.stale()) {
+      return false;
+    }
+    mesh.printIfJson(task.json());
+    mesh.console()
+        .report(
+            "mesh: task %s has not failed, so nothing changes: it is %s"
+                .formatted(view.id(), TaskText.explain(mesh, view)));
+    return true;
+  }
+
+  /**
+   * Names the latest step whose failure a retry keeps, because a fix of it would have no effect.
+   */
+  private void reportStoredFailure(TaskView task) {
+    task.output().steps().stream()
+        .map(TaskView.Step::name)
+        .filter(it -> it.matches(StepNames.FAILED + "[^:]+"))
+        .reduce((earlier, later) -> later)
+        .map(it -> it.substring(StepNames.FAILED.length()))
+        .map(step -> STORED_FAILURE.formatted(task.id(), step))
+        .ifPresent(mesh.console()::report);
   }
 }
