@@ -39,6 +39,16 @@ class Kinds(Case):
         self.assertEqual(["a", "b", "c"], self.result())
         self.assertIn(self.kind, str(client.request("GET", "/v1/retentions")))
 
+    def test_zero_retries_override_those_of_the_kind(self) -> None:
+        failing, parent = mesh.Kind(self.kind, retries=1), mesh.Kind(self.kind + "-parent", retries=0)
+        self.worker.handle(failing)(lambda task, name: self.fail_once(name))
+        self.worker.handle(parent)(lambda task, name: task.child("child", failing, name, retries=0).get())
+        with self.worker:
+            for task in (client.start(failing, "typed", id=self.kind, retries=0),
+                         client.start(self.kind, "named", retries=0), client.start(parent, "child")):
+                self.assertRaises(mesh.NotCompleted, task.result, PATIENCE)
+        self.assertEqual({"typed": 1, "named": 1, "child": 1}, self.calls)
+
     def test_a_parent_gets_the_typed_results_and_the_exception_of_keyed_children(self) -> None:
         deposit = mesh.Kind(self.kind + "-deposit", Decimal, Account, retries=0)
 

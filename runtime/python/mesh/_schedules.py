@@ -23,7 +23,7 @@ class _ScheduleCalls(_Peers):
 
         when: a cron expression, or an interval like "every 5m"
         """
-        task = {**_task_fields(fields), "kind": _name_in(kind), **_field("payload", _write(payload))}
+        task = {**_task_fields(kind, fields), "kind": _name_in(kind), **_field("payload", _write(payload))}
         body = {"when": when, "zone": zone, "missed": missed, "overlap": overlap, "task": task}
         await self._json(_Call("PUT", _route("schedules", name), body))
 

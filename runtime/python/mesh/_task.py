@@ -105,7 +105,7 @@ class Task(_BaseTask):
             entry = flow.unique("child:", name)
             data = flow.encode(f"the payload of child '{name}'", payload, _write, _MAX_LARGE_BYTES)
             try:
-                fields = _task_fields(fields)
+                fields = _task_fields(kind, fields)
             except (TypeError, ValueError) as error:
                 raise flow.run.refuse(f"child '{name}' is invalid: {error}") from None
             flow.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)

@@ -34,15 +34,16 @@ class _TaskCalls(_Peers):
 
         After a debounce or a singleton, get() names the other task as "replaces" or "supersededBy".
         """
-        task = await self._new_task(_name_in(kind), payload, fields)
+        task = await self._new_task(kind, payload, fields)
         return str((await self._json(_Call("POST", "/v1/tasks", task)))["id"])
 
-    async def _new_task(self, kind: str, payload: Any, fields: Json) -> Json:
-        task = {**_task_fields(fields), "kind": kind}
+    async def _new_task(self, kind: str | Kind[Any, Any], payload: Any, fields: Json) -> Json:
+        name = _name_in(kind)
+        task = {**_task_fields(kind, fields), "kind": name}
         task["id"] = fields.get("id") or str(uuid.uuid4())  # a repeated request adds no second task
         if "serialKey" in task:
             task["id"] = _id_with_key(task)  # a peer of 0.3 refuses this id; it would ignore the key
-        return {**task, **_field("payload", await _store_large(self, str(task["id"]), kind, _write(payload)))}
+        return {**task, **_field("payload", await _store_large(self, str(task["id"]), name, _write(payload)))}
 
     @_call
     async def result(self, task_id: str, timeout: Seconds | None = None, *, type: Any = Any) -> Any:
@@ -139,7 +140,7 @@ class _TaskCalls(_Peers):
         """
         if not task_id:
             raise ValueError(f"the id of the task is {task_id!r}; name the task that gets the signal")
-        data, task = _write(value), await self._new_task(_name_in(kind), payload, {**fields, "id": task_id})
+        data, task = _write(value), await self._new_task(kind, payload, {**fields, "id": task_id})
         body = {"task": task, **_field("value", await _store_large(self, task["id"], task["kind"], data))}
         path = _path(task["id"], "signals", _name_in(name), "start") + _query(id=uuid.uuid4() if id is None else id)
         return str((await self._json(_Call("POST", path, body)))["id"])

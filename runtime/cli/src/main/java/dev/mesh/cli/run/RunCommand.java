@@ -7,6 +7,7 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.OnSignal;
 import dev.mesh.cli.client.TagOptions;
+import dev.mesh.cli.client.ZeroRetries;
 import dev.mesh.cli.job.Job;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
@@ -210,6 +211,7 @@ public final class RunCommand implements Callable<Integer> {
 
   private Iterator<ObjectNode> tasks(Inputs inputs, RunReport report, Job job) {
     AtomicBoolean hasWarned = new AtomicBoolean();
+    AtomicBoolean warnsOfRetries = new AtomicBoolean(retries != null && retries == 0);
     boolean wantsWholeOutput =
         !mesh.json()
             && !asLines
@@ -223,6 +225,11 @@ public final class RunCommand implements Callable<Integer> {
                   warning ->
                       report.console().report("mesh: %s: %s".formatted(input.name(), warning)));
           applyOptions(task);
+          if (warnsOfRetries.get()) {
+            ZeroRetries.warning(task, "give each task a \"backoff\"")
+                .filter(warning -> warnsOfRetries.getAndSet(false))
+                .ifPresent(report.console()::report);
+          }
           report.begins(input);
           if (wantsWholeOutput) {
             task.withObjectProperty("payload").put("output", "whole");

@@ -9,6 +9,7 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.RawText;
 import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TagOptions;
+import dev.mesh.cli.client.ZeroRetries;
 import dev.mesh.client.RemoteSchedules;
 import dev.mesh.client.RemoteSchedules.Status;
 import dev.mesh.wire.JsonFields;
@@ -116,6 +117,9 @@ public final class ScheduleCommand implements Runnable {
     }
     if (retries != null) {
       task.put("retries", retries);
+      if (retries == 0) {
+        ZeroRetries.enforce(task);
+      }
     }
     task.setAll(Wire.write(turns.toTurns()));
     tags.addTo(task);

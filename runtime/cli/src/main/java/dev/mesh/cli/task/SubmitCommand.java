@@ -5,6 +5,7 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.TagOptions;
+import dev.mesh.cli.client.ZeroRetries;
 import dev.mesh.cli.job.UnhandledKinds;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Reply;
@@ -85,7 +86,7 @@ public final class SubmitCommand implements Callable<Integer> {
   private int priority;
 
   @Option(names = "--retries", description = "How often to retry after a failure, 0 to 100.")
-  private int retries;
+  private Integer retries;
 
   @Option(
       names = "--timeout",
@@ -228,6 +229,18 @@ public final class SubmitCommand implements Callable<Integer> {
   }
 
   private ObjectNode task() {
+    ObjectNode task = taskAsGiven();
+    if (retries != null && retries == 0) {
+      if (id == null) {
+        ZeroRetries.enforce(task);
+      } else {
+        ZeroRetries.warning(task, "add --backoff 1s").ifPresent(mesh.console()::report);
+      }
+    }
+    return task;
+  }
+
+  private ObjectNode taskAsGiven() {
     return Wire.write(
         new NewTask(
             Optional.of(idWithKey()),
@@ -237,7 +250,7 @@ public final class SubmitCommand implements Callable<Integer> {
             Optional.ofNullable(placement)
                 .map(it -> Wire.constant("placement", it, Task.Placement.class)),
             priority,
-            retries,
+            retries == null ? 0 : retries,
             Optional.ofNullable(notBefore).map(Duration::toString),
             Optional.ofNullable(deadline).map(Duration::toString),
             Optional.ofNullable(timeout),

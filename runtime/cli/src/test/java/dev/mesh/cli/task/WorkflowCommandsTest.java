@@ -225,6 +225,64 @@ class WorkflowCommandsTest {
   }
 
   @Test
+  void zeroRetriesOverrideATypedKindOrCauseAWarning() throws IOException {
+    AtomicInteger runs = new AtomicInteger();
+    peer.mesh()
+        .workflows()
+        .handle(
+            Kind.of("once", Void.class, Void.class).retries(1),
+            (none, steps) -> {
+              throw new IOException("run " + runs.incrementAndGet());
+            });
+    assertHas("run 1", peer.run(1, "submit --kind once --retries 0 --wait 1m"));
+    peer.run(0, "schedule add @yearly --name once --kind once --retries 0");
+    assertHas("run 2", peer.run(1, "task --wait 1m", peer.run(0, "schedule run once")));
+
+    String warned = peer.run(1, "submit --kind once --id once --retries 0 --wait 1m");
+    assertHas("add --backoff 1s", warned);
+    assertHas("run 4", warned);
+    String mended = "submit --kind once --id once2 --retries 0 --backoff 1s --wait 1m";
+    assertHas("run 5", peer.run(1, mended));
+
+    Path file = Files.writeString(folder.resolve("once"), "{\"kind\":\"echo\"}\n".repeat(2));
+    String printed = peer.run(0, "run --retries 0", file.toString());
+    assertEquals(1, printed.lines().filter(it -> it.contains("--retries 0")).count(), printed);
+  }
+
+  @Test
+  void aRetryOfAnOpenTaskSaysThatNothingChanges() throws IOException {
+    peer.run(0, "submit --kind echo --id tomorrow --not-before 1d");
+    String printed = peer.run(0, "retry tomorrow");
+    assertTrue(printed.startsWith("mesh: task tomorrow has not failed, so nothing"), printed);
+    assertEquals(1, printed.lines().count(), printed);
+    assertEquals("queued", json("retry tomorrow").path("status").asText());
+  }
+
+  @Test
+  void aRetryNamesTheRepairForAStoredFailure() {
+    AtomicInteger charges = new AtomicInteger();
+    peer.mesh()
+        .workflows()
+        .handle(
+            Kind.of("saga", Void.class, Integer.class).retries(0),
+            (none, steps) -> {
+              try {
+                return steps.step("charge", Integer.class, () -> 6 / charges.getAndIncrement());
+              } catch (ArithmeticException e) {
+                steps.step("release", Boolean.class, () -> true);
+                throw e;
+              }
+            });
+    peer.run(1, "submit --kind saga --id saga --wait 1m");
+    String repair = "repair rerun saga --from charge";
+    assertHas("use 'mesh " + repair + "'", peer.run(0, "retry saga"));
+    peer.run(1, "task saga --wait 1m");
+    assertEquals(1, charges.get());
+    peer.run(0, repair + " --yes");
+    assertEquals("6", peer.run(0, "task saga --result --wait 1m"));
+  }
+
+  @Test
   void setsAndRemovesARetention() {
     assertHas("7d", peer.run(0, "retention invoice 168h"));
     assertHas("operator", peer.run(0, "retention"));
