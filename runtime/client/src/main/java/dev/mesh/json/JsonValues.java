@@ -45,7 +45,7 @@ public final class JsonValues {
     } catch (IOException e) {
       String why = e instanceof JsonProcessingException it ? it.getOriginalMessage() : e.toString();
       throw new IllegalArgumentException(
-          "cannot read a %s from JSON: %s".formatted(type.getSimpleName(), why), e);
+          "cannot read the JSON as %s: %s".formatted(type.getSimpleName(), why), e);
     }
   }
 }

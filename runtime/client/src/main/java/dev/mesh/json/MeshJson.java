@@ -104,7 +104,7 @@ public final class MeshJson {
     } catch (Exception e) {
       String name = TypeFactory.rawClass(type).getSimpleName();
       throw new IllegalArgumentException(
-          "cannot read a %s from JSON: %s".formatted(name, why(e)), e);
+          "cannot read the JSON as %s: %s".formatted(name, why(e)), e);
     }
   }
 

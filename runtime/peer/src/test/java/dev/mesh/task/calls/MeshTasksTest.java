@@ -119,7 +119,7 @@ class MeshTasksTest {
             CompletableFuture.completedFuture(input.payload().left() + input.payload().right()));
     assertEquals(5, get(tasks.submit(Task.of("add", new Sum(2, 3)))).as(Integer.class));
     TasksException failure = refusal(tasks.submit(Task.of("add").retries(9).payload("no sum")));
-    assertTrue(failure.getMessage().contains("cannot read a Sum"), failure.getMessage());
+    assertTrue(failure.getMessage().contains("cannot read the JSON as Sum"), failure.getMessage());
   }
 
   @Test
