@@ -44,7 +44,7 @@ class FanOutIT {
     client.submit(List.of(TestClient.task("gate", "gate", ""), TestClient.task("p", "parent", "")));
     IntStream.range(0, ROUNDS).forEach(this::startChildren);
     mesh.awaitHealthy();
-    List<JsonNode> elections = elections();
+    List<String> elections = elections();
 
     String result = "{\"token\":%d,\"result\":\"%s\"}".formatted(claim("gate"), RESULT);
     post("/v1/tasks/gate/result", result);
@@ -108,7 +108,12 @@ class FanOutIT {
         what, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos), otherTasks - before);
   }
 
-  private List<JsonNode> elections() {
-    return client.events().stream().filter(it -> it.has("term")).toList();
+  /** Lists each term once. A follower that has missed heartbeats reports its leader again. */
+  private List<String> elections() {
+    return client.events().stream()
+        .filter(it -> it.has("term"))
+        .map(it -> "group %s, term %s".formatted(it.path("group"), it.path("term")))
+        .distinct()
+        .toList();
   }
 }
