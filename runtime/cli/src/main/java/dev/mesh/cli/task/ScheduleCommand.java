@@ -9,7 +9,6 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.RawText;
 import dev.mesh.cli.client.Table;
 import dev.mesh.cli.client.TagOptions;
-import dev.mesh.cli.client.ZeroRetries;
 import dev.mesh.client.RemoteSchedules;
 import dev.mesh.client.RemoteSchedules.Status;
 import dev.mesh.wire.JsonFields;

@@ -5,7 +5,6 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.TagOptions;
-import dev.mesh.cli.client.ZeroRetries;
 import dev.mesh.cli.job.UnhandledKinds;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Reply;

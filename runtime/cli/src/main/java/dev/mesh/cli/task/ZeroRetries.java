@@ -1,4 +1,4 @@
-package dev.mesh.cli.client;
+package dev.mesh.cli.task;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Optional;
