@@ -3,6 +3,7 @@ package dev.mesh.testkit.workflow;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.Answer;
@@ -13,7 +14,6 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -74,7 +74,7 @@ class KitLedger {
 
   /** Returns the feature level of the mesh. Tests of the kit also choose that of release 0.3. */
   int level() {
-    return LedgerBounds.LOTS_LEVEL;
+    return Build.LEVEL_3;
   }
 
   final long nowMillis() {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.multijvm.support.TestFolders;
+import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.testkit.TestPeer;
@@ -56,7 +57,7 @@ class ReleaseUpgradeIT {
       upgradeWithAWayBack(release);
       assertHeldWithThisBuildEverywhere();
       mesh.call(delete("/v1/upgrade/hold"));
-      mesh.awaitLevel(Build.LEVEL_2);
+      mesh.awaitLevel(FeatureGate.THIS_BUILD.maxLevel());
       workWithLeaders(1);
 
       isLoaded = false;
@@ -124,7 +125,9 @@ class ReleaseUpgradeIT {
     JsonNode upgrade =
         mesh.until(
             get("/v1/upgrade"),
-            it -> it.findValues("maxLevel").stream().allMatch(max -> max.asInt() >= Build.LEVEL_2));
+            it ->
+                it.findValues("maxLevel").stream()
+                    .allMatch(max -> max.asInt() >= FeatureGate.THIS_BUILD.maxLevel()));
     assertEquals(Build.BASE_LEVEL, upgrade.path("level").asInt(), upgrade::toString);
   }
 

@@ -4,7 +4,7 @@ import static dev.mesh.multijvm.samples.writer.Request.get;
 import static dev.mesh.multijvm.samples.writer.Request.post;
 import static org.awaitility.Awaitility.await;
 
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.testkit.TestPeer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -115,7 +115,7 @@ class StoppedLedgerIT {
   }
 
   private static void assertGoesOn(UpgradedMesh mesh, Job bystander) throws IOException {
-    mesh.awaitLevel(Build.LEVEL_2);
+    mesh.awaitLevel(FeatureGate.THIS_BUILD.maxLevel());
     bystander.finish();
     mesh.assertThatNoFinishedStepRanAgain();
   }

@@ -17,6 +17,9 @@ public record Build(String version, int minLevel, int maxLevel) {
   /** The level of all rules that the replicas of release 0.3 would not apply alike. */
   public static final int LEVEL_2 = 2;
 
+  /** The level of all rules that the replicas of release 0.4 would not apply alike. */
+  public static final int LEVEL_3 = 3;
+
   public static final int MAX_VERSION_LENGTH = 64;
 
   public Build {

@@ -29,8 +29,8 @@ public record Hello(
 
   /**
    * The same protocol, under a number that release 0.3 refuses. A mesh that was founded at feature
-   * level 2 says this number: a peer of 0.3 would write to the wrong Raft groups of that mesh until
-   * it learns of the level.
+   * level 2 or higher says this number: a peer of 0.3 would write to the wrong Raft groups of that
+   * mesh until it learns of the level.
    */
   private static final int LEVEL_2_VERSION = 5;
 
