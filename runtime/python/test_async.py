@@ -30,6 +30,7 @@ class Mesh:
         self.payload, self.crashes, self.history = payload, crashes, history
         self.random = random.Random(seed)
         self.token = 0
+        self.takes_notes = True
         self.lock = threading.Lock()
 
     def store(self, token: int, requests: list[Any]) -> bool:
@@ -66,7 +67,8 @@ class Mesh:
 class Run(internals._Run):
     def __init__(self, peer: Mesh) -> None:
         claimed = {"id": "t", "kind": "k", "token": peer.token, "attempt": 1, "payload": json.dumps(peer.payload),
-                   "notes": True, "steps": [{"name": name, "value": it} for name, it in peer.history.items()]}
+                   "notes": peer.takes_notes,
+                   "steps": [{"name": name, "value": it} for name, it in peer.history.items()]}
         super().__init__(None, claimed, internals._LeaseKeeper(None, 1, False), 0)
         self.peer = peer
 

@@ -239,6 +239,19 @@ class Failures(unittest.TestCase):
                     read_by_0_3 += 1
         self.assertTrue(SEEDS / 20 < read_by_0_3 < SEEDS / 2, read_by_0_3)
 
+    def test_0_3_can_read_every_entry_of_level_1(self) -> None:
+        with_own_class = 0
+        for seed in range(SEEDS):
+            with self.subTest(seed=seed):
+                error = Generator(seed).error(seed % 5)
+                entry = internals._freeze(error, True)
+                self.assertEqual(structure(error, {}), structure(internals._thaw(entry), {}))
+                old = thaw_as_in_0_3(entry)
+                self.assertIsInstance(error, type(old))
+                self.assertEqual(vars(error).keys(), vars(old).keys())
+                with_own_class += type(old) is type(error)
+        self.assertGreater(with_own_class, SEEDS / 2)
+
     def test_reads_an_entry_of_0_3(self) -> None:
         error: Any = internals._thaw(b"""{"type": "builtins:FileNotFoundError", "message": "[Errno 2] none: 'f'",
             "python": {"args": ["2", "'none'", "'f'"], "fields": {"amount": "'1.50'"}}}""")

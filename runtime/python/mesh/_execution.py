@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import contextlib
 import re
+import weakref
 from typing import Any, Callable
 
 from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _Left, _log, _text_of, _with_causes
 from ._failures import _freeze
 from ._flow import _Flow
+from ._kinds import Kind
 from ._outbox import _BY_HANDLER
 from ._run import _storing
 from ._steps import _value_of
 from ._typed import _write
 from ._values import _MAX_LARGE_BYTES, Json, _checked, _field
+
+_warned_of_level_1: weakref.WeakSet[Kind[Any, Any]] = weakref.WeakSet()
 
 
 class _Execution:
@@ -35,6 +39,7 @@ class _Execution:
         with contextlib.suppress(_Left):
             self.history.load()
             self._announce_policy()
+            self._warn_of_level_1()
             run.leave(self._call_handler(handler))
             is_own_end = True
         if run.is_forked():
@@ -55,6 +60,13 @@ class _Execution:
         kind, noted = self._kind, self.history.text("note:policy")
         if kind and (noted != kind._policy if noted else kind.timeout):
             self.history.outbox.add_policy(_storing("note:policy", kind._policy.encode()))
+
+    def _warn_of_level_1(self) -> None:
+        kind = self.flow.kind
+        if kind and not self.run.takes_notes and kind not in _warned_of_level_1:
+            _warned_of_level_1.add(kind)
+            _log.warning("peers of 0.3 ignore the retries, the time-out and the retention of the kind '%s'; give"
+                         " each task its own retries and time-out until the upgrade is finished", kind.name)
 
     def _note_failure(self, policy: str) -> None:
         """Adds the kind's retries to a failure, and for a child its exception."""

@@ -6,10 +6,10 @@ import ast
 import contextlib
 import json
 import sys
-from typing import Any
+from typing import Any, Callable
 
 from ._classes import _class_name
-from ._errors import _describe, _log, _text_of
+from ._errors import _MAX_TEXT, _describe, _log, _text_of
 from ._freezer import _CUTS, _Freezer
 from ._thawer import _Thawer
 from ._values import _MAX_VALUE_BYTES, Json
@@ -17,25 +17,28 @@ from ._values import _MAX_VALUE_BYTES, Json
 # A stored failure is JSON: "message", "type", and "objects", a table that begins with the failure.
 # A value in it is a JSON scalar, or a list of a tag and the value's parts; ["object", N] refers to
 # the table. If the form of release 0.3 says the same, the entry has that too, as "python". Without
-# it, a worker of 0.3 stops with a wrong version.
+# it, a worker of 0.3 stops with a wrong version. At feature level 1 the mesh may still go back to
+# 0.3, so there the entry always has that form, with what 0.3 itself would have kept.
 
 _warned_of: set[str] = set()
 
 
-def _freeze(error: Exception) -> bytes:
+def _freeze(error: Exception, is_at_level_1: bool = False) -> bytes:
     """Writes a failure that _thaw() can read. Warns once for its class if the copy lacks something."""
     for limits in _CUTS:
         with contextlib.suppress(Exception):
             frozen = _Freezer(error, limits)
             stored = {"message": _text_of(error), "type": frozen.objects[0]["class"], "objects": frozen.objects}
+            if is_at_level_1:
+                stored.update(_in_form_of_0_3(error))
             if len(entry := _dump_failure(stored)) > _MAX_VALUE_BYTES:
                 continue
             copy = _thaw(entry)
             if frozen.losses or _text_of(copy) != stored["message"]:
                 _warn_of_loss(error, "; ".join(list(frozen.losses)[:5]) or "a part of its message")
-            return entry if frozen.has_shared_objects else _with_literals(stored, copy) or entry
+            return entry if is_at_level_1 or frozen.has_shared_objects else _with_literals(stored, copy) or entry
     _warn_of_loss(error, "everything but its message")
-    return _freeze(Exception(_describe(error)))
+    return _freeze(Exception(_describe(error)), is_at_level_1)
 
 
 def _dump_failure(stored: Json) -> bytes:
@@ -58,12 +61,33 @@ def _thaw(entry: bytes) -> Exception:
     return error
 
 
+def _in_form_of_0_3(error: Exception) -> Json:
+    """Returns the literals of a failure, with its class or the nearest base class that 0.3 can create."""
+    literals = _literals_of(error, _literal_or_text)
+    for kind in type(error).__mro__:
+        form = {"type": _class_name(kind), "python": literals}
+        with contextlib.suppress(Exception):
+            if type(_thaw_literals(form)) is kind:
+                return form
+    raise TypeError(f"release 0.3 cannot create a {type(error).__name__}")
+
+
+def _literals_of(error: Exception, write: Callable[[Any], str]) -> Json:
+    args = OSError.__reduce__(error)[1] if isinstance(error, OSError) else error.args
+    return {"args": [write(it) for it in args], "fields": {name: write(it) for name, it in vars(error).items()}}
+
+
+def _literal_or_text(value: Any) -> str:
+    with contextlib.suppress(Exception):
+        if len(source := repr(value)) <= _MAX_TEXT and ast.literal_eval(source) == value:
+            return source
+    return repr(_text_of(value))
+
+
 def _with_literals(stored: Json, copy: Exception) -> bytes | None:
     """Returns the entry with the form of release 0.3 added; None if that form would lack something."""
     with contextlib.suppress(Exception):
-        args = OSError.__reduce__(copy)[1] if isinstance(copy, OSError) else copy.args
-        both = {**stored, "python": {"args": [repr(it) for it in args],
-                                     "fields": {name: repr(it) for name, it in vars(copy).items()}}}
+        both = {**stored, "python": _literals_of(copy, repr)}
         if len(entry := _dump_failure(both)) <= _MAX_VALUE_BYTES:
             old = _Freezer(_thaw_literals(both), _CUTS[0])
             if json.dumps(old.objects) == json.dumps(stored["objects"]):

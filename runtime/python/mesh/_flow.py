@@ -389,7 +389,8 @@ class _Flow:
                 return pending.failure.error
             self._caught[name] = pending.failure
         elif name not in self._caught:
-            frozen = self._cause_of(name) or _freeze(NotCompleted(history.text("ended:" + name)))
+            ended = NotCompleted(history.text("ended:" + name))
+            frozen = self._cause_of(name) or _freeze(ended, not self.run.takes_notes)
             self._caught[name] = _Failure(history.position("ended:" + name), _thaw(frozen), frozen)
         return self._caught[name].error
 

@@ -13,17 +13,20 @@ import threading
 import typing
 from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
-from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe
+from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _log
 from ._failures import _freeze, _thaw
 from ._hints import _function_in, _hint_of
 from ._history import _Entry, _History
 from ._pending import Pending
 from ._run import _Run
-from ._typed import _is_beyond_json, _write_json
+from ._typed import _is_beyond_json, _read_as, _write_json
 from ._values import _MAX_LARGE_BYTES, _checked, _dump, _millis
 
 if TYPE_CHECKING:
     from ._flow import _Flow
+
+# White space after a step's JSON. It says that the handler gets the JSON as it is, whatever the annotation is.
+_AS_JSON = b" \t\t \t  \t"
 
 
 class _Failure(NamedTuple):
@@ -45,7 +48,9 @@ class _Step(Pending[Any]):
         self.backoff = backoff
         self.is_shielded = flow.cancels.shields > 0
         self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
+        self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
         self.is_seen = False
+        self.function: Callable[..., Any] | None = None  # set if the handler may be one for release 0.3
         self.retried = 0
         self.forgiven = 0  # the retries before the latest manual retry, which no longer count
         self.unseen = 0  # the number of its entries "unseen:"
@@ -57,9 +62,34 @@ class _Step(Pending[Any]):
         return super()._read(stored) if fresh is None else self._convert(fresh)
 
     def _convert(self, data: bytes) -> Any:
-        return self._flow.decode(f"the result of step '{self.name}'", data, self._hint, is_own=True)
+        hint = Any if self.function is not None and data.endswith(_AS_JSON) else self._hint
+        return self._flow.decode(f"the result of step '{self.name}'", data, hint, is_own=True)
+
+    def _is_misannotated(self, result: Any) -> bool:
+        """Returns whether the work has returned plain JSON that its annotation does not describe.
+
+        Release 0.3 ignored annotations. One that a decorator has copied describes only the inner function.
+        """
+        try:
+            data = _dump(result)
+        except (TypeError, ValueError, RecursionError):
+            return False
+        try:
+            converted = _read_as(data, self._hint, True)
+        except ValueError as error:
+            if not _is_decorated(self.function):
+                _log.warning("step '%s' gives its handler plain JSON, because its result does not fit its"
+                             " annotation: %s; correct the annotation", self.name, error)
+            return True
+        try:
+            _dump(converted)
+        except TypeError:
+            return _is_decorated(self.function)
+        return False
 
     def write(self, result: Any) -> bytes:
+        if self.function is not None and self._hint is not Any and self._is_misannotated(result):
+            return _dump(result) + _AS_JSON
         if self._hint is bytes and isinstance(result, bytes):
             return result
         if self._hint is not Any:
@@ -74,6 +104,10 @@ class _Step(Pending[Any]):
 
     def unseen_entry(self, later: int = 0) -> str:
         return f"unseen:{self.name}:{self.unseen + later}"
+
+
+def _is_decorated(work: Any) -> bool:
+    return hasattr(work, "__wrapped__") or hasattr(_function_in(work), "__wrapped__")
 
 
 def _result_hint(work: Callable[..., Any], is_typed: bool) -> Any:
@@ -193,17 +227,18 @@ class _Steps:
                 self.history.store(step.unseen_entry(), kept)
 
     def want(self, step: _Step) -> None:
-        step.is_wanted = True
+        step.is_wanted, step.is_given_up = True, False
         self._enqueue(step)
 
     def _enqueue(self, step: _Step) -> None:
-        if not (step in self.running or step in self.paused or step.failure or self.is_settled(step)):
+        if not (step.is_given_up or step in self.running or step in self.paused or step.failure
+                or self.is_settled(step)):
             is_due = step.retried == 0 or step.retry_timer() in self.history
             (self._queued if is_due else self.paused)[step] = None
 
     def give_up(self, step: _Step) -> None:
-        """Keeps a step that does not work now from starting."""
-        step.is_wanted = False
+        """Keeps a step from starting, and from being retried."""
+        step.is_wanted, step.is_given_up = False, True
         self._queued.pop(step, None)
         self.paused.pop(step, None)
 
@@ -279,7 +314,7 @@ class _Steps:
             history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
             self._enqueue(step)
         else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
-            frozen = _freeze(outcome)
+            frozen = _freeze(outcome, not self.run.takes_notes)
             copy = _thaw(frozen).with_traceback(outcome.__traceback__)
             step.failure = _Failure(next(history.positions), copy, frozen)
             self._failed.append(step)

@@ -85,6 +85,8 @@ class Task(_BaseTask):
             flow.cancels.check_may_start()
             hint = _result_hint(work, flow.is_typed) if returns is _UNSET else returns
             step = _Step(flow, flow.unique("", name), lambda: work(*args), retries, (first, longest), hint)
+            if returns is _UNSET and not flow.is_typed:
+                step.function = work
             flow.steps.add(step)
             return step
 
@@ -203,6 +205,17 @@ class Task(_BaseTask):
                 raise flow.run.refuse(
                     f"'{name}' waits for the first of {len(listed)}; give it 1 to {_MAX_AWAITED}")
             return flow.first(flow.unique("first:", name), listed)
+
+    def give_up(self, pending: Pending[Any]) -> None:
+        """Keeps a step, such as a loser of first(), from starting or being retried until it is awaited again.
+
+        A try that works now goes on. The task does not wait for it.
+        """
+        with self._flow.call([pending]) as flow:
+            if not isinstance(pending, _Step):
+                raise flow.run.refuse(f"the handler gives up '{pending._entry()}', which is no step;"
+                                      " give up only what start() has returned")
+            flow.steps.give_up(pending)
 
     def continue_as_new(self, payload: Any = None) -> NoReturn:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""

@@ -191,3 +191,22 @@ test("a new task takes the new way after a wait that its full note has left out"
   ledger.entries.push(...ledger.coming.toReversed());
   assert.equal((await ledger.run(job, handler))?.result, "true");
 });
+
+test("level 1 gets only names that peers of 0.3 accept, and one warning of the kind's policy", async () => {
+  const ledger = new Ledger();
+  const racing = kind("racing");
+  const handler: Handler = async (_, task) => {
+    const winner = await Promise.race([task.step("quick", decline, { retries: 0 }), task.sleep(1)]).catch(() => "failed");
+    await task.signal("go");
+    return winner;
+  };
+  ledger.takesNotes = false;
+  await ledger.run(racing, handler);
+  await ledger.run(racing, handler);
+  assert.deepEqual(ledger.entries.map((it) => it.name).filter((it) => it.includes("turn")), ["first::turn:1"]);
+  assert.equal(ledger.warnings.filter((it) => it.includes("ignore the retries")).length, 1);
+
+  ledger.takesNotes = true;
+  ledger.entries.push(...ledger.coming, { name: "signal:go", value: "1" });
+  assert.equal((await ledger.run(racing, handler))?.result, '"failed"');
+});

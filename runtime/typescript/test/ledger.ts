@@ -10,6 +10,8 @@ export class Ledger {
   readonly warnings: string[] = [];
   /** Called before and after each request. It may take time, add events, or throw. */
   onWire: () => Promise<void> = async () => {};
+  /** False at feature level 1. */
+  takesNotes = true;
   private note = "";
 
   has(name: string): boolean {
@@ -30,7 +32,7 @@ export class Ledger {
     const noted = this.entries.length > 0 ? 1 : 0;
     return execute(
       {
-        claimed: { id: "t", kind: kind.name, token: 1, attempt: 1, notes: true, payload, steps: noted ? steps : [] },
+        claimed: { id: "t", kind: kind.name, token: 1, attempt: 1, notes: this.takesNotes, payload, steps: noted ? steps : [] },
         store: (requests) => overWire(() => this.apply(requests)),
         read: (from) => overWire(() => ({ steps: this.entries.slice(from - noted) })),
         upload: unused,

@@ -23,6 +23,7 @@ const MAX_ERROR = 2000;
 const MAX_FAILURE_BYTES = 8 * 1024;
 /** A run that ends sooner needs no report of its kind's time-out. */
 const POLICY_LINGER_MILLIS = 50;
+const warnedOfLevel1 = new WeakSet<Kind>();
 
 /** Calls a handler once, and turns what it returns or throws into the run's last report. */
 export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: Handler<P, R>): Execution {
@@ -76,6 +77,7 @@ class HandlerRun implements Execution {
       await history.load();
       const isNews = history.has("note:policy") ? history.text("note:policy") !== this.policy : this.kind.timeout !== undefined;
       if (isNews && host.takesNotes) history.outbox.addAhead(storing("note:policy", this.policy), POLICY_LINGER_MILLIS);
+      if (!host.takesNotes) this.warnOfLevel1();
       own = await this.complete().catch((error: unknown) => this.fail(error));
       host.leave(own);
     } catch (error) {
@@ -87,6 +89,15 @@ class HandlerRun implements Execution {
     if (host.loss) return undefined;
     const error = host.end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
     return { ...host.end, ...(error !== undefined && { error: error || "an error without a message" }), steps: rest };
+  }
+
+  private warnOfLevel1(): void {
+    if (warnedOfLevel1.has(this.kind)) return;
+    warnedOfLevel1.add(this.kind);
+    this.host.run.warn(
+      `peers of 0.3 ignore the retries, the time-out and the retention of the kind '${this.kind.name}';` +
+        " give each task its own retries and time-out until the upgrade is finished",
+    );
   }
 
   private get policy(): string {

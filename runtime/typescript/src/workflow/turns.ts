@@ -146,8 +146,12 @@ export class Turns {
     return open.wait;
   }
 
+  /** Peers of 0.3 refuse a name with "~", so a turn that was stored at feature level 1 has another one. */
   private get turnEntry(): string {
-    return `first:~turn:${this.contested + 1}`;
+    const { history, host } = this.flow;
+    const usual = `first:~turn:${this.contested + 1}`;
+    const atLevel1 = `first::turn:${this.contested + 1}`;
+    return history.has(atLevel1) || !(host.takesNotes || history.has(usual)) ? atLevel1 : usual;
   }
 
   /** Returns the wait that has the next turn, if any can end. A due cancel ends a wait only when no outcome does. */

@@ -186,6 +186,14 @@ public interface DurableSteps {
     throw unsupported();
   }
 
+  /**
+   * Keeps a step, such as a loser of {@link #first}, from starting or being retried until the
+   * handler waits for it again. A try that works now goes on, but the task does not wait for it.
+   */
+  default void giveUp(Pending<?> step) {
+    throw unsupported();
+  }
+
   // ---- callers, readers and voters
 
   /**

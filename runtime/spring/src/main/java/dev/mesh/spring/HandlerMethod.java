@@ -69,7 +69,7 @@ record HandlerMethod(
                 beans.getBean(name),
                 method,
                 when.isEmpty() ? 1 : 0,
-                found.getValue().stickyCancel(),
+                found.getValue(),
                 typedKind(kind, method, found.getValue(), beans::resolveEmbeddedValue));
         handler.guard.checkDeclaration(type);
         var other = handlers.put(kind, handler);
@@ -129,14 +129,19 @@ record HandlerMethod(
       Object bean,
       Method method,
       int maxPayloads,
-      boolean hasStickyCancel,
+      MeshHandler annotation,
       Optional<Kind<Void, byte[]>> typed) {
     Assert.state(
         Stream.of(method.getParameters()).filter(HandlerMethod::isPayload).count() <= maxPayloads,
         () -> method + " has too many parameters; take one payload, or none with a schedule");
     Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
-    return new HandlerMethod(bean, invocable, hasStickyCancel, typed, new RollbackGuard(method));
+    return new HandlerMethod(
+        bean,
+        invocable,
+        annotation.stickyCancel(),
+        typed,
+        new RollbackGuard(method, annotation.failOnRollback()));
   }
 
   private static boolean isPayload(Parameter parameter) {

@@ -34,6 +34,12 @@ public @interface MeshHandler {
    */
   boolean stickyCancel() default false;
 
+  /**
+   * Whether the task of an untyped handler fails when a transaction is rolled back that one of its
+   * finished steps has used. Turn this off only if the steps write nothing in that transaction.
+   */
+  boolean failOnRollback() default true;
+
   /** The retries of a task and of each step, 0 to 100. */
   int retries() default -1;
 

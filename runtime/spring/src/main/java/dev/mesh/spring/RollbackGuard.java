@@ -17,10 +17,12 @@ final class RollbackGuard {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackGuard.class);
 
   private final Method handler;
+  private final boolean isOn;
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-  RollbackGuard(Method handler) {
+  RollbackGuard(Method handler, boolean isOn) {
     this.handler = handler;
+    this.isOn = isOn;
   }
 
   /** Keeps the handler of a typed kind from a step that a rollback could undo. */
@@ -32,21 +34,31 @@ final class RollbackGuard {
 
   /** Warns at the start. A handler that takes a {@code TaskContext} may well have no steps. */
   void checkDeclaration(Class<?> beanType) {
-    if (List.of(handler.getParameterTypes()).contains(DurableSteps.class)
+    if (isOn
+        && List.of(handler.getParameterTypes()).contains(DurableSteps.class)
         && Transactions.isDeclared(handler, beanType)) {
       warnOnce();
     }
   }
 
   /**
-   * Fails the run's task if a transaction is rolled back in which one of its steps has returned.
+   * Fails the run's task if a transaction is rolled back that one of its finished steps has used.
    */
   void watch(HandlerRun run) {
     AtomicBoolean hasFailed = new AtomicBoolean();
-    run.afterEachStep(
-        step -> {
-          if (Transactions.isOpen()) {
-            warnOnce();
+    run.aroundEachStep(
+        (step, work) -> {
+          if (!isOn || !Transactions.isOpen()) {
+            return work.call();
+          }
+          warnOnce();
+          byte[] result;
+          boolean hasUsedIt;
+          try (TransactionUse use = new TransactionUse()) {
+            result = work.call();
+            hasUsedIt = use.isPossible();
+          }
+          if (hasUsedIt) {
             Transactions.onRollback(
                 () -> {
                   if (!hasFailed.getAndSet(true)) {
@@ -54,12 +66,13 @@ final class RollbackGuard {
                   }
                 });
           }
+          return result;
         });
   }
 
   private static void fail(HandlerRun run, String step) {
     String why =
-        "the step '%s' is stored as done, but the transaction around it was rolled back, as it is at a failure or a wait of a @Transactional handler; move the transaction into the step, and submit a new task, because a retry skips the step"
+        "the step '%s' is stored as done, but the transaction around it was rolled back, as it is at a failure or a wait of a @Transactional handler; move the transaction into the step, and submit a new task, because a retry skips the step; if the steps only read, set failOnRollback = false in @MeshHandler"
             .formatted(step);
     LOG.error("Task {}: {}", run.id(), why); // a stopped run can no longer fail its task
     run.failForGood(why);

@@ -232,9 +232,17 @@ class StarterTest {
   }
 
   @Test
+  void failsATaskOnlyIfItsStepHasUsedTheTransaction() {
+    run(Task.of("jdbc", false));
+    String message =
+        assertThrows(CompletionException.class, () -> run(Task.of("jdbc", true))).getMessage();
+    assertTrue(message.contains("'charge' is stored as done, but the transaction"), message);
+  }
+
+  @Test
   void keepsTransactionsThatUndoNoStep() {
     run(Task.of("reads"));
-    for (String kind : List.of("commits", "plain", "inside")) {
+    for (String kind : List.of("commits", "plain", "inside", "trusted")) {
       run(Task.of(kind).retries(1));
       assertEquals(1, Collections.frequency(TransactionalHandlers.ROWS, kind), kind);
     }
@@ -243,7 +251,7 @@ class StarterTest {
   @Test
   void findsTheHandlersThatDeclareATransactionWithWrites() {
     assertEquals(
-        List.of("commits", "fails", "plain", "typed", "waits"),
+        List.of("commits", "fails", "plain", "trusted", "typed", "waits"),
         Stream.of(TransactionalHandlers.class.getMethods())
             .filter(it -> Transactions.isDeclared(it, TransactionalHandlers.class))
             .map(Method::getName)

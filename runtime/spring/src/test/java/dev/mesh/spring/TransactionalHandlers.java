@@ -7,9 +7,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import javax.sql.DataSource;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
@@ -100,6 +105,27 @@ class TransactionalHandlers {
   public void reads(DurableSteps steps) throws Exception {
     steps.step("select", () -> {});
     steps.sleep(MOMENT);
+  }
+
+  @MeshHandler(value = "trusted", failOnRollback = false)
+  @Transactional
+  public void trusted(DurableSteps steps) throws Exception {
+    steps.step("select", () -> {});
+    steps.sleep(MOMENT);
+    write("trusted");
+  }
+
+  /** Rolls back a transaction of a database, which the step has used only for the payload true. */
+  @MeshHandler("jdbc")
+  public void jdbc(boolean usesIt, DurableSteps steps) throws Exception {
+    DataSource source = new DriverManagerDataSource("jdbc:h2:mem:handlers");
+    PlatformTransactionManager manager = new DataSourceTransactionManager(source);
+    TransactionStatus transaction = manager.getTransaction(null);
+    try {
+      steps.step("charge", () -> usesIt ? new JdbcTemplate(source).queryForList("select 1") : "");
+    } finally {
+      manager.rollback(transaction);
+    }
   }
 
   @MeshHandler("inside")

@@ -23,10 +23,10 @@ import java.util.stream.Stream;
  * plain values. A class may have changed since, if it still has all stored fields.
  */
 final class ExceptionCopies {
-  private static final int MAX_BYTES = 32 * 1024;
+  static final int MAX_BYTES = 32 * 1024;
   private static final int MAX_DEPTH = 30;
   private static final int MAX_CAUSES = 20;
-  private static final String OLD_NAME = "dev.mesh.task.replay.ExceptionCopies";
+  static final String OLD_NAME = "dev.mesh.task.replay.ExceptionCopies";
 
   /** The beginnings of the names of the JDK's value classes and collections. */
   private static final List<String> VALUES =
@@ -56,7 +56,7 @@ final class ExceptionCopies {
 
   private ExceptionCopies() {}
 
-  private static boolean isAllowed(Class<?> type) {
+  static boolean isAllowed(Class<?> type) {
     if (type.isArray()) {
       return type.getComponentType() == Object.class || isAllowed(type.getComponentType());
     }
@@ -120,10 +120,10 @@ final class ExceptionCopies {
   }
 
   /** Stands for an {@link Optional}, which is not serializable. */
-  private record OptionalCopy(Object value) implements Serializable {}
+  record OptionalCopy(Object value) implements Serializable {}
 
   /** Stands for a record that is not serializable. Its components have no names. */
-  private record RecordCopy(String type, List<Object> components) implements Serializable {
+  record RecordCopy(String type, List<Object> components) implements Serializable {
     Object create(Class<?> kind) throws IOException {
       List<Class<?>> types =
           Stream.of(kind.getRecordComponents()).<Class<?>>map(RecordComponent::getType).toList();

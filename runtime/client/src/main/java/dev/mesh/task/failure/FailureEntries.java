@@ -18,7 +18,8 @@ import java.util.stream.Collectors;
  *
  * <p>An entry is JSON. It begins with {@code message}, which previews show, and {@code type}. The
  * exception is in {@code data}, as {@link ValueWriter} writes it and {@link ValueReader} reads it.
- * An entry of 0.3 has {@code java} instead, for {@link ExceptionCopies}.
+ * An entry of 0.3 has {@code java} instead, for {@link ExceptionCopies}. An entry that is written
+ * at feature level 1 has both, because the mesh may still go back to 0.3.
  */
 public final class FailureEntries {
   private static final System.Logger LOG = System.getLogger(FailureEntries.class.getName());
@@ -47,21 +48,35 @@ public final class FailureEntries {
    * @param shorten bounds the message that previews show
    */
   public static Bytes write(Throwable failure, UnaryOperator<String> shorten) {
+    return write(failure, shorten, false);
+  }
+
+  /**
+   * Does the same for a mesh of any level.
+   *
+   * @param isAtLevel1 whether a worker of 0.3 must be able to go on from the entry
+   */
+  public static Bytes write(Throwable failure, UnaryOperator<String> shorten, boolean isAtLevel1) {
     String message = failure.getMessage();
-    Copy copy = copy(failure, message == null ? null : shorten.apply(message));
+    Copy copy = copy(failure, message == null ? null : shorten.apply(message), isAtLevel1);
     warnOnce(failure.getClass(), copy.lacks());
     return copy.entry();
   }
 
   /** Leaves out the largest fields until the entry fits. */
-  static Copy copy(Throwable failure, String message) {
+  static Copy copy(Throwable failure, String message, boolean isAtLevel1) {
     String type = failure.getClass().getName();
+    ObjectNode head =
+        JsonNodeFactory.instance.objectNode().put("message", message).put("type", type);
+    if (isAtLevel1) {
+      CopyWriter.copyOf(failure).ifPresent(it -> head.put("java", it));
+    }
     String why = "it has more than %d bytes".formatted(Steps.MAX_VALUE_BYTES);
     for (int maxFieldBytes = Steps.MAX_VALUE_BYTES; maxFieldBytes > 0; maxFieldBytes /= 2) {
       ValueWriter writer = new ValueWriter(maxFieldBytes);
       JsonNode data = writer.write(failure);
-      String mark = isInMessage(failure.getClass(), message, data) ? "" : NEEDS_DATA;
-      Bytes entry = JsonValues.write(head(message, type + mark).set("data", data));
+      String mark = isAtLevel1 || isInMessage(failure.getClass(), message, data) ? "" : NEEDS_DATA;
+      Bytes entry = JsonValues.write(head.deepCopy().put("type", type + mark).set("data", data));
       if (entry.length() <= Steps.MAX_VALUE_BYTES) {
         try {
           ValueReader.read(data, writer.classes());
@@ -72,11 +87,7 @@ public final class FailureEntries {
         }
       }
     }
-    return new Copy(JsonValues.write(head(message, type)), onlyMessage(why));
-  }
-
-  private static ObjectNode head(String message, String type) {
-    return JsonNodeFactory.instance.objectNode().put("message", message).put("type", type);
+    return new Copy(JsonValues.write(head), onlyMessage(why));
   }
 
   /** Returns whether a worker of 0.3 gets all of an exception from its message. */

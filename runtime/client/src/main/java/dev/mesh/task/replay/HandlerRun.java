@@ -21,11 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -300,9 +300,13 @@ public final class HandlerRun extends ChildCalls {
 
   // ---- for frameworks that call the handler
 
-  /** Tells a listener the name of each step that returns in this run, on the step's thread. */
-  public void afterEachStep(Consumer<String> listener) {
-    steps.afterStep = listener;
+  /** Calls the work of a step, on the thread that does that work. */
+  public interface StepAdvice {
+    byte[] call(String step, Callable<byte[]> work) throws Exception;
+  }
+
+  public void aroundEachStep(StepAdvice advice) {
+    steps.advice = advice;
   }
 
   /**
@@ -330,6 +334,8 @@ public final class HandlerRun extends ChildCalls {
       } catch (InterruptedException e) {
         throw end.workerFailed("declare the retention of its kind", e);
       }
+    } else {
+      rules.get().warnOfLevel1(host);
     }
   }
 

@@ -11,6 +11,8 @@ import dev.mesh.workflow.Kind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** What a typed kind adds to a run's history: its policy, and the exception for a parent. */
@@ -19,6 +21,20 @@ record KindRules(Kind<?, ?> kind) {
 
   /** A run that ends sooner needs no report of its kind's time-out. */
   private static final long POLICY_LINGER_MILLIS = 50;
+
+  private static final int MAX_WARNED = 1_000;
+
+  /** The kinds whose settings were logged as having no effect. */
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
+  /** Warns once of the settings that need feature level 2. A failure warns of the retries. */
+  void warnOfLevel1(RunHost host) {
+    if (WARNED.size() < MAX_WARNED && WARNED.add(kind.name())) {
+      host.warn(
+          "peers of 0.3 ignore the time-out, the slots and the retention of the kind '%s'; give each task its own time-out and limit until the upgrade is finished"
+              .formatted(kind.name()));
+    }
+  }
 
   <T> Step<T> withRetries(Step<T> step) {
     return step.withDefaults(kind.retries(), kind.backoff().first(), kind.backoff().longest());
@@ -46,7 +62,12 @@ record KindRules(Kind<?, ?> kind) {
                 it ->
                     it instanceof Exception
                         && (task.id().contains(":") || task.metadata().turns().key().isPresent()))
-            .map(it -> Bytes.utf8(task.token() + " " + StoredFailures.toJson(it).asUtf8()))
+            .map(
+                it ->
+                    Bytes.utf8(
+                        task.token()
+                            + " "
+                            + FailureEntries.write(it, RunTexts::shortenError).asUtf8()))
             .filter(it -> it.length() <= MAX_FAILURE_BYTES)
             .map(it -> Outbox.store(StepNames.FAILURE, it));
     return Stream.concat(Stream.of(Outbox.store(StepNames.POLICY, policy())), failure).toList();

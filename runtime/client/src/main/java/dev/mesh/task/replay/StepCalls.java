@@ -54,7 +54,7 @@ abstract class StepCalls implements KindHandler.Run {
   final RunHistory history;
   final StepRunner steps;
   final RunEnd end = new RunEnd();
-  final StoredFailures failures = new StoredFailures(end);
+  final StoredFailures failures;
   final Cancellation cancels;
   final ReadTypes types;
   final Waits waits;
@@ -78,6 +78,7 @@ abstract class StepCalls implements KindHandler.Run {
   StepCalls(RunInput task, RunHost host) {
     this.task = task;
     this.host = host;
+    this.failures = new StoredFailures(end, host);
     this.outbox = new Outbox(host);
     this.history = new RunHistory(task.history(), host, outbox);
     this.values = new ValueTransfers(host, end::workerFailed);
@@ -376,6 +377,21 @@ abstract class StepCalls implements KindHandler.Run {
     }
     return pending.get(
         quietCall(() -> flow.first(unique(StepNames.FIRST, name), awaitablesOf(pending))));
+  }
+
+  @Override
+  public void giveUp(Pending<?> pending) {
+    Awaitable awaitable = awaitablesOf(List.of(pending)).get(0);
+    if (!(awaitable instanceof StepWork step)) {
+      throw end.refuse(
+          "the handler gives up '%s', which is no step; give up only what start(Step) has returned"
+              .formatted(awaitable.entry()));
+    }
+    quietCall(
+        () -> {
+          steps.giveUp(step);
+          return step;
+        });
   }
 
   final List<Awaitable> awaitablesOf(List<? extends Pending<?>> pending) {

@@ -27,7 +27,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -72,8 +71,7 @@ final class StepRunner {
 
   private volatile boolean isClosed;
 
-  /** Gets the name of each step whose result is stored, on the thread that has done its work. */
-  volatile Consumer<String> afterStep = any -> {};
+  volatile HandlerRun.StepAdvice advice = (step, work) -> work.call();
 
   volatile boolean warnsOfRetries;
 
@@ -135,7 +133,7 @@ final class StepRunner {
     for (StepWork step : failed) {
       Throwable failure = step.failure.orElseThrow().thrown();
       if (!step.isSeen && !(failure instanceof Cancelled)) {
-        history.store(step.unseenEntry(++step.unseen), StoredFailures.toJson(failure));
+        history.store(step.unseenEntry(++step.unseen), failures.toJson(failure));
       }
     }
     failed.clear();
@@ -155,7 +153,7 @@ final class StepRunner {
               .filter(it -> !isSettled(step) && stays.test(it));
       if (kept.isPresent() != unseenFailure(step).isPresent()) {
         history.store(
-            step.unseenEntry(++step.unseen), kept.map(StoredFailures::toJson).orElse(Bytes.EMPTY));
+            step.unseenEntry(++step.unseen), kept.map(failures::toJson).orElse(Bytes.EMPTY));
       }
     }
   }
@@ -163,20 +161,22 @@ final class StepRunner {
   /** Lets a step run, unless it has ended. */
   void want(StepWork step) {
     step.isWanted = true;
+    step.isGivenUp = false;
     enqueue(step);
   }
 
   private void enqueue(StepWork step) {
-    if (step.state == State.IDLE && step.failure.isEmpty() && !isSettled(step)) {
+    if (step.state == State.IDLE && !step.isGivenUp && step.failure.isEmpty() && !isSettled(step)) {
       boolean isDue = step.retried == 0 || history.has(step.retryTimer(step.retried));
       step.state = isDue ? State.QUEUED : State.PAUSED;
       (isDue ? queued : paused).add(step);
     }
   }
 
-  /** Keeps a step that does not run now from starting. */
+  /** Keeps a step from starting, and from being retried. */
   void giveUp(StepWork step) {
     step.isWanted = false;
+    step.isGivenUp = true;
     dequeue(step);
   }
 
@@ -262,7 +262,6 @@ final class StepRunner {
                 .formatted(result.length, values.maxBytes(), values.hint(result.length)));
       }
       Bytes copy = values.pack(Bytes.wrap(result.clone()));
-      afterStep.accept(step.name);
       outbox.addResult(step.name, copy);
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
@@ -272,7 +271,8 @@ final class StepRunner {
 
   private byte[] tryOnce(StepWork step) throws Throwable {
     ChunkSources.Source source = new ChunkSources.Source(step.name);
-    Callable<byte[]> work = () -> host.inStep(step.name, () -> sources.during(source, step.body));
+    Callable<byte[]> body = () -> advice.call(step.name, step.body);
+    Callable<byte[]> work = () -> host.inStep(step.name, () -> sources.during(source, body));
     try {
       return step.timeout.isEmpty()
           ? work.call()

@@ -38,6 +38,9 @@ final class StepWork implements Awaitable {
    */
   boolean isWanted = true;
 
+  /** Whether the step neither starts nor is retried, until the handler waits for it again. */
+  boolean isGivenUp;
+
   /** Whether the handler has got the outcome. */
   boolean isSeen;
 

@@ -33,10 +33,12 @@ final class StoredFailures {
   boolean hasCauses;
 
   private final RunEnd end;
+  private final RunHost host;
   private ClassLoader loader = StoredFailures.class.getClassLoader();
 
-  StoredFailures(RunEnd end) {
+  StoredFailures(RunEnd end, RunHost host) {
     this.end = end;
+    this.host = host;
   }
 
   /** Sets the class loader that knows the handler's exceptions. */
@@ -69,8 +71,8 @@ final class StoredFailures {
     seen.clear();
   }
 
-  static Bytes toJson(Throwable failure) {
-    return FailureEntries.write(failure, RunTexts::shortenError);
+  Bytes toJson(Throwable failure) {
+    return FailureEntries.write(failure, RunTexts::shortenError, !host.takesNotes());
   }
 
   /** Returns the failure that an earlier run has acted on. */

@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.JsonValues;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries.Copy;
 import dev.mesh.task.failure.RandomFailures.Declined;
 import dev.mesh.task.failure.RandomFailures.Hiding;
@@ -31,6 +33,7 @@ import java.util.Comparator;
 import java.util.InvalidPropertiesFormatException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.logging.Logger;
@@ -75,7 +78,7 @@ class FailureEntriesTest {
   }
 
   private static Copy copy(Throwable failure) {
-    return FailureEntries.copy(failure, "shown");
+    return FailureEntries.copy(failure, "shown", false);
   }
 
   private static Throwable read(Bytes entry) {
@@ -236,6 +239,32 @@ class FailureEntriesTest {
       isFound.add(type.equals(it.getClass().getName()));
     }
     assertEquals(List.of(true, false, false), isFound);
+  }
+
+  /** Returns the entry of level 1 without the field that release 0.3 does not know. */
+  private static ObjectNode asSeenBy03(Throwable failure) {
+    Bytes entry = FailureEntries.write(failure, message -> message, true);
+    assertEquals(Shapes.of(failure), Shapes.of(read(entry)));
+    return JsonValues.read(entry, ObjectNode.class).without("data");
+  }
+
+  @Test
+  void anEntryOfLevel1AlsoHasTheFormOf03() {
+    Object details = Optional.of(new Part("a", 1, DayOfWeek.MONDAY));
+    ObjectNode entry = asSeenBy03(new IOException("a", with(details)));
+
+    assertEquals("java.io.IOException", entry.get("type").asText());
+    assertEquals(details, ((Declined) read(JsonValues.write(entry)).getCause()).details);
+    String copy = Bytes.wrap(Base64.getDecoder().decode(entry.get("java").asText())).asUtf8();
+    assertTrue(copy.contains("dev.mesh.task.replay.ExceptionCopies$OptionalCopy"), copy);
+    assertFalse(copy.contains("failure.ExceptionCopies"), copy);
+  }
+
+  @Test
+  void anEntryOfLevel1NamesNoClassOfALaterRelease() {
+    Throwable copy = read(JsonValues.write(asSeenBy03(new TasksException.NoRoom("full"))));
+    assertEquals(TasksException.class, copy.getClass());
+    assertEquals(TasksException.Code.TOO_MUCH, ((TasksException) copy).code());
   }
 
   @Test

@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TasksException;
@@ -176,6 +178,70 @@ class HandlerRunTest {
     assertEquals("caught", end.output().asUtf8());
     assertEquals(1, warnings.size(), warnings::toString);
     assertTrue(warnings.get(0).contains("has completed: a does not fit"), warnings::toString);
+  }
+
+  @Test
+  void storesAFailureInTheFormOf03OnlyAtLevel1() {
+    for (boolean isAtLevel1 : List.of(true, false)) {
+      takesNotes = !isAtLevel1;
+      history.clear();
+      history.add(new Steps.Step("ended:after:a", 0, Bytes.utf8("a has failed")));
+      RunOutput end =
+          runOf("")
+              .run(
+                  steps -> {
+                    assertThrows(TasksException.class, () -> steps.resultOf("a").get());
+                    return CompletableFuture.completedStage(new byte[0]);
+                  });
+      StepCommand failure = ((StepRequest.Plain) end.requests().get(0)).command();
+      String entry = ((StepCommand.Store) failure).value().asUtf8();
+      assertEquals(isAtLevel1, entry.contains("\"java\":"), entry);
+    }
+  }
+
+  @Test
+  void warnsOnceOfTheSettingsOfAKindAtLevel1() {
+    Kind<Void, Void> kind = Kind.of("slow", Void.class, Void.class).timeout(Duration.ofHours(1));
+    runOf("").follow(kind);
+    runOf("").follow(kind);
+    assertEquals(1, warnings.size(), warnings::toString);
+    assertTrue(warnings.get(0).contains("ignore the time-out"), warnings::toString);
+  }
+
+  @Test
+  void aStepThatIsGivenUpRunsOnlyWhenItIsAwaited() {
+    List<String> ran = new CopyOnWriteArrayList<>();
+    RunOutput end =
+        runHere(
+            steps -> {
+              Pending<String> spare = steps.start(step("spare", () -> "" + ran.add("spare")));
+              steps.giveUp(steps.start(step("never", () -> "" + ran.add("never"))));
+              steps.giveUp(spare);
+              steps.step("main", () -> ran.add("main"));
+              return spare.get();
+            });
+    assertEquals("true", end.output().asUtf8());
+    assertEquals(List.of("main", "spare"), ran);
+  }
+
+  @Test
+  void aLoserThatIsGivenUpIsNotRetried() {
+    CountDownLatch hasLost = new CountDownLatch(1);
+    Callable<String> failing =
+        () -> {
+          hasLost.await();
+          throw new IllegalStateException("down");
+        };
+    RunOutput end =
+        runHere(
+            steps -> {
+              Pending<String> loser = steps.start(step("loser", failing).retries(3));
+              steps.first("race", List.of(loser, steps.start(step("winner", () -> "won"))));
+              steps.giveUp(loser);
+              hasLost.countDown();
+              return steps.signal("go");
+            });
+    assertEquals(List.of("signal:go"), Wait.fromBytes(end.output()).entries());
   }
 
   @Test
