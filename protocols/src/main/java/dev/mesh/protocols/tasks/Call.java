@@ -126,7 +126,11 @@ public sealed interface Call {
     }
   }
 
+  /** Cancels an open task, or lets a failed workflow clean up. */
   record Cancel(long number, String id) implements SealedChange {}
+
+  /** Cancels a task unless it has ended. Needs level 3. */
+  record CancelIfOpen(long number, String id) implements SealedChange {}
 
   /** Runs a failed task again. */
   record Retry(long number, String id) implements SealedChange {}

@@ -79,6 +79,11 @@ public final class TaskCodec {
         (it, out) -> out.text(it.id()),
         (n, in) -> new Call.Cancel(n, in.text()));
     forms.add(
+        48,
+        Call.CancelIfOpen.class,
+        (it, out) -> out.text(it.id()),
+        (n, in) -> new Call.CancelIfOpen(n, in.text()));
+    forms.add(
         4,
         Call.Retry.class,
         (it, out) -> out.text(it.id()),

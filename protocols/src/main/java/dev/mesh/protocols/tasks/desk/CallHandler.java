@@ -151,7 +151,9 @@ final class CallHandler {
     } else if (call instanceof Call.Get it) {
       get(caller, it);
     } else if (call instanceof Call.Cancel it) {
-      cancel(caller, it);
+      cancel(caller, it, it.id());
+    } else if (call instanceof Call.CancelIfOpen it) {
+      cancel(caller, it, it.id());
     } else if (call instanceof Call.Retry it) {
       retry(caller, it);
     } else if (call instanceof Call.Signal it) {
@@ -261,18 +263,20 @@ final class CallHandler {
     return waitMillis == Call.Get.UNTIL_END ? Long.MAX_VALUE : desk.now() + waitMillis;
   }
 
-  private void cancel(PeerId caller, Call.Cancel call) {
-    Optional<TaskRow> task = state.findBrief(call.id());
+  private void cancel(PeerId caller, Call call, String id) {
+    Optional<TaskRow> task = state.findBrief(id);
     if (task.isEmpty()) {
-      replies.find(caller, call, call.id());
+      replies.find(caller, call, id);
     } else if (task.get().record().hasFailed()) {
-      cancelFailed(caller, call, state.find(call.id()).orElseThrow());
+      if (call instanceof Call.Cancel it) {
+        cancelFailed(caller, it, state.find(id).orElseThrow());
+      } else {
+        replies.find(caller, call, id);
+      }
     } else if (task.get().isStandIn()) { // it stays open until its child has ended
-      parts
-          .chores()
-          .stop(task.get(), Status.CANCELLED, verdict -> replies.find(caller, call, call.id()));
+      parts.chores().stop(task.get(), Status.CANCELLED, verdict -> replies.find(caller, call, id));
     } else {
-      waiters.add(call.id(), caller, call, true, Long.MAX_VALUE);
+      waiters.add(id, caller, call, true, Long.MAX_VALUE);
       parts.chores().stop(task.get(), Status.CANCELLED, verdict -> {});
     }
   }
@@ -287,7 +291,7 @@ final class CallHandler {
     draft.then(
         verdict -> {
           if (open(call.id()).isPresent()) {
-            cancel(caller, call); // a retry came first
+            cancel(caller, call, call.id()); // a retry came first
           } else {
             replies.find(caller, call, call.id());
           }

@@ -171,6 +171,18 @@ class CleanupsTest {
   }
 
   @Test
+  void aCancelOfOpenTasksLeavesAFailedWorkflowForARetry() {
+    program.report(program.start("t"), Outcome.FAILURE, STEP);
+    program.call(new Call.CancelIfOpen(desk.nextCall(), "t"));
+    assertEquals(Phase.FAILED, desk.view("t").phase());
+
+    desk.retry("t");
+    program.call(new Call.CancelIfOpen(desk.nextCall(), "t"));
+    assertEquals(Phase.CANCELLED, desk.view("t").phase());
+    assertTrue(Steps.of(program.claim("t:cleanup").steps()).has("charge"));
+  }
+
+  @Test
   void aFailedTaskWithoutStepsStaysUntilItsRunReportsOne() {
     AwardedTask run = program.start("t");
     program.report(run, Outcome.FAILURE);
