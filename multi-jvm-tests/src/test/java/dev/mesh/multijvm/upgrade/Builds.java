@@ -13,13 +13,15 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds the jars of the command line of two builds: this one, and the previous release. */
+/** Finds the jars of the command line of this build, and of the releases. */
 public final class Builds {
   /** The jar that {@code -Dmesh.previous.jar} names. */
   public static final Optional<Path> NAMED =
       Optional.ofNullable(System.getProperty("mesh.previous.jar")).map(Path::of);
 
-  private static final String RELEASE = "9199b788";
+  static final String RELEASE_0_3 = "9199b788";
+  static final String RELEASE_0_4 = "dc99c2f7";
+
   private static final Path RELEASES = Path.of("target", "releases").toAbsolutePath();
 
   private Builds() {}
@@ -33,17 +35,18 @@ public final class Builds {
   }
 
   /**
-   * Returns the {@link #NAMED} jar, or builds the release from the history of the repository. The
-   * build stays in {@code target}. Skips the test if git, Maven or the commit is missing.
+   * Returns the {@link #NAMED} jar, or builds the release of a commit from the history of the
+   * repository. The build stays in {@code target}. Skips the test if git, Maven or the commit is
+   * missing.
    */
-  static synchronized Path release() throws IOException, InterruptedException {
+  static synchronized Path release(String commit) throws IOException, InterruptedException {
     if (NAMED.isPresent()) {
       return NAMED.get();
     }
-    Path checkout = RELEASES.resolve(RELEASE);
+    Path checkout = RELEASES.resolve(commit);
     Path built = checkout.resolve("built");
     if (!Files.exists(built)) {
-      build(checkout);
+      build(commit, checkout);
       Files.createFile(built);
     }
     try (Stream<Path> files = Files.list(checkout.resolve("runtime/cli/target"))) {
@@ -54,7 +57,7 @@ public final class Builds {
     }
   }
 
-  private static void build(Path checkout) throws IOException, InterruptedException {
+  private static void build(String commit, Path checkout) throws IOException, InterruptedException {
     if (Files.exists(checkout)) {
       TestFolders.delete(checkout);
     }
@@ -63,9 +66,9 @@ public final class Builds {
     Path archive = checkout.resolve("sources.tar");
     assumeTrue(
         Stream.of("git", "tar", "mvn").allMatch(program -> Programs.find(program).isPresent())
-            && run(Path.of(".."), log, "git", "archive", "--output=" + archive, RELEASE) == 0,
+            && run(Path.of(".."), log, "git", "archive", "--output=" + archive, commit) == 0,
         "building the release needs git, tar, Maven and the commit %s; fetch the whole history, or name the release's jar with -Dmesh.previous.jar"
-            .formatted(RELEASE));
+            .formatted(commit));
     Programs.run("tar", "-xf", archive.toString(), "-C", checkout.toString());
     String[] quickBuild =
         "mvn -B -q -DskipTests -Dmesh.quick package -pl runtime/cli -am".split(" ");

@@ -6,14 +6,18 @@ import dev.mesh.Mesh;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.testkit.MeshApplication;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -35,6 +39,19 @@ final class Handlers implements MeshApplication {
     String run(TaskContext task) throws Exception;
   }
 
+  private record Account(String owner, Optional<Integer> limit) {}
+
+  /** Has no constructor for its message alone, and a field that is not serializable. */
+  @SuppressWarnings("serial")
+  private static final class Overdrawn extends Exception {
+    final Account account;
+
+    Overdrawn(Account account) {
+      super("no funds");
+      this.account = account;
+    }
+  }
+
   private final Set<String> failedOnce = ConcurrentHashMap.newKeySet();
   private Journal journal;
 
@@ -47,6 +64,7 @@ final class Handlers implements MeshApplication {
     handle(mesh, "loop", this::loop);
     handle(mesh, "successor", task -> "after " + text(task.resultOf(text(task.payload())).get()));
     handle(mesh, "declined", Handlers::decline);
+    handle(mesh, "fallback", Handlers::fallBack);
     handle(mesh, "import", this::importRows);
     handle(mesh, "report", this::report);
     handle(mesh, "book", this::book);
@@ -86,6 +104,33 @@ final class Handlers implements MeshApplication {
 
   private static String decline(TaskContext task) {
     throw new PermanentFailure("the card of " + task.id() + " was declined");
+  }
+
+  /** Catches the failures of a step, a parallel step and a child, and reads them after a wait. */
+  private static String fallBack(TaskContext task) throws Exception {
+    Callable<String> charge =
+        () -> {
+          throw new Overdrawn(new Account("ada", Optional.of(500)));
+        };
+    List<String> reasons = new ArrayList<>();
+    Pending<String> unseen = task.start(Step.of("deposit", String.class, charge));
+    try {
+      task.step("charge", String.class, charge);
+    } catch (Overdrawn e) {
+      reasons.add(e.account.owner());
+    }
+    try {
+      task.run(Task.of("declined"));
+    } catch (TasksException e) {
+      reasons.add(e.code().name());
+    }
+    task.signal("go");
+    try {
+      unseen.get();
+    } catch (Overdrawn e) {
+      reasons.add(e.account.limit().orElseThrow().toString());
+    }
+    return String.join(" ", reasons);
   }
 
   /** Has a retried step in a history so long that the release cuts its previews at the end. */

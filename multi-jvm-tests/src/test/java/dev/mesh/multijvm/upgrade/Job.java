@@ -9,8 +9,9 @@ import java.util.List;
 
 /**
  * One unit of a client's load: plain tasks, limits, successors, workflows with children and
- * signals, and cancels. A job stays open between {@link #begin} and {@link #finish}, so other
- * builds and another feature level may finish it. Every call is repeated until it is acknowledged.
+ * signals, caught failures, and cancels. A job stays open between {@link #begin} and {@link
+ * #finish}, so other builds and another feature level may finish it. Every call is repeated until
+ * it is acknowledged.
  *
  * @param name the beginning of the ids of its tasks
  */
@@ -35,10 +36,12 @@ record Job(UpgradedMesh mesh, String name) {
     submit("lenient", "work", ",'afterAny':['@-declined','@-abandoned']");
     submit("member-1", "gate", ",'group':'@'" + LARGE_PAYLOAD);
     submit("member-2", "work", ",'group':'@','after':['@-family']");
+    submit("fallback", "fallback", "");
     submit("loop", "loop", "");
     queue("a");
     queue("b");
-    for (String task : List.of("family:gate", "abandoned:gate", "member-1", "loop:child-2")) {
+    for (String task :
+        List.of("family:gate", "abandoned:gate", "member-1", "fallback", "loop:child-2")) {
       mesh.awaitWaiting(id(task), "the signal 'go'");
     }
   }
@@ -48,6 +51,7 @@ record Job(UpgradedMesh mesh, String name) {
     mesh.call(delete("/v1/groups/" + name));
     mesh.awaitTask(id("member-2"), "cancelled");
     mesh.call(post("/v1/tasks/" + id("family:gate") + "/signals/go", "approved"));
+    mesh.call(post("/v1/tasks/" + id("fallback") + "/signals/go", "paid"));
     cancel("abandoned");
     queue("b");
     queue("c");
@@ -64,6 +68,7 @@ record Job(UpgradedMesh mesh, String name) {
     mesh.assertResult(id("rated"), WORKED);
     mesh.assertResult(id("family"), WORKED + " approved last");
     mesh.assertResult(id("successor"), "after " + LARGE);
+    mesh.assertResult(id("fallback"), "ada NOT_COMPLETED 500");
     mesh.awaitTask(id("declined"), "failed");
     mesh.awaitTask(id("orphan"), "failed");
     mesh.assertResult(id("lenient"), WORKED);

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.multijvm.support.TestFolders;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.protocols.GroupId;
-import dev.mesh.protocols.directory.Build;
 import dev.mesh.testkit.TestPeer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,16 +17,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Upgrades three peers of the release one by one, as the manual says, while a client runs one
- * {@link Job} after another. After each change, both builds lead the ledgers in turn. Further jobs
- * stay open from each stage to the next, and until the level has risen.
+ * Upgrades three peers of a release one by one, as the manual says, while a client runs one {@link
+ * Job} after another. After each change, both builds lead the ledgers in turn. Further jobs stay
+ * open from each stage to the next, and until the level has risen. During the hold, all peers go
+ * back once, and the release alone finishes a job that only this build has begun.
  */
 @Tag("long")
 class ReleaseUpgradeIT {
@@ -40,22 +42,35 @@ class ReleaseUpgradeIT {
   private CompletableFuture<Void> load;
   private UpgradedMesh mesh;
 
-  @ParameterizedTest(name = "{0} ledgers")
-  @ValueSource(ints = {1, 3})
-  @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void losesNothingWithAHoldAWayBackAndTheRelease(int ledgers) throws Exception {
-    Path release = Builds.release();
+  /** A named jar takes the place of all releases. */
+  static Stream<Arguments> releasesAndLedgers() {
+    Stream<String> releases =
+        Builds.NAMED.isPresent()
+            ? Stream.of("named")
+            : Stream.of(Builds.RELEASE_0_3, Builds.RELEASE_0_4);
+    return releases.flatMap(it -> Stream.of(Arguments.of(it, 1), Arguments.of(it, 3)));
+  }
+
+  @ParameterizedTest(name = "{0} with {1} ledgers")
+  @MethodSource("releasesAndLedgers")
+  @Timeout(value = 20, unit = TimeUnit.MINUTES)
+  void losesNothingWithAHoldAWayBackAndTheRelease(String commit, int ledgers) throws Exception {
+    Path release = Builds.release(commit);
     String settings = "mesh.replication { ledgers = %d, groups = 2 }".formatted(ledgers);
     try (UpgradedMesh peers =
-        new UpgradedMesh("ReleaseUpgradeIT-" + ledgers, folder, 3, settings)) {
+        new UpgradedMesh("ReleaseUpgradeIT-" + commit + "-" + ledgers, folder, 3, settings)) {
       mesh = peers;
       mesh.startAll(release);
       load = CompletableFuture.runAsync(this::runJobs, job -> new Thread(job).start());
-      mesh.call(post("/v1/upgrade/hold", ""));
+      int heldLevel = mesh.call(post("/v1/upgrade/hold", "")).path("level").asInt();
       workWithLeaders(0);
 
-      upgradeWithAWayBack(release);
-      assertHeldWithThisBuildEverywhere();
+      upgrade();
+      assertHeldWithThisBuildEverywhere(heldLevel);
+      goBackTo(release);
+      restartAll(Builds.current());
+      workWithLeaders(2);
+      assertHeldWithThisBuildEverywhere(heldLevel);
       mesh.call(delete("/v1/upgrade/hold"));
       mesh.awaitLevel(FeatureGate.THIS_BUILD.maxLevel());
       workWithLeaders(1);
@@ -74,17 +89,28 @@ class ReleaseUpgradeIT {
     }
   }
 
-  private void upgradeWithAWayBack(Path release) {
+  private void upgrade() {
     mesh.restart(0, Builds.current());
     workWithLeaders(0, 1);
     mesh.restart(1, Builds.current());
     workWithLeaders(2, 1);
-    mesh.restart(0, release);
-    workWithLeaders(1, 0);
-    mesh.restart(0, Builds.current());
-    workWithLeaders(2);
     mesh.restart(2, Builds.current());
     workWithLeaders(2);
+  }
+
+  private void goBackTo(Path release) {
+    Job ofThisBuild = begin("returning");
+    mesh.restart(0, release);
+    workWithLeaders(1, 0);
+    mesh.restart(1, release);
+    mesh.restart(2, release);
+    finish(ofThisBuild);
+  }
+
+  private void restartAll(Path build) {
+    for (int peer = 0; peer < 3; peer++) {
+      mesh.restart(peer, build);
+    }
   }
 
   /** Lets each of these peers lead the ledgers while jobs begin and end. */
@@ -121,14 +147,14 @@ class ReleaseUpgradeIT {
     finished.add(job);
   }
 
-  private void assertHeldWithThisBuildEverywhere() {
+  private void assertHeldWithThisBuildEverywhere(int level) {
     JsonNode upgrade =
         mesh.until(
             get("/v1/upgrade"),
             it ->
                 it.findValues("maxLevel").stream()
                     .allMatch(max -> max.asInt() >= FeatureGate.THIS_BUILD.maxLevel()));
-    assertEquals(Build.BASE_LEVEL, upgrade.path("level").asInt(), upgrade::toString);
+    assertEquals(level, upgrade.path("level").asInt(), upgrade::toString);
   }
 
   /** Kills the peers, and compares copies of their folders. */

@@ -39,7 +39,7 @@ class StoppedLedgerIT {
       mesh.awaitRun("import", "imported");
       awaitDamaged(mesh);
       mesh.killAll();
-      mesh.launchAll(Builds.release());
+      mesh.launchAll(Builds.release(Builds.RELEASE_0_3));
       awaitDamaged(mesh);
 
       upgrade(mesh);
@@ -80,7 +80,7 @@ class StoppedLedgerIT {
   }
 
   private UpgradedMesh startRelease(String name, int peers, String settings) throws Exception {
-    Path release = Builds.release();
+    Path release = Builds.release(Builds.RELEASE_0_3);
     UpgradedMesh mesh = new UpgradedMesh("StoppedLedgerIT-" + name, folder, peers, settings);
     try {
       mesh.startAll(release);
