@@ -49,9 +49,9 @@ class _TaskHandle(Generic[R]):
         return await _written(_TaskCalls.state)(self._client, self.id, type)
 
     @_call
-    async def cancel(self) -> None:
-        """Cancels the task and its children."""
-        await _written(_TaskCalls.cancel)(self._client, self.id)
+    async def cancel(self, *, if_open: bool = False) -> None:
+        """Cancels the task and its children, like Client.cancel()."""
+        await _written(_TaskCalls.cancel)(self._client, self.id, if_open=if_open)
 
     async def _signal(self, name: str | Signal[T], value: T | None, id: str | None) -> None:
         await _written(_TaskCalls.signal)(self._client, self.id, name, value, id=id)

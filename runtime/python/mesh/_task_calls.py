@@ -165,9 +165,12 @@ class _TaskCalls(_Peers):
                            f" ask again with id='{request_id}'")
 
     @_call
-    async def cancel(self, task_id: str) -> None:
-        """Cancels a task and its children. A workflow then cleans up as the task ID:cleanup."""
-        await self._fetch(_Call("DELETE", _path(task_id)))
+    async def cancel(self, task_id: str, *, if_open: bool = False) -> None:
+        """Cancels a task and its children. A workflow then cleans up as the task ID:cleanup, also if it has failed.
+
+        if_open: whether a failed workflow stays as it is, so that it can be retried
+        """
+        await self._fetch(_Call("DELETE", _path(task_id) + _query(ifOpen=bool(if_open) or None)))
 
     @_call
     async def retry(self, task_id: str) -> None:

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { beforeEach, mock, test } from "node:test";
-import { type Handler, type TaskOptions, Worker } from "../src/index.js";
+import { type Handler, PermanentFailure, type TaskOptions, Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 
 let kit: WorkflowKit;
@@ -149,4 +149,20 @@ test("the example of the manual runs", () => {
   const cwd = new URL("../../", import.meta.url);
   const input = /```js\n(.*?)```/s.exec(readFileSync(new URL("../docs/testing.md", cwd), "utf8"))?.[1];
   assert.equal(execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8", timeout: 60_000 }), "customer\n");
+});
+
+test("a cancel of open tasks leaves a failed workflow for a retry", async () => {
+  let isDown = true;
+  const task = await start("order", async (_, order) => {
+    await order.step("charge", () => "paid");
+    if (isDown) throw new PermanentFailure("the carrier is down");
+    await order.signal("shipped");
+  });
+  await assert.rejects(task.result(), /the carrier is down/);
+  await task.cancel({ ifOpen: true });
+  await assert.rejects(task.result(), /failed/);
+  isDown = false;
+  await task.retry();
+  await task.cancel({ ifOpen: true });
+  await assert.rejects(task.result(), /cancelled/);
 });

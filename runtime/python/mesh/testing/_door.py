@@ -29,7 +29,7 @@ class _Door:
             "POST /v1/tasks": (self._submit, "wait tagged"),
             "GET /v1/tasks": (self._list, "kind status tag idPrefix withState newestFirst"),
             "GET /v1/tasks/*": (self._get, "wait"),
-            "DELETE /v1/tasks/*": (self._cancel, ""),
+            "DELETE /v1/tasks/*": (self._cancel, "ifOpen"),
             "POST /v1/tasks/*/retry": (self._retry, ""),
             "POST /v1/tasks/*/skip": (self._skip, ""),
             "POST /v1/tasks/*/signals/*": (self._signal, "id wait"),
@@ -102,7 +102,9 @@ class _Door:
         return found[::-1] if query.get("newestFirst") == "true" else found
 
     def _cancel(self, query: Json, body: None, task_id: str) -> Json:
-        self._ledger.stop(task := self._ledger.find(task_id), "cancelled")
+        task = self._ledger.find(task_id)
+        if not (task.end and query.get("ifOpen") == "true"):
+            self._ledger.stop(task, "cancelled")
         self._scheduler.abort_lost_run()
         return self._view(task)
 

@@ -89,9 +89,13 @@ export class TaskHandle<R = unknown> {
     }
   }
 
-  /** Cancels the task and its children. A workflow then cleans up as the task ID:cleanup. */
-  async cancel(options: Abortable = {}): Promise<void> {
-    await this.#api.send({ method: "DELETE", path: this.#path, ...checked("cancel()", options) });
+  /**
+   * Cancels the task and its children. A workflow then cleans up as the task ID:cleanup, also if it has failed.
+   * With `ifOpen`, a failed workflow stays as it is, so that it can be retried.
+   */
+  async cancel(options: Abortable & { readonly ifOpen?: boolean } = {}): Promise<void> {
+    const { ifOpen, signal } = checked("cancel()", options, "ifOpen");
+    await this.#api.send({ method: "DELETE", path: this.#path + query({ ifOpen: ifOpen || undefined }), signal });
   }
 
   /** Runs a failed task again, with its history. Throws OutcomeUnknown if the answer is lost. */

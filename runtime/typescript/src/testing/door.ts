@@ -27,7 +27,7 @@ export class Door implements Transport {
     "POST /v1/tasks": [(it) => this.#submit(it), "wait tagged"],
     "GET /v1/tasks": [(it) => this.#list(it), "kind status tag idPrefix withState newestFirst"],
     "GET /v1/tasks/*": [(it) => this.#get(it), "wait"],
-    "DELETE /v1/tasks/*": [(it) => this.#change(it, (task) => this.ledger.stop(task, "cancelled"))],
+    "DELETE /v1/tasks/*": [(it) => this.#change(it, (task) => this.#cancel(task, it.query)), "ifOpen"],
     "POST /v1/tasks/*/retry": [(it) => this.#change(it, (task) => this.ledger.retry(task))],
     "POST /v1/tasks/*/skip": [(it) => this.#change(it, (task) => this.#skip(task))],
     "POST /v1/tasks/*/signals/*": [(it) => this.#signal(it), "id wait"],
@@ -99,6 +99,10 @@ export class Door implements Transport {
     change(this.ledger.find(asked.id));
     this.scheduler.abortLostRun();
     return this.#get(asked);
+  }
+
+  #cancel(task: TaskRecord, query: URLSearchParams): void {
+    if (!task.end || query.get("ifOpen") !== "true") this.ledger.stop(task, "cancelled");
   }
 
   #skip(task: TaskRecord): void {

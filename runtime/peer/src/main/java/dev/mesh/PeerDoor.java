@@ -49,6 +49,11 @@ record PeerDoor(Tasks tasks, Runnable closing, BooleanSupplier hasEnded) impleme
   }
 
   @Override
+  public CompletionStage<?> cancelIfOpen(String id) {
+    return tasks.cancelIfOpen(id);
+  }
+
+  @Override
   public CompletionStage<KeyStatus> key(String name) {
     return tasks.key(name);
   }

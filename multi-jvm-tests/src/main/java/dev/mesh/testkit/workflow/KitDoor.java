@@ -67,6 +67,11 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   }
 
   @Override
+  public CompletionStage<?> cancelIfOpen(String id) {
+    return now(() -> kit.cancelIfOpen(id));
+  }
+
+  @Override
   public CompletionStage<KeyStatus> key(String name) {
     return now(() -> kit.key(name));
   }

@@ -169,6 +169,11 @@ public final class WorkflowKit implements HandlerRegistry {
     return find(number -> new Call.Cancel(number, Task.checkId(id)));
   }
 
+  /** Cancels a task unless it has ended, see {@link Tasks#cancelIfOpen}. */
+  public TaskView cancelIfOpen(String id) {
+    return find(number -> new Call.CancelIfOpen(number, Task.checkId(id)));
+  }
+
   /** Lets a failed task go on after its stored steps, see {@link Tasks#retry}. */
   public TaskView retry(String id) {
     return find(number -> new Call.Retry(number, Task.checkId(id)));

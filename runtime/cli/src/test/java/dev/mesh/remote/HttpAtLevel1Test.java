@@ -95,6 +95,22 @@ class HttpAtLevel1Test {
   }
 
   @Test
+  void ignoresATenant() throws IOException {
+    JsonNode task = json("kind = same, fairTenant = acme");
+    Path file = Files.writeString(folder.resolve("tenants.jsonl"), task.toString());
+    String warning = "'fairTenant' is ignored: peers of 0.3";
+
+    assertHas(warning, client.post("/v1/tasks", task).path("warning"));
+    assertHas(warning, run(0, "run " + file));
+  }
+
+  @Test
+  void cancelsOnlyWhatIsOpen() {
+    client.post("/v1/tasks", json("id = open, kind = nobody"));
+    assertHas("cancelled open", run(0, "cancel --if-open open"));
+  }
+
+  @Test
   void keepsDataThatLooksLikeAReference() {
     String data = "{ \"mesh.value\": \"%s-300000\" }".formatted("a".repeat(64));
     JsonNode task = json("id = plain, kind = same").put("payload", data);

@@ -13,18 +13,29 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.alerts.AlertRules;
 import dev.mesh.client.ClientException;
+import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.client.operator.RemoteOperator;
+import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
+import dev.mesh.mcp.TestAgent;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
+import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -34,6 +45,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 
 /** What releases 0.2 and 0.3 have stored, and the sentences that their clients read. */
@@ -130,6 +142,81 @@ abstract class ReleasedCases extends RemoteFixture {
               it -> assertEquals(TasksException.Code.CONFLICT, it.refusal().orElseThrow().code()));
       mesh.cancel(id);
     }
+  }
+
+  @Test
+  void tellsATaskWithTagsApartInAMeshThatHasAlwaysKnownTags() {
+    ObjectNode task = task(store("1".getBytes(UTF_8)), "1");
+    task.putObject("tags").put("team", "billing");
+    assertConflict(task);
+  }
+
+  @Test
+  void everyDoorCanCancelOnlyWhatIsOpen() {
+    node.mesh()
+        .tasks()
+        .handle(
+            "shipment",
+            steps -> {
+              steps.step("charge", () -> {});
+              throw new PermanentFailure("the carrier is down");
+            });
+    String failed = mesh.submit(Task.of("shipment"));
+    assertEquals(TaskStatus.FAILED, mesh.await(failed, LONG).status());
+    Kind<Void, Void> kind = Kind.of("shipment", Void.class, Void.class);
+    TestAgent agent = new TestAgent(mesh.client(), "");
+    try (Workflows remote = RemoteWorkflows.at(url())) {
+      List<BiConsumer<String, Integer>> doors =
+          List.of(
+              (id, exitCode) -> node.mesh().tasks().cancelIfOpen(id).toCompletableFuture().join(),
+              (id, exitCode) -> node.mesh().workflows().task(kind, id).cancelIfOpen(),
+              (id, exitCode) -> remote.task(kind, id).cancelIfOpen(),
+              (id, exitCode) -> mesh.cancelIfOpen(id),
+              (id, exitCode) -> agent.call("task_cancel", "ifOpen: true, id: \"%s\"".formatted(id)),
+              (id, exitCode) -> node.run(exitCode, "cancel --if-open " + id));
+      for (BiConsumer<String, Integer> door : doors) {
+        String open = store(new byte[0]);
+        door.accept(open, 0);
+        door.accept(failed, 1);
+        assertEquals(TaskStatus.CANCELLED, mesh.await(open, LONG).status());
+        assertEquals(TaskStatus.FAILED, mesh.await(failed, LONG).status());
+      }
+    }
+    assertEquals(TaskStatus.CANCELLED, mesh.cancel(failed).status());
+  }
+
+  @Test
+  void anAgentsMisspeltArgumentIsRefusedOnlyIfItsTaskWouldStartTooEarly() {
+    TestAgent agent = new TestAgent(mesh.client(), "");
+    JsonNode task = agent.call("task_submit", "kind: stored, retrys: 3, attempts: 1");
+    assertEquals(2, task.path("warnings").size(), task::toString);
+    assertHas("did you mean 'retries'?", task.path("warnings"));
+    for (String early : List.of("notBefor: 1h", "delay: 1h", "afer: [a]")) {
+      assertHas("a task has no field", agent.refusal("task_submit", "kind: stored, " + early));
+    }
+  }
+
+  @Test
+  void aJavaWorkerOf03GetsNoValueThatItsParserRefuses() throws Exception {
+    byte[] binary = new byte[15_000_001];
+    binary[0] = -1;
+    String large = mesh.submit(Task.of("for-0.3").payload(binary));
+    String small = mesh.submit(Task.of("for-0.3").payload("abc"));
+    try (RemoteSession session = RemoteSession.open(mesh.client(), "old", Optional.of(LONG))) {
+      String claim =
+          """
+          {"session":"%s","worker":"old","kinds":["for-0.3"],"max":8,"wait":"PT10S"}"""
+              .formatted(session.id());
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create(url() + "/v1/work"))
+              .header("Content-Type", "application/json")
+              .POST(HttpRequest.BodyPublishers.ofString(claim))
+              .build();
+      String answer = HttpClient.newHttpClient().send(request, BodyHandlers.ofString()).body();
+      assertEquals(List.of(small), new ObjectMapper().readTree(answer).findValuesAsText("id"));
+    }
+    assertHas("a Java worker of release 0.3 reads at most", mesh.describe(large).view());
+    mesh.cancel(large);
   }
 
   /** Released clients decide by these words. Present ones read the code next to them. */

@@ -251,9 +251,14 @@ public record RemoteMesh(MeshClient client) {
     return new WorkflowCalls(client).repair(id, repair).value();
   }
 
-  /** Cancels a task unless it has ended, and returns its new state; see {@link Tasks#cancel}. */
+  /** Cancels an open task or a failed workflow, and returns its state; see {@link Tasks#cancel}. */
   public TaskView cancel(String id) {
     return calls().cancel(id).value();
+  }
+
+  /** Cancels a task unless it has ended, and returns its state; see {@link Tasks#cancelIfOpen}. */
+  public TaskView cancelIfOpen(String id) {
+    return calls().cancelIfOpen(id).value();
   }
 
   /** Runs a failed task again, and returns its new state; see {@link Tasks#retry}. */

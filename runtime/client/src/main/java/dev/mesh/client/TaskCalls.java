@@ -13,6 +13,7 @@ import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Place;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ import org.apiguardian.api.API;
 @API(status = API.Status.INTERNAL)
 public record TaskCalls(MeshClient client, boolean resolvesValues) {
 
+  private static final System.Logger LOG = System.getLogger(RemoteMesh.class.getName());
   private static final String TASKS = "/v1/tasks";
 
   /** The longest wait of one request. It is short, so that a dead peer is noticed soon. */
@@ -87,7 +89,24 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   }
 
   private Reply<TaskView> submitStored(JsonNode task, Optional<Duration> wait) {
-    return view(client.post(TASKS + query(List.of(task), wait), task, wait.orElse(Duration.ZERO)));
+    JsonNode answer =
+        client.post(TASKS + query(List.of(task), wait), task, wait.orElse(Duration.ZERO));
+    logWarning(List.of(answer));
+    return view(answer);
+  }
+
+  /** Logs the first warning among the answers to submissions, such as that of an ignored tenant. */
+  private static void logWarning(List<JsonNode> answers) {
+    answers.stream()
+        .filter(it -> it.hasNonNull("warning"))
+        .findFirst()
+        .ifPresent(
+            it ->
+                LOG.log(
+                    Level.WARNING,
+                    "task ''{0}'': {1}",
+                    it.path("id").asText(),
+                    it.get("warning").asText()));
   }
 
   /** Returns the query of a request that submits these tasks. */
@@ -123,6 +142,7 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
     }
     String path = TASKS + query(sent, Optional.of(wait).filter(it -> !it.isZero()));
     List<JsonNode> answers = new ArrayList<>(client.postLines(path, sent));
+    logWarning(answers);
     refused.forEach(answers::add);
     return answers.stream().map(this::resolved).map(Item::of).toList();
   }
@@ -157,6 +177,10 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
 
   public Reply<TaskView> cancel(String id) {
     return view(client.delete(path(id)));
+  }
+
+  public Reply<TaskView> cancelIfOpen(String id) {
+    return view(client.delete(path(id) + "?ifOpen=true"));
   }
 
   /** Runs a failed task again. The request is repeated if its outcome is unknown. */

@@ -83,6 +83,14 @@ public interface Tasks extends HandlerRegistry {
   CompletionStage<TaskView> cancel(String id);
 
   /**
+   * Cancels a task like {@link #cancel}, unless it has ended. A failed workflow stays as it is, and
+   * can still be retried. Fails with an {@link InvalidTaskException} at feature level 2.
+   */
+  default CompletionStage<TaskView> cancelIfOpen(String id) {
+    return unsupported("cancelIfOpen");
+  }
+
+  /**
    * Runs a failed task again, as it was submitted, and returns its new state. A task that has not
    * failed is returned unchanged.
    */

@@ -65,6 +65,8 @@ public interface Door {
 
   CompletionStage<?> cancel(String id);
 
+  CompletionStage<?> cancelIfOpen(String id);
+
   CompletionStage<KeyStatus> key(String name);
 
   default CompletionStage<Optional<Bytes>> request(

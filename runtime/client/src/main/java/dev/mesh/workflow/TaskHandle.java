@@ -212,6 +212,15 @@ public final class TaskHandle<R> {
     return door.cancel(id).thenRun(() -> {});
   }
 
+  /** Cancels the task unless it has ended. A failed workflow can then still be retried. */
+  public void cancelIfOpen() {
+    join(door.blocking().cancelIfOpen(id));
+  }
+
+  public CompletionStage<Void> cancelIfOpenAsync() {
+    return door.cancelIfOpen(id).thenRun(() -> {});
+  }
+
   /** Returns what the handler has published last; empty if it has published nothing. */
   public <T> Optional<T> state(Class<T> type) {
     return stateOf(view(), type);

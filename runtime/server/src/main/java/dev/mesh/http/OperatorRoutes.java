@@ -95,7 +95,7 @@ final class OperatorRoutes {
 
   /** Returns whether the body is {@code {"undo":true}}, which ends the draining. */
   private static boolean hasUndo(Call call) {
-    if (call.body().length == 0) {
+    if (call.jsonBody().length == 0) {
       return false;
     }
     JsonNode json = call.json();

@@ -306,13 +306,14 @@ final class TaskLines implements Exchange.BodyReader {
 
   private void answer(Line line, Tasks.Outcome outcome) {
     if (outcome.refusal().isEmpty()) {
-      accept(line, outcome.submitted().orElseThrow());
+      accept(
+          line, new Submission.Accepted(outcome.submitted().orElseThrow(), line.sent().warning()));
       return;
     } else if (outcome.refusal().get().isTemporary()) {
       refusedKeys.add(line.sent().task());
     }
     line.sent()
-        .repeatRounded(tasks, outcome.refusal().get())
+        .repeatInOldForm(tasks, outcome.refusal().get())
         .whenComplete(
             (submitted, failure) -> {
               if (failure == null) {
@@ -324,14 +325,12 @@ final class TaskLines implements Exchange.BodyReader {
             });
   }
 
-  private void accept(Line line, Tasks.Submitted submitted) {
-    Optional<String> warning = line.sent().warning();
+  private void accept(Line line, Submission.Accepted accepted) {
     CompletableFuture<Answer> answer = line.answer(); // the line's payload is not kept
-    describe(submitted.view())
+    describe(accepted.submitted().view())
         .thenAccept(
             json -> {
-              warning.ifPresent(text -> json.put("warning", text));
-              settle(answer, json);
+              settle(answer, accepted.warnIn(json));
               stepSoon();
             });
   }

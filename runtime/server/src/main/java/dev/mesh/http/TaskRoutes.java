@@ -63,7 +63,7 @@ final class TaskRoutes {
                 "/v1/tasks",
                 call -> call.query().containsKey("ids") ? readSeveral(call) : list(call))
             .taking(TaskListRoute.parametersWith("wait")),
-        Route.delete("/v1/tasks/{id}", call -> answer(call, tasks().cancel(id(call)))),
+        Route.delete("/v1/tasks/{id}", this::cancel).taking("ifOpen"),
         Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))),
         Route.post("/v1/tasks/{id}/retry", call -> answer(call, tasks().retry(id(call)))),
         Route.post("/v1/tasks/{id}/skip", call -> answer(call, tasks().skip(id(call)))));
@@ -73,14 +73,20 @@ final class TaskRoutes {
     return Task.checkId(call.path("id"));
   }
 
+  private CompletionStage<Response> cancel(Call call) {
+    boolean ifOpen = call.flag("ifOpen").orElse(false);
+    return answer(call, ifOpen ? tasks().cancelIfOpen(id(call)) : tasks().cancel(id(call)));
+  }
+
   private CompletionStage<Response> submit(Call call) {
     Optional<Duration> wait = call.waitUpTo(settings.maxWait());
-    HeaderChecks.checkBody(call.exchange());
     boolean isTagged = call.flag(NewTask.TAGGED).orElse(false);
     Function<byte[], Submission> parser =
         json ->
             Submission.parse(
-                Submission.object(json), mesh.now(), isTagged ? TagUse.REQUIRED : mesh.tagUse());
+                Submission.object(HeaderChecks.checkJson(call.exchange(), json)),
+                mesh.now(),
+                isTagged ? TagUse.REQUIRED : mesh.tagUse());
     String type = mediaType(call);
     return switch (type) {
       case TaskLines.TYPE ->
@@ -108,15 +114,16 @@ final class TaskRoutes {
       Call call, byte[] body, Function<byte[], Submission> parser, Optional<Duration> wait) {
     Tasks tasks = tasks();
     call.exchange().memory().checkFits(Json.treeBytes(body));
-    Submission sent = parser.apply(body);
-    CompletionStage<Tasks.Submitted> submitted = sent.tracedBy(call).enqueue(tasks);
-    return wait.isEmpty()
-        ? submitted.thenCompose(it -> accepted(call, sent, it))
-        : submitted.thenCompose(it -> await(call, tasks, sent, it.view(), wait.get()));
+    return parser
+        .apply(body)
+        .tracedBy(call)
+        .enqueue(tasks)
+        .thenCompose(
+            it -> wait.isEmpty() ? accepted(call, it) : await(call, tasks, it, wait.get()));
   }
 
-  private CompletionStage<Response> accepted(
-      Call call, Submission sent, Tasks.Submitted submitted) {
+  private CompletionStage<Response> accepted(Call call, Submission.Accepted sent) {
+    Tasks.Submitted submitted = sent.submitted();
     return submitted.existing()
         ? inliner.answer(call, 200, sent.warnIn(TaskJson.write(submitted.view())))
         : CompletableFuture.completedStage(
@@ -128,7 +135,8 @@ final class TaskRoutes {
    * error, because the mesh has the task.
    */
   private CompletionStage<Response> await(
-      Call call, Tasks tasks, Submission sent, TaskView accepted, Duration wait) {
+      Call call, Tasks tasks, Submission.Accepted sent, Duration wait) {
+    TaskView accepted = sent.submitted().view();
     if (accepted.result().flatMap(LargeValue::referredBy).isEmpty()) {
       call.exchange()
           .answerOnStop(

@@ -12,6 +12,7 @@ import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.http.values.Inliner;
+import dev.mesh.http.values.OldJavaWorkers;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
@@ -130,6 +131,8 @@ final class WorkRoutes {
     return (session.isPresent()
             ? claims.claimRunsUnderKeptSession(claim, abandoned)
             : claims.claimRuns(claim, abandoned))
+        .thenCompose(
+            runs -> OldJavaWorkers.readable(call, claim, runs, claims, inliner.transfers()))
         .thenCompose(
             runs ->
                 Inliner.takesReferences(call)

@@ -46,7 +46,7 @@ public final class McpRoute {
 
   private CompletionStage<Response> answer(Call call) {
     Agent agent = Agent.of(call.caller(), call.parameters(), call.exchange().abandoned());
-    byte[] body = call.body();
+    byte[] body = call.jsonBody();
     call.reserveTrees(body, TREES);
     String message =
         JsonFields.utf8(body)

@@ -33,7 +33,6 @@ class ProxyHeadersTest extends RouteTest {
           PUT /v1/memory/ns/k | Content-Encoding: GZIP | 415
           PUT /v1/memory/ns/k | Content-Encoding: identity, br | 415
           PUT /v1/memory/ns/k | Content-Range: bytes 5-6/7 | 400
-          POST /v1/tasks | Content-Encoding: gzip | 415
           POST /v1/tasks/t/signals/go | Content-Encoding: gzip | 415
           POST /v1/memory/ns | If-Match: "9" | 400
           POST /v1/memory/ns | If-None-Match: * | 400
@@ -62,6 +61,20 @@ class ProxyHeadersTest extends RouteTest {
   void acceptsAHeaderThatDoesNoHarm(String line, String header) throws Exception {
     ask("PUT " + KEY, "", "old");
     assertEquals(200, ask(line, header, "{}").status());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          POST /v1/tasks | {"kind":"echo"} | 202
+          POST /v1/memory/ns | {"write":[{"key":"k","value":"new"}]} | 200
+          """)
+  void takesJsonThatIsOnlyLabelledAsCompressed(String line, String json, int status)
+      throws Exception {
+    assertEquals(status, ask(line, "Content-Encoding: gzip", json).status());
+    assertEquals(415, ask(line, "Content-Encoding: gzip", "\037packed").status());
   }
 
   @Test

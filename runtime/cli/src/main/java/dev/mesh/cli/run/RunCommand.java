@@ -18,6 +18,7 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.task.json.ForeignFields;
 import dev.mesh.task.json.ForeignFields.TagUse;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -61,7 +62,7 @@ public final class RunCommand implements Callable<Integer> {
   @Mixin private FlowOptions flow;
   @Mixin private TagOptions tags;
 
-  private TagUse tagUse; // null until a task has tags of its own
+  private TagUse tagUse; // null until a task has tags or a tenant of its own
 
   @Option(
       names = {"-k", "--keep-order"},
@@ -219,7 +220,8 @@ public final class RunCommand implements Callable<Integer> {
     return inputs.tasks(
         input -> {
           ObjectNode task = input.task();
-          ForeignFields.removeOwn(task, task.path("tags").isObject() ? tagUse() : TagUse.IF_VALID)
+          boolean needsLevel = task.path("tags").isObject() || task.has("fairTenant");
+          ForeignFields.removeOwn(task, needsLevel ? tagUse() : TagUse.IF_VALID, Instant.now())
               .filter(warning -> !hasWarned.getAndSet(true))
               .ifPresent(
                   warning ->

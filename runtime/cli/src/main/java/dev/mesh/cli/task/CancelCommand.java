@@ -8,6 +8,7 @@ import dev.mesh.task.TaskView;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code mesh cancel ID}: cancels a task. */
@@ -20,9 +21,12 @@ public final class CancelCommand implements Callable<Integer> {
   @Parameters(paramLabel = "ID", description = "The task's id.")
   private String id;
 
+  @Option(names = "--if-open", description = "Leave a failed workflow as it is, for a later retry.")
+  private boolean ifOpen;
+
   @Override
   public Integer call() {
-    Reply<TaskView> task = mesh.tasks().cancel(id);
+    Reply<TaskView> task = ifOpen ? mesh.tasks().cancelIfOpen(id) : mesh.tasks().cancel(id);
     TaskStatus status = task.value().status();
     boolean cancelled = status == TaskStatus.CANCELLED;
     if (cancelled || mesh.json()) {

@@ -276,6 +276,11 @@ record RemoteDoor(
   }
 
   @Override
+  public CompletionStage<?> cancelIfOpen(String id) {
+    return call(calls, () -> mesh.cancelIfOpen(id));
+  }
+
+  @Override
   public void close() {
     workers.close();
   }

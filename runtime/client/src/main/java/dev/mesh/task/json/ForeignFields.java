@@ -5,9 +5,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Spelling;
 import dev.mesh.protocols.tasks.data.Tags;
+import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Turns;
 import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,9 +24,9 @@ import java.util.stream.Stream;
 
 /**
  * Judges the fields of a submitted task that {@link NewTask} does not have. A misspelt field is
- * refused. So is a field that asks for something under the name of another task queue, because the
- * task would run without it. Any other field is the client's own, and is ignored with a warning, as
- * 0.1 and 0.3 accept it.
+ * refused. So is a field that holds the task back under the name of another task queue, because the
+ * task would run too early. Any other field may be the client's own, and is ignored with a warning,
+ * as 0.1 and 0.3 accept it.
  */
 public final class ForeignFields {
 
@@ -63,13 +68,25 @@ public final class ForeignFields {
           "id",
           "(idempotency|dedup|dedupe|deduplication|unique|singleton)(key|id)");
 
+  /** The names among these that can only mean a later start. */
+  private static final Pattern HOLDING_BACK =
+      Pattern.compile(
+          "notbefore|(initial|start)?delay(ed)?(until)?|countdown|earlieststart|cron"
+              + "|(run|start|execute|process|perform|schedule|scheduled)(at|in|after|for)"
+              + "|after(all|ids|tasks?)|dependson|predecessors?|waitfor|blockedby");
+
+  /** A smaller number is a duration, and no time in seconds since 1970. */
+  private static final long FIRST_EPOCH_SECOND = 1_000_000_000;
+
   private static final Pattern REPETITION = Pattern.compile("cron|schedule|every|repeat|interval");
   private static final Pattern UNIT =
       Pattern.compile("(?<=.)(ms|millis|milliseconds|secs?|seconds|minutes|hours)$");
 
-  /** What becomes of the field {@code tags}, which a client of 0.3 may send as its own. */
+  private static final String UPGRADE = "finish the upgrade first, so that all peers have 0.4";
+
+  /** What becomes of tags and of a tenant, which a client of 0.3 may send as its own fields. */
   public enum TagUse {
-    /** The task is refused if it cannot have the tags. */
+    /** The task is refused if it cannot have them. */
     REQUIRED,
     IF_VALID,
     /** The mesh is below feature level 2. */
@@ -79,53 +96,73 @@ public final class ForeignFields {
   private ForeignFields() {}
 
   /** Removes the client's own fields from a task. Returns the warning, if there were any. */
-  public static Optional<String> removeOwn(ObjectNode task, TagUse tags) {
-    Optional<String> ofTags =
-        whyIgnored(task.path("tags"), tags).map("'tags' is ignored: "::concat);
-    ofTags.ifPresent(any -> task.remove("tags"));
-    List<String> own =
-        task.propertyStream()
-            .filter(ForeignFields::isOwn)
-            .map(Map.Entry::getKey)
-            .filter(it -> tags != TagUse.REQUIRED || !it.equals("tags"))
-            .toList();
-    if (own.isEmpty()) {
-      return ofTags;
+  public static Optional<String> removeOwn(ObjectNode task, TagUse use, Instant now) {
+    List<String> warnings = new ArrayList<>();
+    List<String> unknown = new ArrayList<>();
+    for (Map.Entry<String, JsonNode> field : List.copyOf(task.properties())) {
+      String name = field.getKey();
+      if (!isOwn(field, now) || (use == TagUse.REQUIRED && name.equals("tags"))) {
+        continue;
+      } else if (LATER.contains(name)) {
+        warnings.add(
+            "'%s' is not %s, so it is ignored; correct it, or put it into the payload"
+                .formatted(name, shapeOf(name)));
+      } else {
+        unknown.add(name);
+      }
+      task.remove(name);
     }
-    task.remove(own);
-    Stream<String> misshapen =
-        own.stream()
-            .filter(LATER::contains)
-            .map(
-                it ->
-                    "'%s' is not %s, so it is ignored; correct it, or put it into the payload"
-                        .formatted(it, shapeOf(it)));
-    List<String> unknown = own.stream().filter(it -> !LATER.contains(it)).toList();
-    return Optional.of(
-        Stream.of(ofTags.stream(), misshapen, warningOf(unknown).stream())
-            .flatMap(it -> it)
-            .collect(Collectors.joining("; ")));
+    if (use != TagUse.REQUIRED) {
+      for (String name : List.of("tags", "fairTenant", "fairWeight")) {
+        Optional<String> why =
+            task.hasNonNull(name) ? whyIgnored(task, name, use) : Optional.empty();
+        why.ifPresent(it -> warnings.add("'%s' is ignored: %s".formatted(name, it)));
+        why.ifPresent(any -> task.remove(name));
+      }
+    }
+    warningOf(unknown).ifPresent(warnings::add);
+    return Optional.of(String.join("; ", warnings)).filter(it -> !it.isEmpty());
   }
 
-  /** Returns why tags of the right shape are ignored. */
-  private static Optional<String> whyIgnored(JsonNode tags, TagUse use) {
-    if (use == TagUse.REQUIRED || tags.isEmpty() || !hasShape("tags", tags)) {
-      return Optional.empty();
+  /**
+   * Returns why the task cannot have its tags, its tenant or its weight, which have their shape.
+   */
+  private static Optional<String> whyIgnored(ObjectNode task, String name, TagUse use) {
+    JsonNode value = task.get(name);
+    if (name.equals("tags")) {
+      return use == TagUse.UNSUPPORTED && !value.isEmpty()
+          ? Optional.of("peers of 0.3 know no tags; " + UPGRADE)
+          : Tags.refusal(
+              value
+                  .propertyStream()
+                  .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().asText())));
+    } else if (use == TagUse.UNSUPPORTED) {
+      return Optional.of("peers of 0.3 know no tenants; " + UPGRADE);
     }
-    return use == TagUse.UNSUPPORTED
-        ? Optional.of(
-            "peers of 0.3 know no tags; finish the upgrade first, so that all peers have 0.4")
-        : Tags.refusal(
-            tags.propertyStream()
-                .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().asText())));
+    try {
+      Wire.parse("a task", task.objectNode().setAll(tenantOf(task, name)), Turns.class);
+      return Optional.empty();
+    } catch (InvalidTaskException | WireException invalid) {
+      return Optional.of(invalid.getMessage());
+    }
+  }
+
+  /** Returns a field of the tenant, together with the tenant's name. */
+  private static Map<String, JsonNode> tenantOf(ObjectNode task, String field) {
+    return task.propertyStream()
+        .filter(it -> it.getKey().equals(field) || it.getKey().equals("fairTenant"))
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
   private static Optional<String> warningOf(List<String> unknown) {
     String remedy =
         unknown.stream()
-            .flatMap(it -> laterFieldLike(it).stream())
+            .flatMap(
+                it ->
+                    remedy(it)
+                        .or(() -> laterFieldLike(it).map("did you mean '%s'?"::formatted))
+                        .stream())
             .findFirst()
-            .map("did you mean '%s'?"::formatted)
             .orElse("leave it out, or put it into the payload");
     return Optional.of(String.join("', '", unknown))
         .filter(any -> !unknown.isEmpty())
@@ -143,13 +180,42 @@ public final class ForeignFields {
   }
 
   /** Returns whether a task may be accepted without a field. */
-  public static boolean isOwn(Map.Entry<String, JsonNode> field) {
+  public static boolean isOwn(Map.Entry<String, JsonNode> field, Instant now) {
     if (LATER.contains(field.getKey())) {
       return !field.getValue().isNull() && !hasShape(field.getKey(), field.getValue());
     }
     return !KNOWN.contains(field.getKey())
         && Spelling.nearest(field.getKey(), RELEASED).isEmpty()
-        && remedy(field).isEmpty();
+        && !holdsBack(field, now);
+  }
+
+  /** Returns whether a field is a misspelt one without which the task still starts in time. */
+  public static boolean isHarmlessTypo(Map.Entry<String, JsonNode> field, Instant now) {
+    return !KNOWN.contains(field.getKey())
+        && !holdsBack(field, now)
+        && Spelling.nearest(field.getKey(), RELEASED)
+            .filter(it -> !Set.of("notBefore", "after", "afterAny").contains(it))
+            .isPresent();
+  }
+
+  /** Null, 0, false, [] and a time that has passed hold nothing back. */
+  private static boolean holdsBack(Map.Entry<String, JsonNode> field, Instant now) {
+    return HOLDING_BACK.matcher(plain(field.getKey())).matches()
+        && !UnknownFields.isUnset(field.getValue())
+        && !hasPassed(field.getValue(), now);
+  }
+
+  /** Understands RFC 3339, and seconds or milliseconds since 1970. */
+  private static boolean hasPassed(JsonNode time, Instant now) {
+    if (time.isNumber()) {
+      double seconds = time.asDouble() / (time.asDouble() < 1_000 * FIRST_EPOCH_SECOND ? 1 : 1_000);
+      return seconds >= FIRST_EPOCH_SECOND && seconds <= now.getEpochSecond() + 1;
+    }
+    try {
+      return !OffsetDateTime.parse(time.asText()).toInstant().isAfter(now);
+    } catch (DateTimeParseException noTime) {
+      return false;
+    }
   }
 
   private static boolean hasShape(String field, JsonNode value) {
@@ -171,10 +237,13 @@ public final class ForeignFields {
     };
   }
 
-  /** Refuses a field that asks for something, and names the right one. */
+  /** Refuses a field that another task queue has, and names the right one. */
   static void refuseRequests(JsonNode task) {
     for (Map.Entry<String, JsonNode> field : task.properties()) {
-      Optional<String> remedy = remedy(field);
+      Optional<String> remedy =
+          KNOWN.contains(field.getKey()) || UnknownFields.isUnset(field.getValue())
+              ? Optional.empty()
+              : remedy(field.getKey());
       if (remedy.isPresent()) {
         throw new WireException(
             "a task has no field '%.100s'; %s".formatted(field.getKey(), remedy.get()));
@@ -182,13 +251,15 @@ public final class ForeignFields {
     }
   }
 
-  /** Returns empty unless a field asks for something. Null, 0, false and [] ask for nothing. */
-  private static Optional<String> remedy(Map.Entry<String, JsonNode> field) {
-    if (KNOWN.contains(field.getKey()) || UnknownFields.isUnset(field.getValue())) {
-      return Optional.empty();
-    }
-    String plain = field.getKey().toLowerCase(Locale.ROOT).replace("_", "").replace("-", "");
-    String name = UNIT.matcher(plain).replaceFirst("");
+  /** Returns a name in lower case, without separators and without a unit. */
+  private static String plain(String field) {
+    return UNIT.matcher(field.toLowerCase(Locale.ROOT).replace("_", "").replace("-", ""))
+        .replaceFirst("");
+  }
+
+  /** Returns what to write in place of a field that another task queue has. */
+  private static Optional<String> remedy(String field) {
+    String name = plain(field);
     if (REPETITION.matcher(name).matches()) {
       return Optional.of("use 'notBefore' for one later run, or a schedule for several");
     }

@@ -22,13 +22,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class NewTaskTest {
+  private static final Instant NOW = Instant.parse("2026-06-01T00:00:00Z");
 
   private static ObjectNode json(String fields) throws IOException {
     return (ObjectNode) new ObjectMapper().readTree("{" + fields.replace('\'', '"') + "}");
   }
 
   private static String refusal(ObjectNode task) {
-    ForeignFields.removeOwn(task.put("kind", "echo"), TagUse.REQUIRED);
+    ForeignFields.removeOwn(task.put("kind", "echo"), TagUse.REQUIRED, NOW);
     return assertThrows(
             WireException.class, () -> NewTask.parse(task, Instant.EPOCH), task::toString)
         .getMessage();
@@ -86,7 +87,9 @@ class NewTaskTest {
             "a schedule", "cron every repeat");
     for (Map.Entry<String, String> right : names.entrySet()) {
       for (String name : right.getValue().split(" ", -1)) {
-        String message = refusal(json("'%s':5".formatted(name)));
+        ObjectNode task = json("'kind':'echo','%s':5".formatted(name));
+        String message =
+            assertThrows(WireException.class, () -> NewTask.parse(task, NOW)).getMessage();
         assertTrue(
             message.contains("no field '" + name + "'") && message.contains(right.getKey()),
             message);
@@ -95,12 +98,64 @@ class NewTaskTest {
   }
 
   @Test
+  void refusesAnOwnFieldOnlyIfTheTaskWouldRunTooEarly() throws IOException {
+    for (String field :
+        List.of(
+            "'delay':'1h'",
+            "'delayMs':5",
+            "'dependsOn':['a']",
+            "'cron':'0 * * * *'",
+            "'runAt':'2026-06-01T00:00:01Z'",
+            "'start_at':1790000000",
+            "'runAt':1790000000000")) {
+      assertTrue(refusal(json(field)).contains("a task has no field"), field);
+    }
+    Map<String, String> hints =
+        Map.of(
+            "'at':'2030-01-02T03:04:05Z'", "'notBefore'",
+            "'scheduledAt':'2026-06-01T01:00:00+02:00'", "'notBefore'",
+            "'start_at':1770000000", "'notBefore'",
+            "'runAt':1770000000000", "'notBefore'",
+            "'attempts':1", "'retries'",
+            "'idempotencyKey':'a'", "'id'",
+            "'ttl':60", "'deadline'",
+            "'requires':['python']", "'after'",
+            "'interval':'monthly'", "a schedule");
+    for (Map.Entry<String, String> it : hints.entrySet()) {
+      ObjectNode task = json(it.getKey());
+      String warning = ForeignFields.removeOwn(task, TagUse.IF_VALID, NOW).orElseThrow();
+      assertTrue(warning.contains("is ignored") && warning.contains(it.getValue()), warning);
+      assertEquals(json(""), task);
+    }
+  }
+
+  @Test
+  void ignoresAnInvalidTenantOrWeightUnlessItIsRequired() throws IOException {
+    Map<String, String> rests =
+        Map.of(
+            "'fairTenant':'Acme Inc.'", "",
+            "'fairTenant':'Acme Inc.','fairWeight':2", "",
+            "'fairWeight':70", "",
+            "'fairTenant':'acme','fairWeight':500", "'fairTenant':'acme'",
+            "'fairTenant':'acme','fairWeight':5000000000", "'fairTenant':'acme'");
+    for (Map.Entry<String, String> it : rests.entrySet()) {
+      ObjectNode task = json(it.getKey());
+      assertEquals(Optional.empty(), ForeignFields.removeOwn(task, TagUse.REQUIRED, NOW));
+      String warning = ForeignFields.removeOwn(task, TagUse.IF_VALID, NOW).orElseThrow();
+      assertTrue(warning.matches("'fair(Tenant|Weight)' is ignored: .*"), warning);
+      assertEquals(json(it.getValue()), task);
+    }
+    ObjectNode valid = json("'fairTenant':'acme','fairWeight':100");
+    assertEquals(Optional.empty(), ForeignFields.removeOwn(valid, TagUse.IF_VALID, NOW));
+  }
+
+  @Test
   void ignoresFieldsThatAskForNothing() throws IOException {
     ObjectNode task =
         json(
             "'kind':'echo','comment':'x','createdAt':'now','items':[1],'delay':0,'runAt':null,'dependsOn':[]");
     assertTrue(
-        ForeignFields.removeOwn(task, TagUse.IF_VALID)
+        ForeignFields.removeOwn(task, TagUse.IF_VALID, NOW)
             .orElseThrow()
             .contains("'comment', 'createdAt'"));
     assertEquals(json("'kind':'echo'"), task);
@@ -121,7 +176,7 @@ class NewTaskTest {
                 "a task has no field 'key', 'tenant', so it is ignored; did you mean 'serialKey'?");
     for (Map.Entry<String, String> it : warnings.entrySet()) {
       ObjectNode task = json(it.getKey());
-      assertEquals(Optional.of(it.getValue()), ForeignFields.removeOwn(task, TagUse.IF_VALID));
+      assertEquals(Optional.of(it.getValue()), ForeignFields.removeOwn(task, TagUse.IF_VALID, NOW));
       assertEquals(json(""), task);
     }
   }
@@ -142,17 +197,17 @@ class NewTaskTest {
             "17 tags are more");
     for (Map.Entry<String, String> it : reasons.entrySet()) {
       ObjectNode task = json("'kind':'echo','tags':{%s}".formatted(it.getKey()));
-      assertEquals(Optional.empty(), ForeignFields.removeOwn(task, TagUse.REQUIRED));
+      assertEquals(Optional.empty(), ForeignFields.removeOwn(task, TagUse.REQUIRED, NOW));
       assertThrows(InvalidTaskException.class, () -> NewTask.parse(task, Instant.EPOCH));
 
       String warning =
-          ForeignFields.removeOwn(task.put("comment", 1), TagUse.IF_VALID).orElseThrow();
+          ForeignFields.removeOwn(task.put("comment", 1), TagUse.IF_VALID, NOW).orElseThrow();
       assertTrue(warning.contains(it.getValue()) && warning.contains("'comment'"), warning);
       assertEquals(json("'kind':'echo'"), task);
     }
     assertTrue(refusal(json("'tags':['a']")).contains("'tags'"));
     assertEquals(
-        Optional.empty(), ForeignFields.removeOwn(json("'tags':{'a':'b'}"), TagUse.IF_VALID));
+        Optional.empty(), ForeignFields.removeOwn(json("'tags':{'a':'b'}"), TagUse.IF_VALID, NOW));
   }
 
   @Test

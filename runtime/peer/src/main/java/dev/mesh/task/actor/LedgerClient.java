@@ -3,6 +3,7 @@ package dev.mesh.task.actor;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.FeatureLevels;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
 import dev.mesh.protocols.tasks.Call;
@@ -17,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -27,7 +27,7 @@ public final class LedgerClient {
 
   private final int count;
   private final Supplier<Optional<String>> readOnly;
-  private final IntSupplier level;
+  private final Supplier<FeatureLevels> levels;
   private final TaskRouter router;
   private final OpenCalls calls;
 
@@ -40,7 +40,7 @@ public final class LedgerClient {
   LedgerClient(TaskActors.Environment peer, TaskRouter router, OpenCalls calls) {
     this.count = peer.ledgers();
     this.readOnly = peer.readOnly();
-    this.level = () -> peer.directory().get().levels().current();
+    this.levels = () -> peer.directory().get().levels();
     this.router = router;
     this.calls = calls;
   }
@@ -52,7 +52,12 @@ public final class LedgerClient {
 
   /** Returns the feature level of the mesh. */
   public int level() {
-    return level.getAsInt();
+    return levels.get().current();
+  }
+
+  /** Returns the feature level at which the mesh was founded. */
+  public int firstLevel() {
+    return levels.get().origin();
   }
 
   /**

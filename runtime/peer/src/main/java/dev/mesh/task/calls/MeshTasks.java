@@ -3,11 +3,13 @@ package dev.mesh.task.calls;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
@@ -32,6 +34,7 @@ import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -180,6 +183,24 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
   }
 
   @Override
+  public CompletionStage<TaskView> cancelIfOpen(String id) {
+    int level = ledgers.level();
+    if (level >= Build.LEVEL_3) {
+      return change(id, number -> new Call.CancelIfOpen(number, id));
+    } else if (level == Build.BASE_LEVEL) {
+      // There, every cancel spares a failed task. The read covers a rise that is not known here
+      // yet.
+      return get(id)
+          .thenCompose(
+              it -> it.status().terminal() ? CompletableFuture.completedStage(it) : cancel(id));
+    }
+    return CompletableFuture.failedStage(
+        new InvalidTaskException(
+            "peers of 0.4 cannot cancel task '%s' only if it is open; finish the upgrade first, so that all peers have 0.5"
+                .formatted(id)));
+  }
+
+  @Override
   public CompletionStage<TaskView> retry(String id) {
     return change(id, number -> new Call.Retry(number, id));
   }
@@ -263,6 +284,11 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
   @Override
   public int level() {
     return ledgers.level();
+  }
+
+  @Override
+  public int firstLevel() {
+    return ledgers.firstLevel();
   }
 
   @Override

@@ -20,6 +20,9 @@ public interface StoredValues {
   /** Returns the feature level. Below level 2, nothing is a reference. */
   int level();
 
+  /** Returns the feature level at which the mesh was founded. */
+  int firstLevel();
+
   /**
    * Stores a value to which a task will refer.
    *

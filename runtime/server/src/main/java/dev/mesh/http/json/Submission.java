@@ -7,14 +7,17 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.route.Call;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.json.ForeignFields;
 import dev.mesh.task.json.ForeignFields.TagUse;
 import dev.mesh.task.json.NewTask;
+import dev.mesh.task.values.StoredValues;
 import dev.mesh.wire.JsonFields;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,6 +43,9 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
   /** Reads numbers as release 0.2 did: each fraction becomes a {@code double}. */
   private static final ObjectMapper ROUNDING = new ObjectMapper();
 
+  private static final String STORED_WITHOUT =
+      "the mesh already has this task without tags, a tenant and 'limits', so these are ignored; choose another id for a task that has them";
+
   /** Parses a task. Its durations count from {@code now}. */
   public static Submission parse(byte[] json, Instant now) {
     return parse(object(json), now, TagUse.IF_VALID);
@@ -47,7 +53,7 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
 
   /** Parses a task, and removes the client's own fields from {@code json}. */
   public static Submission parse(ObjectNode json, Instant now, TagUse tags) {
-    Optional<String> warning = ForeignFields.removeOwn(json, tags);
+    Optional<String> warning = ForeignFields.removeOwn(json, tags, now);
     JsonNode payload = json.path("payload");
     return new Submission(
         NewTask.parse(json, now), payload.isContainerNode() || payload.isNumber(), warning);
@@ -84,23 +90,48 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
         .orElse(this);
   }
 
-  public CompletionStage<Tasks.Submitted> enqueue(Tasks tasks) {
-    return tasks.enqueue(task).exceptionallyCompose(failure -> repeatRounded(tasks, failure));
+  /** A task that the mesh has, and the warning for its sender. */
+  public record Accepted(Tasks.Submitted submitted, Optional<String> warning) {
+
+    /** Adds the warning to the answer, if there is one. */
+    public ObjectNode warnIn(ObjectNode answer) {
+      warning.ifPresent(text -> answer.put("warning", text));
+      return answer;
+    }
+  }
+
+  public CompletionStage<Accepted> enqueue(Tasks tasks) {
+    return tasks
+        .enqueue(task)
+        .thenApply(it -> new Accepted(it, warning))
+        .exceptionallyCompose(failure -> repeatInOldForm(tasks, failure));
   }
 
   /**
-   * Gives a refused task a second chance. Release 0.2 has stored 19.90 as 19.9, so the other task
-   * under this id may be the same submission. The ledger then compares all fields once more.
+   * Gives a refused task a second chance, because the other task under its id may be the same
+   * submission as an earlier release has stored it. The ledger compares all fields once more.
    */
-  public CompletionStage<Tasks.Submitted> repeatRounded(Tasks tasks, Throwable refusal) {
-    boolean isConflict = Problem.of(refusal).status() == TasksException.Code.CONFLICT.httpStatus();
+  public CompletionStage<Accepted> repeatInOldForm(Tasks tasks, Throwable refusal) {
+    if (Problem.of(refusal).status() != TasksException.Code.CONFLICT.httpStatus()) {
+      return CompletableFuture.failedStage(refusal);
+    }
+    TaskMetadata own = task.metadata();
+    TaskMetadata old = TaskMetadata.NONE.withTrace(own.traceparent(), own.tracestate());
+    if (!own.equals(old) && own.turns().key().isEmpty() && mayHaveTasksOf03(tasks)) {
+      String both = warning.map(it -> it + "; ").orElse("") + STORED_WITHOUT;
+      return new Submission(task.metadata(old), isPayloadJson, Optional.of(both)).enqueue(tasks);
+    }
+    // Release 0.2 has stored 19.90 as 19.9.
     Bytes payload =
-        isConflict && isPayloadJson && !LargeValue.isNeededFor(task.payload())
-            ? rounded()
-            : task.payload();
+        isPayloadJson && !LargeValue.isNeededFor(task.payload()) ? rounded() : task.payload();
     return payload.equals(task.payload())
         ? CompletableFuture.failedStage(refusal)
-        : tasks.enqueue(task.payload(payload));
+        : tasks.enqueue(task.payload(payload)).thenApply(it -> new Accepted(it, warning));
+  }
+
+  /** Returns whether the mesh was once at level 1, where it has ignored the fields of level 2. */
+  private static boolean mayHaveTasksOf03(Tasks tasks) {
+    return tasks instanceof StoredValues it && it.firstLevel() < Build.LEVEL_2;
   }
 
   private Bytes rounded() {
@@ -109,11 +140,5 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
     } catch (IOException e) {
       throw new UncheckedIOException("the payload was written from a tree", e);
     }
-  }
-
-  /** Adds the warning to the answer, if there is one. */
-  public ObjectNode warnIn(ObjectNode answer) {
-    warning.ifPresent(text -> answer.put("warning", text));
-    return answer;
   }
 }

@@ -36,6 +36,11 @@ public record Call(
     return body;
   }
 
+  /** Returns a body that is meant to be JSON, see {@link HeaderChecks#checkJson}. */
+  public byte[] jsonBody() {
+    return HeaderChecks.checkJson(exchange, body);
+  }
+
   /** Returns a part of the path. */
   public String path(String name) {
     return names.get(name);
@@ -102,7 +107,7 @@ public record Call(
 
   /** Parses the body. The tree counts against the server's memory for requests. */
   public JsonNode json() {
-    reserveTrees(body(), 1);
+    reserveTrees(jsonBody(), 1);
     return Json.readTree(body);
   }
 

@@ -57,6 +57,21 @@ public final class HeaderChecks {
     }
   }
 
+  /**
+   * Does the same for JSON, unless that begins like an object or an array. A proxy that unpacks a
+   * body may leave its header, and a part of a document fails when it is parsed.
+   */
+  public static byte[] checkJson(Exchange request, byte[] json) {
+    int first = 0;
+    while (first < json.length && Character.isWhitespace(json[first])) {
+      first++;
+    }
+    if (first < json.length && json[first] != '{' && json[first] != '[') {
+      checkBody(request);
+    }
+    return json;
+  }
+
   /** A star asks whether a thing exists, which decides nothing unless a write replaces things. */
   static void checkConditions(Route route, Exchange request) {
     if (route.method().equals("GET") || route.has(Route.Trait.CONDITIONAL)) {

@@ -10,6 +10,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.json.ForeignFields;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -27,13 +28,14 @@ final class TaskTools {
 
   /**
    * Returns the arguments that a submission must not ignore: those that the tool describes, all
-   * other fields of a task, and those for which a task is refused.
+   * other fields of a task, and those for which a task is refused. As in release 0.3, a misspelt
+   * argument only gets a warning, unless the task would then start too early.
    */
-  static Set<String> heeded(Set<String> described, ObjectNode arguments) {
+  static Set<String> heeded(Set<String> described, ObjectNode arguments, Instant now) {
     Set<String> names = new HashSet<>(described);
     arguments
         .propertyStream()
-        .filter(it -> !ForeignFields.isOwn(it))
+        .filter(it -> !ForeignFields.isOwn(it, now) && !ForeignFields.isHarmlessTypo(it, now))
         .forEach(it -> names.add(it.getKey()));
     return names;
   }
@@ -42,15 +44,18 @@ final class TaskTools {
     ObjectNode task = call.arguments.deepCopy().put("kind", call.text("kind").orElse(AGENT_KIND));
     task.remove("wait");
     Duration wait = call.waitTime();
-    Submission sent = Submission.parse(task, call.mesh.now(), call.mesh.tagUse());
-    return sent.enqueue(call.tasks())
-        .thenCompose(submitted -> awaitAccepted(call.tasks(), submitted.view(), wait))
-        .thenApply(
-            view -> {
-              ObjectNode answer = TaskJson.write(view);
-              sent.warning().ifPresent(it -> answer.withArrayProperty("warnings").add(it));
-              return answer;
-            });
+    return Submission.parse(task, call.mesh.now(), call.mesh.tagUse())
+        .enqueue(call.tasks())
+        .thenCompose(
+            accepted ->
+                awaitAccepted(call.tasks(), accepted.submitted().view(), wait)
+                    .thenApply(view -> write(view, accepted.warning())));
+  }
+
+  private static ObjectNode write(TaskView task, Optional<String> warning) {
+    ObjectNode answer = TaskJson.write(task);
+    warning.ifPresent(it -> answer.withArrayProperty("warnings").add(it));
+    return answer;
   }
 
   /**
@@ -77,7 +82,9 @@ final class TaskTools {
   }
 
   static CompletionStage<ObjectNode> cancel(ToolCall call) {
-    return call.tasks().cancel(id(call)).thenApply(TaskJson::write);
+    boolean ifOpen = call.arguments.path("ifOpen").asBoolean();
+    return (ifOpen ? call.tasks().cancelIfOpen(id(call)) : call.tasks().cancel(id(call)))
+        .thenApply(TaskJson::write);
   }
 
   static String id(ToolCall call) {

@@ -117,7 +117,7 @@ public final class Tools {
     Tool tool = tools(true).filter(it -> it.name().equals(name)).findAny().orElseThrow();
     Set<String> described = descriptions.getObject(name + ".inputSchema.properties").keySet();
     Set<String> known =
-        name.equals("task_submit") ? TaskTools.heeded(described, arguments) : described;
+        name.equals("task_submit") ? TaskTools.heeded(described, arguments, mesh.now()) : described;
     ToolCall call = new ToolCall(mesh, agent, arguments.deepCopy().retain(known));
     return CompletableFuture.completedFuture(tool.role())
         .thenAccept(agent.caller()::checkRole)

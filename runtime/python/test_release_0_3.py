@@ -1,0 +1,152 @@
+"""Tests the handlers and the feature level of release 0.3, without a peer: python3 test_release_0_3.py"""
+
+from __future__ import annotations
+
+import base64
+import dataclasses
+import functools
+import json
+import unittest
+from decimal import Decimal
+from typing import Any, Callable
+
+from test_async import Mesh, Run
+
+import internals
+import mesh
+from mesh.testing import WorkflowKit
+
+
+@dataclasses.dataclass
+class Receipt:
+    number: int
+
+
+class Declined(Exception):
+    def __init__(self, amount: Decimal) -> None:
+        super().__init__("declined")
+        self.amount = amount
+
+
+def charge() -> Receipt:
+    return Receipt(17)
+
+
+def price() -> Decimal:
+    return Decimal("9.5")
+
+
+def photo() -> bytes:
+    return b"abc"
+
+
+def decorated(work: Callable[[], Any], convert: Callable[[Any], Any]) -> Callable[[], Any]:
+    @functools.wraps(work)
+    def wrapper() -> Any:
+        return convert(work())
+
+    return wrapper
+
+
+def seen_by_each_run(work: Callable[[], Any]) -> list[Any]:
+    seen = []
+
+    def handler(task: mesh.Task) -> None:
+        seen.append(task.step("work", work))
+        task.sleep(1)
+
+    peer = Mesh()
+    peer.finish(handler)
+    return seen
+
+
+class Annotations(unittest.TestCase):
+    def test_a_decorator_that_returns_json_hides_the_annotation(self) -> None:
+        cases: list[tuple[Callable[[], Any], Callable[[Any], Any], Any]] = [
+            (charge, dataclasses.asdict, {"number": 17}), (charge, lambda it: it.number, 17),
+            (price, float, 9.5), (photo, lambda it: base64.b64encode(it).decode(), "YWJj")]
+        for work, convert, expected in cases:
+            with self.subTest(expected):
+                self.assertEqual(repr([expected] * 2), repr(seen_by_each_run(decorated(work, convert))))
+
+    def test_any_other_annotation_counts(self) -> None:
+        def parsed() -> Receipt:
+            return json.loads('{"number": 17}')  # type: ignore[no-any-return]
+
+        for work in (charge, decorated(charge, lambda it: it), parsed):
+            self.assertEqual([Receipt(17)] * 2, seen_by_each_run(work))
+
+    def test_json_that_does_not_fit_its_annotation_stays_json_with_a_warning(self) -> None:
+        def mislabelled() -> Receipt:
+            return json.loads("[17]")  # type: ignore[no-any-return]
+
+        with self.assertLogs("mesh", "WARNING") as logs:
+            self.assertEqual([[17]] * 2, seen_by_each_run(mislabelled))
+        self.assertIn("correct the annotation", logs.output[0])
+
+
+class Level1(unittest.TestCase):
+    def test_a_caught_failure_has_the_form_of_0_3_only_at_level_1(self) -> None:
+        def decline() -> None:
+            raise Declined(Decimal("1.50"))
+
+        def handler(task: mesh.Task) -> None:
+            with self.assertRaises(Declined) as caught:
+                task.step("charge", decline)
+            self.assertEqual(Decimal("1.50"), caught.exception.amount)
+
+        for takes_notes, literals in ((True, None), (False, {"args": ["'declined'"], "fields": {"amount": "'1.50'"}})):
+            peer = Mesh()
+            peer.takes_notes = takes_notes
+            self.assertNotIn("error", peer.finish(handler))
+            self.assertEqual(literals, json.loads(peer.history["failed:charge"]).get("python"))
+
+    def test_the_worker_warns_once_that_the_policy_of_a_kind_has_no_effect(self) -> None:
+        peer, kind = Mesh(), mesh.Kind("mail")
+        peer.takes_notes = False
+        with self.assertLogs("mesh", "WARNING") as logs:
+            for _ in range(2):
+                internals._execute(Run(peer), lambda task: None, True, kind)
+        self.assertEqual(1, len(logs.output))
+        self.assertIn("ignore the retries, the time-out and the retention of the kind 'mail'", logs.output[0])
+
+
+class Options(unittest.TestCase):
+    def test_a_cancel_of_open_tasks_leaves_a_failed_workflow_for_a_retry(self) -> None:
+        kit, faults = WorkflowKit(), [OSError("the carrier is down")]
+
+        @kit.worker.handle("order")
+        def order(task: mesh.Task) -> None:
+            task.step("charge", lambda: None)
+            if faults:
+                raise faults.pop()
+            task.signal("shipped")
+
+        handle = kit.client.start("order")
+        self.assertRaises(mesh.NotCompleted, handle.result, 60)
+        handle.cancel(if_open=True)
+        self.assertEqual("failed", handle.get()["status"])
+        kit.client.retry(handle.id)
+        handle.cancel(if_open=True)
+        self.assertEqual("cancelled", handle.get()["status"])
+
+    def test_a_loser_that_is_given_up_is_not_retried(self) -> None:
+        kit, tries = WorkflowKit(), []
+
+        def fail() -> None:
+            tries.append("try")
+            raise OSError("down")
+
+        @kit.worker.handle("race")
+        def race(task: mesh.Task) -> None:
+            loser = task.start("loser", fail, retries=5, backoff=(10, 10))
+            task.first("race", [loser, task.timer("late", 1)])
+            task.give_up(loser)
+            task.sleep(100)
+
+        kit.client.start("race").result(1000)
+        self.assertEqual(["try"], tries)
+
+
+if __name__ == "__main__":
+    unittest.main()
