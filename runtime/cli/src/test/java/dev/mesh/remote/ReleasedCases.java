@@ -41,12 +41,14 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** What releases 0.2 and 0.3 have stored, and the sentences that their clients read. */
 abstract class ReleasedCases extends RemoteFixture {
@@ -197,6 +199,7 @@ abstract class ReleasedCases extends RemoteFixture {
   }
 
   @Test
+  @Timeout(90)
   void aJavaWorkerOf03GetsNoValueThatItsParserRefuses() throws Exception {
     byte[] binary = new byte[15_000_001];
     binary[0] = -1;
@@ -212,10 +215,15 @@ abstract class ReleasedCases extends RemoteFixture {
               .header("Content-Type", "application/json")
               .POST(HttpRequest.BodyPublishers.ofString(claim))
               .build();
-      String answer = HttpClient.newHttpClient().send(request, BodyHandlers.ofString()).body();
-      assertEquals(List.of(small), new ObjectMapper().readTree(answer).findValuesAsText("id"));
+      HttpClient http = HttpClient.newHttpClient();
+      List<String> claimed = new ArrayList<>();
+      String why = "a Java worker of release 0.3 reads at most";
+      while (claimed.isEmpty() || !mesh.describe(large).view().toString().contains(why)) {
+        String answer = http.send(request, BodyHandlers.ofString()).body();
+        claimed.addAll(new ObjectMapper().readTree(answer).findValuesAsText("id"));
+      }
+      assertEquals(List.of(small), claimed);
     }
-    assertHas("a Java worker of release 0.3 reads at most", mesh.describe(large).view());
     mesh.cancel(large);
   }
 

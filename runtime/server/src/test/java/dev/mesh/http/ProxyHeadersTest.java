@@ -69,7 +69,7 @@ class ProxyHeadersTest extends RouteTest {
       textBlock =
           """
           POST /v1/tasks | {"kind":"echo"} | 202
-          POST /v1/memory/ns | {"write":[{"key":"k","value":"new"}]} | 200
+          POST /mcp | {"jsonrpc":"2.0","method":"notifications/initialized"} | 202
           """)
   void takesJsonThatIsOnlyLabelledAsCompressed(String line, String json, int status)
       throws Exception {
