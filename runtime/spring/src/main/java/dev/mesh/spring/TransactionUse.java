@@ -42,10 +42,10 @@ final class TransactionUse implements AutoCloseable {
     }
   }
 
-  /** An open holder has handed out its connection, which code can then use without a call. */
+  /** An open JDBC holder has handed out its connection, which code can then use without a call. */
   private static boolean canBeWatched(Object holder) {
-    return Set.of(JDBC, JPA).contains(holder.getClass().getName())
-        && !((ResourceHolderSupport) holder).isOpen();
+    String type = holder.getClass().getName();
+    return type.equals(JPA) || (type.equals(JDBC) && !((ResourceHolderSupport) holder).isOpen());
   }
 
   private Object proxyOf(Object holder) {

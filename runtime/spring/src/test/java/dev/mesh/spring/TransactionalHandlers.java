@@ -20,6 +20,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Handlers with transactions in the right and in the wrong places. Each writes its kind. */
@@ -42,6 +43,12 @@ class TransactionalHandlers {
     @Override
     protected void doBegin(Object transaction, TransactionDefinition definition) {
       WRITTEN.remove();
+      TransactionSynchronizationManager.bindResource(this, transaction);
+    }
+
+    @Override
+    protected void doCleanupAfterCompletion(Object transaction) {
+      TransactionSynchronizationManager.unbindResource(this);
     }
 
     @Override
