@@ -6,6 +6,7 @@ import base64
 import dataclasses
 import functools
 import json
+import threading
 import unittest
 from decimal import Decimal
 from typing import Any, Callable
@@ -146,6 +147,23 @@ class Options(unittest.TestCase):
 
         kit.client.start("race").result(1000)
         self.assertEqual(["try"], tries)
+
+    def test_a_loser_that_is_given_up_while_it_works_is_not_retried(self) -> None:
+        has_lost = threading.Event()
+
+        def fail() -> None:
+            has_lost.wait(60)
+            raise OSError("down")
+
+        def race(task: mesh.Task) -> None:
+            loser = task.start("loser", fail, retries=5)
+            task.first("race", [loser, task.start("winner", lambda: None)])
+            task.give_up(loser)
+            has_lost.set()
+            task.signal("go")
+
+        end = internals._execute(Run(Mesh()), race, False)
+        self.assertEqual(["signal:go"], end["waitFor"])
 
 
 if __name__ == "__main__":
