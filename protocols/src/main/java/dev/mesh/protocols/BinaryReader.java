@@ -53,7 +53,7 @@ public final class BinaryReader {
     int position = u8();
     if (position >= values.length) {
       throw new MalformedException(
-          "%d is not the position of a %s"
+          "%s is not the position of a %s"
               .formatted(position, values.getClass().getComponentType().getSimpleName()));
     }
     return values[position];
@@ -138,14 +138,14 @@ public final class BinaryReader {
   /** Checks that nothing is left; call it after the last field. */
   public void end() {
     if (hasMore()) {
-      throw new MalformedException("%d bytes are left after the last field".formatted(remaining()));
+      throw new MalformedException("%s bytes are left after the last field".formatted(remaining()));
     }
   }
 
   private void need(int size) {
     if (size < 0 || remaining() < size) {
       throw new MalformedException(
-          "%d bytes are expected at position %d of %d".formatted(size, position, source.length()));
+          "%s bytes are expected at position %s of %s".formatted(size, position, source.length()));
     }
   }
 

@@ -15,7 +15,7 @@ public record GroupId(int value) implements Comparable<GroupId> {
   public GroupId {
     if (value < 0 || value > 0xFFFF) {
       throw new IllegalArgumentException(
-          "the number %d of a Raft group is not in 0..65535".formatted(value));
+          "the number %s of a Raft group is not in 0..65535".formatted(value));
     }
   }
 

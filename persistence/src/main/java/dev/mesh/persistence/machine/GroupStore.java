@@ -91,7 +91,7 @@ public final class GroupStore {
   public long commit(long index, GroupChanges changes) {
     if (index != appliedIndex + 1) {
       throw new IllegalStateException(
-          "entry %d of %s cannot follow entry %d".formatted(index, group, appliedIndex));
+          "entry %s of %s cannot follow entry %s".formatted(index, group, appliedIndex));
     }
     return commitUpTo(index, changes);
   }

@@ -11,6 +11,6 @@ public final class NameTooLongException extends IllegalArgumentException {
    * @param what the kind of name, such as "a namespace"
    */
   public NameTooLongException(String what, int bytes, int maxBytes) {
-    super("%s has %d bytes, more than %d".formatted(what, bytes, maxBytes));
+    super("%s has %s bytes, more than %s".formatted(what, bytes, maxBytes));
   }
 }

@@ -14,7 +14,7 @@ public final class RuleFaultException extends IllegalStateException {
   private final long index;
 
   private RuleFaultException(long index, RuntimeException cause) {
-    super("entry %d has failed: %s".formatted(index, cause), cause);
+    super("entry %s has failed: %s".formatted(index, cause), cause);
     this.index = index;
   }
 

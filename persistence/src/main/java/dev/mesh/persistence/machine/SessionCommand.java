@@ -69,7 +69,7 @@ sealed interface SessionCommand {
       decoded = new Run(in.i64(), in.i64(), in.i64(), in.bytes());
     } else {
       throw new UnreadableCommandException(
-          "a session command has the unknown format %d and kind %d".formatted(format, kind));
+          "a session command has the unknown format %s and kind %s".formatted(format, kind));
     }
     in.end();
     return decoded;

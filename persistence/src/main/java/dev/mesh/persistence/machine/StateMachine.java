@@ -10,7 +10,8 @@ import java.util.concurrent.CompletionStage;
  * The state that a Raft group replicates. Commands change the state, one log entry after the other.
  * A machine is deterministic: the same commands in the same order give the same state and the same
  * answers at every replica. Therefore a machine reads no clock, uses no random numbers and looks at
- * nothing but its own state.
+ * nothing but its own state. It does not depend on its JVM either: it formats only with {@code %s},
+ * and its maps and sets are linked or sorted. {@code ReplicatedStateTest} has the whole list.
  *
  * <p><b>Durability.</b> An entry's changes and the entry's index are written in one batch. The
  * machine queues this batch but does not wait for it. If a crash loses the batch, the replica

@@ -42,7 +42,7 @@ public abstract class StoredMachine implements StateMachine {
   private void checkIntact(long index) {
     if (failed) {
       throw new IllegalStateException(
-          "entry %d cannot be applied because an earlier entry failed".formatted(index));
+          "entry %s cannot be applied because an earlier entry failed".formatted(index));
     }
   }
 

@@ -4,8 +4,8 @@ import dev.mesh.protocols.Bytes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -33,7 +33,7 @@ public final class WriteBackCache {
   private record Unwritten(Bytes key, long writeNumber) {}
 
   private final GroupStore store;
-  private final Map<Bytes, Row> rows = new HashMap<>();
+  private final Map<Bytes, Row> rows = new LinkedHashMap<>();
   private final List<Bytes> changedKeys = new ArrayList<>();
   private final Queue<Unwritten> unwritten = new ArrayDeque<>();
 
@@ -52,7 +52,7 @@ public final class WriteBackCache {
    * cached row, so it suits a cache with few changes.
    */
   public Set<Bytes> keysIn(byte[] from, byte[] to) {
-    Set<Bytes> keys = new HashSet<>();
+    Set<Bytes> keys = new LinkedHashSet<>();
     store.scan(from, to, false, (key, value) -> keys.add(Bytes.wrap(key)));
     for (Bytes key : rows.keySet()) {
       byte[] bytes = key.toArray();

@@ -108,7 +108,7 @@ public final class LedgerMigration {
   private void addPage(int page, Bytes row, int currentPage) {
     if (page != ended.number()) {
       throw new IllegalStateException(
-          "the task ledger lacks page %d of its ended tasks".formatted(ended.number()));
+          "the task ledger lacks page %s of its ended tasks".formatted(ended.number()));
     }
     BinaryReader in = new BinaryReader(row);
     long lastEnd = in.i64();

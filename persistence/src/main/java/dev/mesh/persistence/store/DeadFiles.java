@@ -2,7 +2,7 @@ package dev.mesh.persistence.store;
 
 import dev.mesh.persistence.Failures;
 import java.time.Duration;
-import java.util.Set;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -67,7 +67,7 @@ public final class DeadFiles {
 
   /** Returns whether the views that are open now have been closed in time. */
   private boolean awaitOpenViews() {
-    Set<Snapshot> open = files.openViews();
+    List<Snapshot> open = files.openViews();
     long endNanos = System.nanoTime() + VIEW_WAIT.toNanos();
     while (open.stream().anyMatch(files::holds)) {
       if (System.nanoTime() - endNanos > 0) {

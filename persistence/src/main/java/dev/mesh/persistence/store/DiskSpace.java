@@ -93,7 +93,7 @@ final class DiskSpace {
     return free >= reserveBytes
         ? Optional.empty()
         : Optional.of(
-            "the disk of %s is full: %d MiB are free, and the last %d MiB (twice mesh.store.max-log) are reserved for work under way; free some space, and this peer accepts writes again"
+            "the disk of %s is full: %s MiB are free, and the last %s MiB (twice mesh.store.max-log) are reserved for work under way; free some space, and this peer accepts writes again"
                 .formatted(folder, free / MIB, reserveBytes / MIB));
   }
 

@@ -62,7 +62,7 @@ public final class Records {
     }
     if (version(record) > newest) {
       throw new StoreException(
-          "the record at %s has format version %d, and this program reads up to %d; run the newer version"
+          "the record at %s has format version %s, and this program reads up to %s; run the newer version"
               .formatted(from.describe(keyspace, key), version(record), newest));
     }
     return ByteBuffer.wrap(record, HEADER, record.length - HEADER).slice();

@@ -7,13 +7,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -52,7 +53,7 @@ final class RocksFiles implements Engine, AutoCloseable {
   private final WriteOptions synced = new WriteOptions().setSync(true);
   private final WriteOptions ordered = new WriteOptions().setSync(false);
   private final ReentrantReadWriteLock lifetime = new ReentrantReadWriteLock();
-  private final Set<Snapshot> snapshots = ConcurrentHashMap.newKeySet();
+  private final Set<Snapshot> snapshots = Collections.synchronizedSet(new LinkedHashSet<>());
   private boolean closed;
 
   private RocksFiles(
@@ -245,8 +246,8 @@ final class RocksFiles implements Engine, AutoCloseable {
         });
   }
 
-  Set<Snapshot> openViews() {
-    return Set.copyOf(snapshots);
+  List<Snapshot> openViews() {
+    return List.copyOf(snapshots);
   }
 
   /** Returns a reader that always sees the newest state. */

@@ -125,7 +125,7 @@ public final class ByzantineDecisionTable {
     return motion.threshold() > 0
         && motion.threshold() <= 1
         && !motion.voters().isEmpty()
-        && Set.copyOf(motion.voters()).size() == motion.voters().size()
+        && motion.voters().stream().distinct().count() == motion.voters().size()
         && Stream.concat(motion.voters().stream(), motion.type().stream())
             .allMatch(it -> Names.isValid(it, 80, "._-"));
   }

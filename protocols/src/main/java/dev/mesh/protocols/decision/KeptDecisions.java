@@ -4,7 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -18,7 +18,7 @@ import java.util.TreeMap;
 final class KeptDecisions {
   private static final int PAGE_BYTES = 128 * 1024;
 
-  private final Map<String, Long> revisions = new HashMap<>();
+  private final Map<String, Long> revisions = new LinkedHashMap<>();
   private final NavigableMap<Long, Decision> byRevision = new TreeMap<>();
   private long revision;
 

@@ -25,10 +25,10 @@ public record Build(String version, int minLevel, int maxLevel) {
   public Build {
     if (version.isEmpty() || version.length() > MAX_VERSION_LENGTH) {
       throw new IllegalArgumentException(
-          "the version '%s' must have 1 to %d characters".formatted(version, MAX_VERSION_LENGTH));
+          "the version '%s' must have 1 to %s characters".formatted(version, MAX_VERSION_LENGTH));
     } else if (minLevel < BASE_LEVEL || maxLevel < minLevel) {
       throw new IllegalArgumentException(
-          "%d to %d is not a range of feature levels".formatted(minLevel, maxLevel));
+          "%s to %s is not a range of feature levels".formatted(minLevel, maxLevel));
     }
   }
 

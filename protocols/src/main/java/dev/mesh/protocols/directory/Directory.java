@@ -300,7 +300,7 @@ public record Directory(
     return stamp >= known.stamp()
         ? Optional.empty()
         : Optional.of(
-            "the folder of %s is an older copy: it has stamp %d, and later it had %d"
+            "the folder of %s is an older copy: it has stamp %s, and later it had %s"
                 .formatted(peer, stamp, known.stamp()));
   }
 

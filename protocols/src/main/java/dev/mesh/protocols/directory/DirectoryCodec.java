@@ -80,7 +80,7 @@ final class DirectoryCodec {
     int format = in.u8();
     if (format != FORMAT) {
       throw new MalformedException(
-          "the directory has format %d, and this build reads only format %d; run the build that the other peers run"
+          "the directory has format %s, and this build reads only format %s; run the build that the other peers run"
               .formatted(format, FORMAT));
     }
     try {
@@ -133,7 +133,7 @@ final class DirectoryCodec {
   private static int ledgerReplicas(BinaryReader in) {
     int replicas = in.hasMore() ? in.u8() : ReplicaPlacement.FULL;
     if (!LedgerChoice.REPLICAS.contains(replicas)) {
-      throw new MalformedException("the directory has ledgers of %d replicas".formatted(replicas));
+      throw new MalformedException("the directory has ledgers of %s replicas".formatted(replicas));
     }
     return replicas;
   }

@@ -51,10 +51,10 @@ public record FeatureLevels(
     builds = Collections.unmodifiableSortedMap(new TreeMap<>(builds));
     if (current < Build.BASE_LEVEL || raise.target() < current) {
       throw new IllegalArgumentException(
-          "feature level %d cannot rise to %d".formatted(current, raise.target()));
+          "feature level %s cannot rise to %s".formatted(current, raise.target()));
     } else if (origin < Build.BASE_LEVEL || origin > current) {
       throw new IllegalArgumentException(
-          "a mesh at feature level %d cannot have begun at %d".formatted(current, origin));
+          "a mesh at feature level %s cannot have begun at %s".formatted(current, origin));
     }
   }
 

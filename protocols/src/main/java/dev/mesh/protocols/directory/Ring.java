@@ -3,12 +3,14 @@ package dev.mesh.protocols.directory;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.StableHash;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -36,7 +38,7 @@ public final class Ring {
       throw new IllegalArgumentException(
           "a ring needs at least 1 virtual node for each peer, not " + virtualNodes);
     }
-    this.zones = Map.copyOf(zones);
+    this.zones = Collections.unmodifiableMap(new TreeMap<>(zones));
     List<Point> all = new ArrayList<>(zones.size() * virtualNodes);
     for (PeerId peer : zones.keySet()) {
       for (int i = 0; i < virtualNodes; i++) {
@@ -77,7 +79,7 @@ public final class Ring {
     List<PeerId> waiting = clockwise(key).toList();
     List<PeerId> chosen = new ArrayList<>();
     while (chosen.size() < count && !waiting.isEmpty()) {
-      Set<String> used = new HashSet<>();
+      Set<String> used = new LinkedHashSet<>();
       List<PeerId> nextTurn = new ArrayList<>();
       for (PeerId peer : waiting) {
         if (chosen.size() < count && used.add(zones.get(peer))) {

@@ -27,7 +27,7 @@ public record Permits(int wanted, int all) {
   public Permits {
     if (wanted < 1 || all < wanted || all > SHARED) {
       throw new IllegalArgumentException(
-          "%d of %d permits; ask for 1 or more of at most %d".formatted(wanted, all, SHARED));
+          "%s of %s permits; ask for 1 or more of at most %s".formatted(wanted, all, SHARED));
     }
   }
 

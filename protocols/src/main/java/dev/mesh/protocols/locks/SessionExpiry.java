@@ -2,7 +2,7 @@ package dev.mesh.protocols.locks;
 
 import dev.mesh.protocols.locks.LockTable.SessionState;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +23,7 @@ public final class SessionExpiry {
     }
   }
 
-  private final Map<String, Seen> sessions = new HashMap<>();
+  private final Map<String, Seen> sessions = new LinkedHashMap<>();
 
   /** The time of the last call of {@link #overdue}; empty before the first. */
   private Optional<Long> checkedAt = Optional.empty();

@@ -4,7 +4,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.pbft.message.Digests;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -16,7 +16,7 @@ import java.util.Map;
  */
 record ChunkedState(Bytes content, Bytes digest, Map<Bytes, Bytes> parts) {
   static ChunkedState of(Bytes content, int chunkBytes) {
-    Map<Bytes, Bytes> parts = new HashMap<>();
+    Map<Bytes, Bytes> parts = new LinkedHashMap<>();
     BinaryWriter manifest = new BinaryWriter(Digests.BYTES);
     for (Bytes chunk : cut(content, chunkBytes)) {
       Bytes digest = Digests.of(chunk);

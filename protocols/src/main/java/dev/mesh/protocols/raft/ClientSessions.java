@@ -3,7 +3,6 @@ package dev.mesh.protocols.raft;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +52,7 @@ public final class ClientSessions {
 
   private final int maxSessions;
   private final int maxAnswers;
-  private final Map<String, Session> sessions = new HashMap<>();
+  private final Map<String, Session> sessions = new LinkedHashMap<>();
   private final TreeMap<Long, String> byLastUse = new TreeMap<>();
   private final Set<String> changed = new TreeSet<>();
   private long uses;

@@ -39,7 +39,7 @@ public record Mailbox(List<Message> messages) {
     if (more.size() > MAX_MESSAGES
         || more.stream().mapToInt(it -> Bytes.utf8(it.text()).length()).sum() > MAX_BYTES) {
       throw new SwarmException(
-          "the mailbox has room for %d messages with %d bytes in all; send less, or wait until its agent has acknowledged some"
+          "the mailbox has room for %s messages with %s bytes in all; send less, or wait until its agent has acknowledged some"
               .formatted(MAX_MESSAGES, MAX_BYTES));
     }
     return new Mailbox(more);

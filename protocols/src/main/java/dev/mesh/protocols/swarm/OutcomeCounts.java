@@ -1,7 +1,7 @@
 package dev.mesh.protocols.swarm;
 
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -27,18 +27,18 @@ public record OutcomeCounts(Map<String, Long> counts, String latestMetadata) {
     counts = Collections.unmodifiableSortedMap(new TreeMap<>(counts));
     if (counts.size() > MAX_OUTCOMES) {
       throw new SwarmException(
-          "an operation can have %d different outcomes; use a few words like success and failure, and put details into the metadata"
+          "an operation can have %s different outcomes; use a few words like success and failure, and put details into the metadata"
               .formatted(MAX_OUTCOMES));
     }
     if (latestMetadata.length() > MAX_METADATA) {
       throw new SwarmException(
-          "the metadata has %d characters; shorten it to %d"
+          "the metadata has %s characters; shorten it to %s"
               .formatted(latestMetadata.length(), MAX_METADATA));
     }
   }
 
   public OutcomeCounts add(String outcome, String metadata) {
-    Map<String, Long> more = new HashMap<>(counts);
+    Map<String, Long> more = new LinkedHashMap<>(counts);
     more.merge(outcome, 1L, Long::sum);
     return new OutcomeCounts(more, metadata);
   }

@@ -37,7 +37,7 @@ final class PathPatterns {
                     name.equals("..")
                         || (name.contains(ANY_FOLDERS) && !name.equals(ANY_FOLDERS)))) {
       throw new SwarmException(
-          ("cannot reserve '%.200s'; give a path of up to %d characters from the project's root, like src/api/** or **/*.md,"
+          ("cannot reserve '%.200s'; give a path of up to %s characters from the project's root, like src/api/** or **/*.md,"
                   + " without '..', braces and backslashes")
               .formatted(pattern, MAX_LENGTH));
     }

@@ -100,7 +100,7 @@ public record Reservations(List<Reservation> all) {
     }
     if (more.size() > MAX) {
       throw new SwarmException(
-          "a swarm can have %d reservations; release some, or reserve whole folders"
+          "a swarm can have %s reservations; release some, or reserve whole folders"
               .formatted(MAX));
     }
     return new Reservations(more);

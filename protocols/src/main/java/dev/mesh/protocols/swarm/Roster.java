@@ -3,7 +3,8 @@ package dev.mesh.protocols.swarm;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.Plural;
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -24,13 +25,13 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
   /**
    * Reserved words with a special meaning in a list of recipients or voters. They cannot be names.
    */
-  private static final Set<String> KEYWORDS = Set.of("all", "current");
+  private static final List<String> KEYWORDS = List.of("all", "current");
 
   public Roster {
     sessions = Collections.unmodifiableSortedMap(new TreeMap<>(sessions));
     if (maxAgents < Math.max(1, sessions.size()) || maxAgents > MAX_AGENTS) {
       throw new SwarmException(
-          "maxAgents %d does not fit a swarm of %s; choose %d to %d"
+          "maxAgents %s does not fit a swarm of %s; choose %s to %s"
               .formatted(
                   maxAgents,
                   Plural.of(sessions.size(), "agent"),
@@ -48,7 +49,7 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
   public static String checkName(String what, String name) {
     if (!isName(name)) {
       throw new SwarmException(
-          "'%.100s' cannot be the name of %s; use 1 to %d letters, digits, '.', '_' or '-', but not 'all' or 'current'"
+          "'%.100s' cannot be the name of %s; use 1 to %s letters, digits, '.', '_' or '-', but not 'all' or 'current'"
               .formatted(name, what, MAX_NAME));
     }
     return name;
@@ -60,7 +61,7 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
 
   /** Adds an agent. An agent that is already a member keeps its existing session. */
   public Roster admit(String agent, String session) {
-    Map<String, String> more = new HashMap<>(sessions);
+    Map<String, String> more = new LinkedHashMap<>(sessions);
     more.putIfAbsent(agent, session);
     if (more.size() > maxAgents) {
       throw new SwarmException(
@@ -72,7 +73,7 @@ public record Roster(int maxAgents, Map<String, String> sessions) {
 
   /** Removes the agents whose sessions have ended. */
   public Roster without(Set<String> endedSessions) {
-    Map<String, String> rest = new HashMap<>(sessions);
+    Map<String, String> rest = new LinkedHashMap<>(sessions);
     rest.values().removeAll(endedSessions);
     return new Roster(maxAgents, rest);
   }

@@ -2,7 +2,7 @@ package dev.mesh.protocols.tasks;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -15,8 +15,9 @@ import java.util.function.ToLongFunction;
 final class Forms<T> {
   private final String family;
   private final ToLongFunction<T> number;
-  private final Map<Class<?>, BiConsumer<T, BinaryWriter>> writers = new HashMap<>();
-  private final Map<Integer, BiFunction<Long, BinaryReader, ? extends T>> readers = new HashMap<>();
+  private final Map<Class<?>, BiConsumer<T, BinaryWriter>> writers = new LinkedHashMap<>();
+  private final Map<Integer, BiFunction<Long, BinaryReader, ? extends T>> readers =
+      new LinkedHashMap<>();
 
   Forms(String family, ToLongFunction<T> number) {
     this.family = family;
@@ -48,7 +49,7 @@ final class Forms<T> {
     BiFunction<Long, BinaryReader, ? extends T> reader = readers.get(code);
     if (reader == null) {
       throw new IllegalStateException(
-          "a task message has the unknown %s %d; update this peer".formatted(family, code));
+          "a task message has the unknown %s %s; update this peer".formatted(family, code));
     }
     return reader.apply(in.i64(), in);
   }

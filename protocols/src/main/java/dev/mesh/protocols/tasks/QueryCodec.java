@@ -8,7 +8,7 @@ import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.TenantUse;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -35,8 +35,8 @@ final class QueryCodec {
 
   static Call.ListReady readListReady(long number, BinaryReader in) {
     List<String> names = in.texts();
-    Set<String> kinds = new HashSet<>();
-    Set<String> offered = new HashSet<>();
+    Set<String> kinds = new LinkedHashSet<>();
+    Set<String> offered = new LinkedHashSet<>();
     for (String name : names) {
       if (!name.startsWith(OFFERS)) {
         kinds.add(name);

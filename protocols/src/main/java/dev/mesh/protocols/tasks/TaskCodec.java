@@ -27,6 +27,8 @@ import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -160,7 +162,7 @@ public final class TaskCodec {
         29,
         Call.ListHeld.class,
         (it, out) -> out.texts(it.sessions()).i32(it.limit()),
-        (n, in) -> new Call.ListHeld(n, Set.copyOf(in.texts()), in.i32()));
+        (n, in) -> new Call.ListHeld(n, new LinkedHashSet<>(in.texts()), in.i32()));
     forms.add(
         30,
         Call.ListGroups.class,
@@ -193,7 +195,11 @@ public final class TaskCodec {
   private static Call.Claim readClaim(long number, BinaryReader in) {
     WorkerId worker = WorkerId.readFrom(in);
     Wanted wanted =
-        new Wanted(Set.copyOf(in.texts()), Set.copyOf(in.texts()), in.optionalText(), in.i32());
+        new Wanted(
+            new LinkedHashSet<>(in.texts()),
+            new LinkedHashSet<>(in.texts()),
+            in.optionalText(),
+            in.i32());
     return new Call.Claim(number, worker, wanted, in.i64(), in.flag(), in.flag());
   }
 
@@ -284,7 +290,7 @@ public final class TaskCodec {
   }
 
   private static Answer.Groups readGroups(long call, BinaryReader in) {
-    Map<String, TaskGroup> groups = new HashMap<>();
+    Map<String, TaskGroup> groups = new LinkedHashMap<>();
     for (int left = in.i32(); left > 0; left--) {
       groups.put(in.text(), TaskGroup.readFrom(in));
     }

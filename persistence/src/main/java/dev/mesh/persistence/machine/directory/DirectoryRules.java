@@ -81,12 +81,12 @@ final class DirectoryRules {
           ? done(now)
           : refused(
               now,
-              "the mesh was founded with %d sliced Raft groups, not with %d"
+              "the mesh was founded with %s sliced Raft groups, not with %s"
                   .formatted(now.slicedGroups(), first.slicedGroups()));
     } else if (!isValidStart(first)) {
       return refused(
           now,
-          "a mesh cannot be founded with %d peers, %d sliced Raft groups and the groups %s"
+          "a mesh cannot be founded with %s peers, %s sliced Raft groups and the groups %s"
               .formatted(first.peers().size(), first.slicedGroups(), first.groups().keySet()));
     }
     return done(
@@ -115,7 +115,7 @@ final class DirectoryRules {
         || register.zone().length() > MAX_TEXT_LENGTH) {
       return refused(
           now,
-          "address or zone of %s is longer than %d characters".formatted(peer, MAX_TEXT_LENGTH));
+          "address or zone of %s is longer than %s characters".formatted(peer, MAX_TEXT_LENGTH));
     } else if (known != null) {
       return put(
           peer,
@@ -136,7 +136,7 @@ final class DirectoryRules {
               .formatted(peer, numbers(now.groupsOf(peer))));
     } else if (peers.size() >= MAX_PEERS) {
       return refused(
-          now, "the mesh cannot have more than %d peers; remove one first".formatted(MAX_PEERS));
+          now, "the mesh cannot have more than %s peers; remove one first".formatted(MAX_PEERS));
     }
     peers.put(peer, new PeerEntry(register.address(), register.zone(), PeerStatus.ACTIVE));
     return done(next(now, peers, now.groups()));
@@ -250,7 +250,7 @@ final class DirectoryRules {
     if (now.levels().current() < Discard.LEVEL) {
       return refused(
           now,
-          "a discard needs feature level %d; finish the upgrade first".formatted(Discard.LEVEL));
+          "a discard needs feature level %s; finish the upgrade first".formatted(Discard.LEVEL));
     } else if (!now.ledgers().contains(discard.ledger())) {
       return refused(now, discard.ledger().describe() + " is not a ledger");
     } else if (now.discards().contains(discard)) {
@@ -263,7 +263,7 @@ final class DirectoryRules {
             () ->
                 refused(
                     now,
-                    "%d tasks are discarded already, and their ledgers have not gone on; restart the peers with a corrected build"
+                    "%s tasks are discarded already, and their ledgers have not gone on; restart the peers with a corrected build"
                         .formatted(Discard.MAX)));
   }
 
@@ -291,7 +291,7 @@ final class DirectoryRules {
     } else if (now.groups().size() >= MAX_GROUPS) {
       return refused(
           now,
-          "the mesh cannot have more than %d Raft groups; use an existing one"
+          "the mesh cannot have more than %s Raft groups; use an existing one"
               .formatted(MAX_GROUPS));
     }
     GroupId group = new GroupId(now.groups().lastKey().value() + 1);

@@ -90,7 +90,7 @@ public sealed interface JournalCommand {
       for (EventTag tag : tags) {
         if (tag.position() < 0 || tag.position() >= events.size()) {
           throw new MalformedException(
-              "an append of %d events has no event %d".formatted(events.size(), tag.position()));
+              "an append of %s events has no event %s".formatted(events.size(), tag.position()));
         }
       }
     }
@@ -201,7 +201,7 @@ public sealed interface JournalCommand {
 
     public SaveSnapshotPart {
       if (part < 0 || part >= of) {
-        throw new MalformedException("a snapshot of %d parts has no part %d".formatted(of, part));
+        throw new MalformedException("a snapshot of %s parts has no part %s".formatted(of, part));
       }
     }
 

@@ -70,7 +70,7 @@ final class JournalQueries {
             long expected = first + rows.size();
             if (JournalKeys.seqNrOfEvent(key) != expected) {
               throw new IllegalStateException(
-                  "event %d of '%s' is missing on this peer".formatted(expected, id));
+                  "event %s of '%s' is missing on this peer".formatted(expected, id));
             }
             bytes[0] += row.length();
             if (!rows.isEmpty() && bytes[0] > query.maxBytes()) {

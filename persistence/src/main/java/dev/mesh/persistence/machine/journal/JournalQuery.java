@@ -163,7 +163,7 @@ public sealed interface JournalQuery {
       return new Tagged(in.text(), in.i64(), in.i32());
     }
     throw new BinaryReader.MalformedException(
-        "a journal query has the unknown format %d and kind %d".formatted(format, kind));
+        "a journal query has the unknown format %s and kind %s".formatted(format, kind));
   }
 
   /**

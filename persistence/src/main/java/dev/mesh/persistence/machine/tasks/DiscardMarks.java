@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Rows;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -24,7 +25,9 @@ final class DiscardMarks {
         discards.stream()
             .collect(
                 Collectors.groupingBy(
-                    Discard::index, Collectors.mapping(Discard::task, Collectors.toList())));
+                    Discard::index,
+                    TreeMap::new,
+                    Collectors.mapping(Discard::task, Collectors.toList())));
   }
 
   /** Returns the tasks to take out before an entry. */
@@ -49,7 +52,7 @@ final class DiscardMarks {
     for (Key mark : between(0, storedIndex)) {
       if (stored.get(mark).isEmpty()) {
         throw new StoreException(
-            "it differs from the other replicas, because it has applied entry %d without the discard of task '%s'"
+            "it differs from the other replicas, because it has applied entry %s without the discard of task '%s'"
                 .formatted(mark.partsAfter(MARKS).i64(), mark.endingAfter(MARKS, 1)));
       }
     }

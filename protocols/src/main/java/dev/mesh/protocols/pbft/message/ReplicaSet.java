@@ -3,7 +3,6 @@ package dev.mesh.protocols.pbft.message;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import java.util.List;
-import java.util.Set;
 
 /**
  * The 3f + 1 replicas of a group, of which f may be faulty in any way.
@@ -22,7 +21,7 @@ public record ReplicaSet(Bytes groupId, List<PeerId> replicas) {
   public ReplicaSet {
     replicas = List.copyOf(replicas);
     checkSize(replicas.size());
-    if (Set.copyOf(replicas).size() != replicas.size()) {
+    if (replicas.stream().distinct().count() != replicas.size()) {
       throw new IllegalArgumentException(
           "%s names a replica twice; name each once".formatted(replicas));
     }
@@ -32,7 +31,7 @@ public record ReplicaSet(Bytes groupId, List<PeerId> replicas) {
   public static void checkSize(int size) {
     if (size < 4 || size % 3 != 1 || size > MAX_REPLICAS) {
       throw new IllegalArgumentException(
-          "pBFT needs 3f + 1 replicas, not %d; name 4, 7, 10 or more, up to %d"
+          "pBFT needs 3f + 1 replicas, not %s; name 4, 7, 10 or more, up to %s"
               .formatted(size, MAX_REPLICAS));
     }
   }

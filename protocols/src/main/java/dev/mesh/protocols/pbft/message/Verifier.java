@@ -2,7 +2,7 @@ package dev.mesh.protocols.pbft.message;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 
@@ -164,7 +164,7 @@ public final class Verifier {
     require(
         newView.viewChanges().size() == group.quorum(),
         "a NEW-VIEW does not have 2f + 1 VIEW-CHANGEs");
-    Set<PeerId> signers = new HashSet<>();
+    Set<PeerId> signers = new LinkedHashSet<>();
     for (ViewChange change : newView.viewChanges()) {
       require(signers.add(change.signer()), "a NEW-VIEW counts a replica twice");
       require(change.view() == newView.view(), "a NEW-VIEW has a VIEW-CHANGE for another view");

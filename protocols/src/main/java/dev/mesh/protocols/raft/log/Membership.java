@@ -67,7 +67,7 @@ public record Membership(
     }
     if (voters.size() + learners.size() > MAX_MEMBERS) {
       throw new IllegalArgumentException(
-          "the Raft group would have %d members; at most %d are allowed"
+          "the Raft group would have %s members; at most %s are allowed"
               .formatted(voters.size() + learners.size(), MAX_MEMBERS));
     }
     for (PeerId learner : learners) {
@@ -177,7 +177,7 @@ public record Membership(
     int format = in.u8();
     if (format != FORMAT) {
       throw new IllegalArgumentException(
-          "the membership has format %d, and this version reads %d; run the newer version"
+          "the membership has format %s, and this version reads %s; run the newer version"
               .formatted(format, FORMAT));
     }
     List<PeerId> voters = readPeers(in);

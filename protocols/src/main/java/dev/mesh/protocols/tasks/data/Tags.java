@@ -4,7 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -111,7 +111,7 @@ public record Tags(Map<String, String> given, Map<String, String> added) {
   }
 
   private static Map<String, String> readMap(BinaryReader in) {
-    Map<String, String> tags = new HashMap<>();
+    Map<String, String> tags = new LinkedHashMap<>();
     for (int left = in.count(); left > 0; left--) {
       tags.put(in.text(), in.text());
     }

@@ -6,8 +6,8 @@ import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.state.Lines;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,10 +19,10 @@ import java.util.function.Predicate;
 public final class LineHeads {
   private final Lines rows;
   private final LedgerClock clock;
-  private final Map<Bytes, Map<Line, LineHead>> byRequirement = new HashMap<>();
+  private final Map<Bytes, Map<Line, LineHead>> byRequirement = new LinkedHashMap<>();
 
   /** The tasks that are skipped for now, with their places as far as they have come up. */
-  private final Map<String, Set<Place>> withheld = new HashMap<>();
+  private final Map<String, Set<Place>> withheld = new LinkedHashMap<>();
 
   private int lines;
 
@@ -40,7 +40,7 @@ public final class LineHeads {
   private LineHead open(Line line, boolean hasRows) {
     Line copy = Line.fromBytes(line.toBytes()); // the original would keep a log entry in the heap
     LineHead head = new LineHead(copy, rows, hasRows);
-    byRequirement.computeIfAbsent(copy.requirement(), any -> new HashMap<>()).put(copy, head);
+    byRequirement.computeIfAbsent(copy.requirement(), any -> new LinkedHashMap<>()).put(copy, head);
     lines++;
     return head;
   }
@@ -85,7 +85,7 @@ public final class LineHeads {
 
   /** Skips a task until {@link #release}. */
   public void withhold(String id) {
-    withheld.computeIfAbsent(id, any -> new HashSet<>(2));
+    withheld.computeIfAbsent(id, any -> new LinkedHashSet<>(2));
   }
 
   public boolean isWithheld(String id) {

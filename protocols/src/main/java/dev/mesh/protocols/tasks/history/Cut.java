@@ -33,8 +33,8 @@ public record Cut(Steps history, List<String> again, List<String> orphans) {
           StepNames.UNKEPT);
 
   /** The entries that describe the last run or the end, wherever they stand. */
-  private static final Set<String> OUTDATED =
-      Set.of(
+  private static final List<String> OUTDATED =
+      List.of(
           StepNames.NOTE,
           StepNames.CHECKPOINTS,
           StepNames.FAILURE,

@@ -5,7 +5,7 @@ import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import java.util.Set;
+import java.util.List;
 
 /**
  * Says whether the page of an ended task has all that an operator needs to read its history, or to
@@ -13,8 +13,8 @@ import java.util.Set;
  */
 public final class Previews {
   /** The entries beside steps that come without hidden ones. */
-  private static final Set<String> PLAIN =
-      Set.of(StepNames.SUPERSEDED, StepNames.REPLACES, StepNames.CALL, StepNames.HANDLED);
+  private static final List<String> PLAIN =
+      List.of(StepNames.SUPERSEDED, StepNames.REPLACES, StepNames.CALL, StepNames.HANDLED);
 
   private Previews() {}
 

@@ -5,9 +5,8 @@ import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,9 +31,9 @@ public final class QueuedSignals {
    */
   public static List<Step> left(Steps steps, List<String> lastTaken, boolean keepsPairs) {
     List<Step> all = steps.finished();
-    Set<String> unreached = new HashSet<>(lastTaken);
-    Set<String> taking = new HashSet<>(lastTaken.stream().map(StepNames::signalOf).toList());
-    Map<String, Integer> numbers = new HashMap<>();
+    Set<String> unreached = new LinkedHashSet<>(lastTaken);
+    Set<String> taking = new LinkedHashSet<>(lastTaken.stream().map(StepNames::signalOf).toList());
+    Map<String, Integer> numbers = new LinkedHashMap<>();
     Map<Integer, Step> left = keepsPairs ? new TreeMap<>() : new LinkedHashMap<>();
     for (int i : positions(steps, StepNames.SIGNAL)) {
       String name = StepNames.signalOf(all.get(i).name());

@@ -14,7 +14,7 @@ public record LedgerId(int number, int count) {
 
   public LedgerId {
     if (number < 0 || number >= count || count > MAX_COUNT) {
-      throw new IllegalArgumentException("there is no ledger %d of %d".formatted(number, count));
+      throw new IllegalArgumentException("there is no ledger %s of %s".formatted(number, count));
     }
   }
 

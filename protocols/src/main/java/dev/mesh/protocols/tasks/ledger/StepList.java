@@ -5,7 +5,7 @@ import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.AbstractList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -96,7 +96,7 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
   }
 
   private static Map<String, Integer> indexOf(Step[] items, int size) {
-    Map<String, Integer> positions = new HashMap<>(2 * size);
+    Map<String, Integer> positions = new LinkedHashMap<>(2 * size);
     for (int i = 0; i < size; i++) {
       positions.put(items[i].name(), i);
     }

@@ -10,8 +10,8 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.Collections;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
@@ -21,9 +21,9 @@ import java.util.TreeMap;
 /** The {@link Counts} and the {@link LastHour} of each kind of which the ledger keeps a task. */
 public final class KindTable {
   private final NavigableMap<String, Counts.Tally> kinds = new TreeMap<>();
-  private final Map<String, LastHour> hours = new HashMap<>();
+  private final Map<String, LastHour> hours = new LinkedHashMap<>();
   private final Counts.Tally total = new Counts.Tally();
-  private final Set<String> changed = new HashSet<>();
+  private final Set<String> changed = new LinkedHashSet<>();
 
   KindTable() {}
 

@@ -16,8 +16,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -65,7 +63,7 @@ final class LimitKey {
   private int holders;
 
   /** The queues that a task has left since the key was read, so that their floors are no heads. */
-  private final Set<Line> left = new HashSet<>();
+  private final Set<Line> left = new LinkedHashSet<>();
 
   /** No task in the queues allows more permits. Only level 2 stores this. */
   private int greatestMax;
@@ -228,7 +226,7 @@ final class LimitKey {
     PriorityQueue<Place> due = new PriorityQueue<>(Place.BY_RANK);
     List<Place> later = new ArrayList<>();
     heads.forEach(it -> (it.isDue(now) ? due : later).add(it));
-    Map<Line, Deque<Asker>> read = new HashMap<>();
+    Map<Line, Deque<Asker>> read = new LinkedHashMap<>();
     for (int count = 0; count < most && !due.isEmpty(); count++) {
       int wanted = most - count + 1;
       Deque<Asker> queue =

@@ -9,7 +9,7 @@ import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -102,7 +102,7 @@ final class Notes {
   /** Removes a failure that the handler has thrown after all, with the pauses that followed it. */
   private static Steps undone(Steps steps, String failure, long now) {
     List<Step> kept = new ArrayList<>();
-    Set<String> pauses = new HashSet<>();
+    Set<String> pauses = new LinkedHashSet<>();
     boolean isAfter = false;
     for (Step step : steps.finished()) {
       String name = step.name();

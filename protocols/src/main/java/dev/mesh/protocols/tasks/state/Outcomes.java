@@ -76,7 +76,7 @@ public final class Outcomes {
       return withResult(steps, other, result, state);
     }
     String error =
-        "task '%s' has completed, but the disk had no room for its result of %d bytes; submit its successor again under a new id, when fewer tasks of kind '%s' wait or the mesh has more space (mesh.tasks.max-open-bytes)";
+        "task '%s' has completed, but the disk had no room for its result of %s bytes; submit its successor again under a new id, when fewer tasks of kind '%s' wait or the mesh has more space (mesh.tasks.max-open-bytes)";
     String why = error.formatted(other, result.result().length(), task.kind());
     return state
         .shared
@@ -142,7 +142,7 @@ public final class Outcomes {
       return steps.with(result);
     }
     String error =
-        "task '%s' has completed, but its result of %d bytes does not fit: a task can keep %d bytes of other tasks' results; store large results elsewhere and return their names"
+        "task '%s' has completed, but its result of %s bytes does not fit: a task can keep %s bytes of other tasks' results; store large results elsewhere and return their names"
             .formatted(task, result.result().length(), state.bounds.historyBytes());
     return withUnkept(steps, result.name(), result.at(), error, state);
   }

@@ -11,8 +11,8 @@ import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -124,7 +124,7 @@ final class Signals {
 
   /** Returns, for each name, the last of these signals that the history has. */
   static List<String> lastOf(Steps steps, List<String> taken) {
-    Set<String> named = new HashSet<>(taken);
+    Set<String> named = new LinkedHashSet<>(taken);
     Map<String, String> last = new LinkedHashMap<>();
     steps.finished().stream()
         .map(Step::name)

@@ -233,7 +233,7 @@ public final class StandIns {
   }
 
   public static String whyFull(String key, LedgerBounds bounds) {
-    return "%d tasks wait for the key '%s'; submit again when some have ended"
+    return "%s tasks wait for the key '%s'; submit again when some have ended"
         .formatted(bounds.keyQueue(), key);
   }
 

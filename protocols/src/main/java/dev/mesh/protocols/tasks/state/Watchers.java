@@ -13,7 +13,7 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.stores.Account;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -223,7 +223,7 @@ final class Watchers {
   /** Tells watchers until the lot is used up, or until no news can go on. */
   void goOn() {
     isStalled = true;
-    Set<String> stuck = new HashSet<>();
+    Set<String> stuck = new LinkedHashSet<>();
     while (!news.isEmpty() && entry.hasRoomInLot()) {
       String id = news.takeTurn();
       if (stuck.contains(id)) {

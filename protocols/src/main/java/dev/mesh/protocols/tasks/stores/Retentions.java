@@ -7,7 +7,7 @@ import dev.mesh.protocols.tasks.data.KindRetention.Source;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,8 +16,8 @@ import java.util.TreeMap;
 /** The kinds that have a retention of their own. All are in the heap. */
 public final class Retentions {
   private final BufferedRows rows;
-  private final Map<String, KindRetention> ofCode = new HashMap<>();
-  private final Map<String, KindRetention> ofOperators = new HashMap<>();
+  private final Map<String, KindRetention> ofCode = new LinkedHashMap<>();
+  private final Map<String, KindRetention> ofOperators = new LinkedHashMap<>();
 
   public Retentions(BufferedRows rows) {
     this.rows = rows;

@@ -6,7 +6,7 @@ import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -49,7 +49,7 @@ public final class Space {
    * For each shelf, a time before which it has no task. A scan begins there, and so skips the
    * deleted rows.
    */
-  private final Map<Key, Long> firstTimes = new HashMap<>();
+  private final Map<Key, Long> firstTimes = new LinkedHashMap<>();
 
   /**
    * @param addOpen adds to the size of a kind's open tasks

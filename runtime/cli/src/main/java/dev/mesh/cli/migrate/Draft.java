@@ -117,7 +117,7 @@ final class Draft implements AutoCloseable {
     if (store.diskFullReason().isPresent()) {
       throw new CliException(
           ExitCode.FAILED,
-          "the disk of %s has less than %d MiB free; free some space or choose another disk, and run the command again"
+          "the disk of %s has less than %s MiB free; free some space or choose another disk, and run the command again"
               .formatted(store.folder(), (2 * settings().maxLogBytes()) >> 20));
     }
   }

@@ -14,7 +14,7 @@ import java.security.Security;
 import java.security.Signature;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.conscrypt.Conscrypt;
 import org.slf4j.Logger;
@@ -88,7 +88,7 @@ public final class Ed25519 implements Signatures {
   }
 
   private static Map<PeerId, PublicKey> decodeKeys(TrustList list, Provider provider) {
-    Map<PeerId, PublicKey> keys = new HashMap<>();
+    Map<PeerId, PublicKey> keys = new LinkedHashMap<>();
     try {
       KeyFactory factory = KeyFactory.getInstance(SigningKey.ALGORITHM, provider);
       for (TrustList.Participant it : list.participants().values()) {

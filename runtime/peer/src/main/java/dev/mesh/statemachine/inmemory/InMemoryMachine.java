@@ -134,7 +134,7 @@ public final class InMemoryMachine implements StateMachine {
     }
     if (index != appliedIndex + 1) {
       throw new IllegalStateException(
-          "entry %d does not follow entry %d".formatted(index, appliedIndex));
+          "entry %s does not follow entry %s".formatted(index, appliedIndex));
     }
   }
 
@@ -210,7 +210,7 @@ public final class InMemoryMachine implements StateMachine {
         machine.readSnapshot(in);
       } catch (IOException e) {
         throw new UncheckedIOException(
-            "the machine cannot read its state of entry %d: %s; run the version of the application that wrote it"
+            "the machine cannot read its state of entry %s: %s; run the version of the application that wrote it"
                 .formatted(index, e.getMessage()),
             e);
       }

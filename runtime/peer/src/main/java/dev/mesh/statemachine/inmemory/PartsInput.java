@@ -44,7 +44,7 @@ final class PartsInput extends InputStream {
     if (!part.hasRemaining() && next < count) {
       Bytes stored = view.get(StatePart.key(next));
       if (stored == null) {
-        throw new IOException("part %d of the %d parts is missing".formatted(next, count));
+        throw new IOException("part %s of the %s parts is missing".formatted(next, count));
       }
       next++;
       part = stored.buffer();
