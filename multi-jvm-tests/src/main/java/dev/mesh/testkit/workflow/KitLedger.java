@@ -14,8 +14,10 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Position;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.task.actor.LedgerClient;
@@ -155,6 +157,9 @@ class KitLedger {
   final void skipTo(long millis) {
     nowMillis = Math.max(nowMillis, millis);
     desk.tick(NO_PEERS, moment());
+    if (!state.heldTasks().isEmpty()) {
+      desk.tick(NO_PEERS, moment()); // the first tick has only learned the time-outs of kinds
+    }
     desk.forgetOld(moment());
     commit();
   }
@@ -174,7 +179,14 @@ class KitLedger {
   }
 
   private static long timeoutAt(TaskRecord held) {
-    long timeout = held.content().readSpec().attempts().timeoutMillis();
+    Attempts own = held.content().readSpec().attempts();
+    long timeout =
+        held.steps()
+            .find(StepNames.POLICY)
+            .flatMap(it -> Attempts.ofNote(it.result()))
+            .map(own::orElse)
+            .orElse(own)
+            .timeoutMillis();
     return timeout == 0 ? Long.MAX_VALUE : held.award().orElseThrow().at() + timeout;
   }
 

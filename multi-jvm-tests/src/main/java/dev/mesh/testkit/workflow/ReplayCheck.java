@@ -120,7 +120,9 @@ final class ReplayCheck {
 
   /** Returns whether the run must end now, before the work of this step. */
   boolean replaysBefore(String step) {
-    boolean replays = replaysBefore(new Move("went on to step '%s'".formatted(step), Bytes.EMPTY));
+    Move move = new Move("went on to step '%s'".formatted(step), Bytes.EMPTY);
+    // A replay must not lose the outcome of a parallel step, which is still under way.
+    boolean replays = replaysBefore(move, unstored.isEmpty());
     if (isOn && !replays) {
       unstored.add(step);
     }
@@ -137,12 +139,12 @@ final class ReplayCheck {
       compare(move);
       return false;
     }
-    return replaysBefore(move);
+    return replaysBefore(move, true);
   }
 
-  private boolean replaysBefore(Move move) {
+  private boolean replaysBefore(Move move, boolean mayReplay) {
     compare(move);
-    boolean replays = difference.isPresent() || lastStep.isPresent();
+    boolean replays = difference.isPresent() || (mayReplay && lastStep.isPresent());
     expected = Optional.of(move).filter(any -> replays);
     return replays;
   }

@@ -14,6 +14,7 @@ import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The rules of typed kinds that {@link TypedKindsSimulationTest} does not draw. */
+/** The rules of typed kinds that {@link WorkflowSimulationTest} does not draw. */
 class TypedKindsTest extends KitFixture {
   private static final Kind<Void, String> PLAIN = Kind.of("plain", Void.class, String.class);
   private static final Signal<Integer> PAID = Signal.of("paid", Integer.class);
@@ -116,15 +117,51 @@ class TypedKindsTest extends KitFixture {
         PLAIN.timeout(HOUR).retries(1),
         (none, steps) -> {
           effects.add(steps.id());
-          for (int i = 0; i < 3; i++) {
-            kit.runFor(HOUR);
-          }
+          kit.runFor(HOUR.multipliedBy(2));
           return "slow";
         });
     kit.submit(Task.of("plain").id("t"));
     assertContains("time-out of 3600000 ms", error("t"));
     assertEquals("slow", workflows.start(PLAIN.task(null).id("long").timeout(DAY)).result());
     assertEffects("t", "t", "long");
+  }
+
+  @Test
+  void theKindsTimeOutEndsARunOnTime() {
+    Instant start = kit.now();
+    workflows.handle(
+        PLAIN.timeout(HOUR),
+        (none, steps) -> {
+          if (steps.attempt() == 1) {
+            kit.runFor(DAY);
+          }
+          return "after %s h".formatted(since(start).toHours());
+        });
+    assertEquals("after 1 h", workflows.start(PLAIN.task(null)).result());
+  }
+
+  @Test
+  void theKitRepeatsNoParallelStepAfterACheckpoint() {
+    Workflows replaying = WorkflowKit.replayingEveryStep().workflows();
+    replaying.handle(
+        PLAIN,
+        (none, steps) -> {
+          Step.Resumable<String> saving =
+              checkpoint -> {
+                checkpoint.save(1);
+                effects.add("b");
+                return "b";
+              };
+          return String.join(
+              "",
+              steps.all(
+                  List.of(
+                      steps.start(Step.of("a", String.class, () -> "a")),
+                      steps.start(Step.resumable("b", String.class, saving)),
+                      steps.start(Step.of("c", String.class, () -> "c")))));
+        });
+    assertEquals("abc", replaying.start(PLAIN.task(null)).result());
+    assertEffects("b");
   }
 
   @Test
