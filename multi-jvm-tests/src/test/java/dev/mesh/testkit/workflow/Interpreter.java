@@ -1,16 +1,16 @@
 package dev.mesh.testkit.workflow;
 
-import dev.mesh.json.MeshJson;
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Verb;
+import dev.mesh.workflow.Request;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,8 +19,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -36,6 +34,7 @@ final class Interpreter {
   static final String ROOT = "root";
   static final String CANCELLED = "cancelled";
   static final String NOT_COMPLETED = "not completed";
+  static final String GIVES_UP = "gives up";
   static final String TIMED_OUT = "timed out";
   static final String OVER = "over";
   static final String REPLIED = "replied";
@@ -44,12 +43,16 @@ final class Interpreter {
   /** Makes a text a large value. */
   static final String PADDING = " ".repeat(256 * 1024);
 
-  static final Duration TIME_OUT = Duration.ofHours(1);
-
   /** What happens around the handler. */
   interface World {
     /** Does the work of a step, and returns 0 or the code with which it fails. */
     int work(Op step, Consumer<String> stream);
+
+    /** Does the work of a step that has a checkpoint. */
+    default int resume(Op step, Consumer<String> stream, Checkpoint checkpoint)
+        throws InterruptedException {
+      return work(step, stream);
+    }
 
     /** Gets each statement before the handler's first call for it. */
     default void enters(Op op, boolean isShielded) {}
@@ -79,44 +82,40 @@ final class Interpreter {
   /** Something that the handler has started, with the way to read its result as a text. */
   private record Item(Op op, Pending<?> pending) {}
 
+  private final Api api;
   private final TaskContext steps;
   private final World world;
   private final List<String> seen = new ArrayList<>();
   private final Map<String, Item> started = new HashMap<>();
+
+  /** What the handler has got from each call, by its id. */
+  private final Map<String, Object> results = new HashMap<>();
+
+  private List<Op> program = List.of();
+  private boolean hasGivenUp;
   private int shields;
 
   /** The latest outcome that is not the answer of a version. */
   private String latest = "";
 
-  Interpreter(TaskContext steps, World world) {
-    this.steps = steps;
+  Interpreter(Api api, World world) {
+    this.api = api;
+    this.steps = api.steps();
     this.world = world;
   }
 
-  static String partOf(TaskContext task) {
-    return task.<String>payloadAs(String.class).stripTrailing();
-  }
-
-  private static String valueOf(Op op) {
+  static String valueOf(Op op) {
     return op.large() ? op.id() + PADDING : op.id();
   }
 
-  static Task task(String kind, String part) {
-    return Task.of(kind, (Object) part).retries(3).timeout(TIME_OUT);
-  }
-
-  /** Each child without a name has a kind of its own, by which a later run knows it. */
-  static String kindOf(Op child) {
-    return child.op() == Verb.RUN ? "k" + child.id() : KIND;
-  }
-
-  CompletionStage<byte[]> run(List<Op> program) throws Exception {
-    String part = partOf(steps);
+  /** Carries out the part of a program that a payload names. */
+  String run(List<Op> whole, String part) throws Exception {
+    program = whole;
     block(
         part.equals(ROOT)
             ? program
             : Op.all(program).filter(it -> it.id().equals(part)).findFirst().orElseThrow().body());
-    return CompletableFuture.completedStage(MeshJson.write(String.join(",", seen)));
+    return String.join(",", seen);
   }
 
   private void block(List<Op> ops) throws Exception {
@@ -142,12 +141,7 @@ final class Interpreter {
               });
       case SIGNAL_WITHIN -> signalWithin(op.id(), op);
       case DRAIN -> drain(op);
-      case RUN ->
-          call(
-              op.id(),
-              op,
-              List.of(op),
-              () -> MeshJson.read(steps.run(task(kindOf(op), valueOf(op))), String.class));
+      case RUN -> call(op.id(), op, List.of(op), () -> api.runChild(op));
       case ALL -> all(op);
       case FIRST -> first(op);
       case TRY -> attempt(op);
@@ -163,12 +157,15 @@ final class Interpreter {
       case REPLY -> call(op.id(), op, List.of(), () -> reply(op));
       case PUBLISH -> steps.publish(seen.size());
       case CONTINUE -> call(op.id(), op, List.of(), () -> steps.continueAsNew(valueOf(op)));
-      case FAIL -> throw new PermanentFailure("gives up");
+      case FAIL -> {
+        hasGivenUp = true;
+        throw new PermanentFailure(GIVES_UP);
+      }
     }
   }
 
   private String reply(Op op) {
-    steps.reply(started.get(op.name()).pending(), MeshJson.write(op.id()));
+    api.reply(started.get(op.name()).pending(), results.get(op.name()), op.id());
     return REPLIED;
   }
 
@@ -189,27 +186,40 @@ final class Interpreter {
   private Pending<?> start(Op op) {
     Duration time = Duration.ofMinutes(op.minutes());
     return switch (op.op()) {
-      case STEP -> steps.start(step(op).retries(op.retries()).backoff(time, time));
-      case VOTE -> steps.startVote(op.id(), Vote.of(op.id(), 2, VOTERS, time));
-      case TIMER -> steps.timer(op.id(), time);
-      case SIGNAL -> steps.nextSignal(op.name()).as(String.class);
-      case CHILD ->
-          (op.flag() == Flag.DETACHED
-                  ? steps.startDetached(op.id(), task(KIND, valueOf(op)))
-                  : steps.start(op.id(), task(KIND, valueOf(op))))
-              .as(String.class);
+      case STEP ->
+          op.retries() == Op.OF_KIND
+              ? steps.start(step(op))
+              : steps.start(step(op).retries(op.retries()).backoff(time, time));
+      case VOTE -> steps.startVote(op.callName(), Vote.of(op.id(), 2, VOTERS, time));
+      case TIMER -> steps.timer(op.callName(), time);
+      case SIGNAL -> api.nextSignal(op.name(), isRequest(op));
+      case CHILD -> api.startChild(op);
       default -> throw new IllegalArgumentException("cannot start " + op);
     };
   }
 
+  private boolean isRequest(Op signal) {
+    return Op.all(program).anyMatch(it -> it.op() == Verb.REPLY && it.name().equals(signal.id()));
+  }
+
   private Step<?> step(Op op) {
-    return op.flag() == Flag.RENAMED
-        ? Step.of(op.id(), Renamed.class, () -> new Renamed(work(op), 1))
-        : Step.of(op.id(), Value.class, () -> new Value(work(op), 1));
+    String name = op.callName();
+    if (op.flag() == Flag.RENAMED) {
+      return Step.of(name, Renamed.class, () -> new Renamed(work(op), 1));
+    } else if (op.flag() == Flag.BYTES) {
+      return Step.of(name, byte[].class, () -> KitFixture.bytes(work(op)));
+    } else if (op.flag() == Flag.RESUMABLE) {
+      return Step.resumable(
+          name, String.class, it -> outcomeOf(op, world.resume(op, steps::emit, it)));
+    }
+    return Step.of(name, Value.class, () -> new Value(work(op), 1));
   }
 
   private String work(Op op) throws Declined {
-    int code = world.work(op, steps::emit);
+    return outcomeOf(op, world.work(op, steps::emit));
+  }
+
+  private static String outcomeOf(Op op, int code) throws Declined {
     if (code > 0 && op.flag() == Flag.PERMANENT) {
       throw new PermanentFailure("declined " + code);
     } else if (code > 0) {
@@ -225,6 +235,10 @@ final class Interpreter {
   private static String paddedTextOf(Object result) {
     if (result instanceof Vote.Result it) {
       return it.status().name().toLowerCase(Locale.ROOT);
+    } else if (result instanceof Request.Taken<?, ?> it) {
+      return (String) it.value();
+    } else if (result instanceof byte[] it) {
+      return KitFixture.text(it);
     } else if (result instanceof Value it) {
       return "" + it.text();
     }
@@ -235,7 +249,8 @@ final class Interpreter {
   static Optional<String> textOfFailure(Throwable failure) {
     if (failure instanceof Declined it) {
       return Optional.of("declined " + it.code);
-    } else if (failure instanceof PermanentFailure && failure.getMessage().startsWith("declined")) {
+    } else if (failure instanceof PermanentFailure
+        && failure.getMessage().matches("declined .*|" + GIVES_UP)) {
       return Optional.of(failure.getMessage());
     } else if (failure instanceof Cancelled) {
       return Optional.of(CANCELLED);
@@ -262,7 +277,15 @@ final class Interpreter {
   }
 
   private void get(String id, Item item) throws Exception {
-    call(id, item.op(), List.of(item.op()), () -> textOf(item.pending().get()));
+    call(
+        id,
+        item.op(),
+        List.of(item.op()),
+        () -> {
+          Object result = item.pending().get();
+          results.put(id, result);
+          return textOf(result);
+        });
   }
 
   private String signalWithin(String id, Op op) throws Exception {
@@ -271,9 +294,8 @@ final class Interpreter {
         op,
         List.of(op),
         () ->
-            steps
-                .signal(op.name(), Duration.ofMinutes(op.minutes()))
-                .map(it -> MeshJson.read(it, String.class).stripTrailing())
+            api.signal(op.name(), Duration.ofMinutes(op.minutes()))
+                .map(String::stripTrailing)
                 .orElse(TIMED_OUT));
   }
 
@@ -313,7 +335,7 @@ final class Interpreter {
             op.id(),
             op,
             items.stream().map(Item::op).toList(),
-            () -> "" + pending.indexOf(steps.first(op.id(), pending)));
+            () -> "" + pending.indexOf(steps.first(op.callName(), pending)));
     get(op.id() + "/winner", items.get(Integer.parseInt(winner)));
   }
 
@@ -321,7 +343,7 @@ final class Interpreter {
     try {
       block(op.body());
     } catch (Exception e) {
-      if (textOfFailure(e).isEmpty()) {
+      if (hasGivenUp || textOfFailure(e).isEmpty()) {
         throw e;
       }
       block(op.other());

@@ -10,7 +10,8 @@ import java.util.stream.Stream;
  * A statement of the small language in which the simulation and the suite of histories write their
  * workflows. The suite's README defines it.
  *
- * @param id unique in a program; also the name of a step, a child, a timer or a race
+ * @param id unique in a program; also the name of a step, a child, a timer or a race. Under a typed
+ *     kind, {@code X.2} is the second call with the name {@code X}
  * @param name of a signal or a version, or the id that a {@code get} refers to
  * @param minutes of a sleep, a timer, a time-out, or the pause between the tries of a step
  * @param fails how many times a step fails before it succeeds
@@ -30,6 +31,9 @@ record Op(
     List<Op> other,
     int emits,
     boolean large) {
+  /** The retries of a step that leaves them, and their pauses, to its typed kind. */
+  static final int OF_KIND = -1;
+
   enum Verb {
     STEP,
     SLEEP,
@@ -61,6 +65,10 @@ record Op(
     PERMANENT,
     /** The type of a step's result has another name for its field. */
     RENAMED,
+    /** The result of a step is a {@code byte[]}. */
+    BYTES,
+    /** Each try of a step saves a checkpoint. */
+    RESUMABLE,
     DETACHED,
     /** A {@code try} throws the failure again after its {@code other} block. */
     RETHROWS
@@ -103,6 +111,11 @@ record Op(
     return new Op(op, id, name, minutes, fails, retries, flag, body, other, chunks, isLarge);
   }
 
+  /** Returns the name that the handler gives to this call. */
+  String callName() {
+    return id.replaceFirst("\\.\\d+$", "");
+  }
+
   /** Returns whether the body is the program of another task, or of a fresh start. */
   boolean hasOwnPart() {
     return op == Verb.RUN || op == Verb.CHILD || op == Verb.CONTINUE;
@@ -126,7 +139,7 @@ record Op(
             name,
             flag,
             minutes > 0 ? minutes + "m" : null,
-            fails > 0 ? fails + "/" + retries : null,
+            fails > 0 || retries != 0 ? fails + "/" + retries : null,
             emits > 0 ? "emits " + emits : null,
             large ? "large" : null,
             body.isEmpty() ? null : "{" + describe(body) + "}",

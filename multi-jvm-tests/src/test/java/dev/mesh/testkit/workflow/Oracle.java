@@ -33,6 +33,7 @@ import java.util.stream.Collectors;
 final class Oracle {
   private final Story story;
   private final Play.Plan plan;
+  private final Promises promises;
 
   /** Whether the mesh has the rules that peers of 0.3 lack. */
   private final boolean hasNotes;
@@ -40,6 +41,7 @@ final class Oracle {
   Oracle(Story story, Play.Plan plan) {
     this.story = story;
     this.plan = plan;
+    this.promises = new Promises(plan);
     this.hasNotes = plan.level() > 1;
   }
 
@@ -77,6 +79,10 @@ final class Oracle {
     }
     story.runs.stream().map(it -> it.part).distinct().forEach(this::checkTask);
     story.works.forEach(this::checkRepetition);
+    story.works.stream()
+        .filter(it -> it.step.flag() == Flag.RESUMABLE)
+        .forEach(this::checkCheckpoint);
+    story.runs.stream().filter(it -> it.hasEnded(End.FAILED)).forEach(this::checkAttempts);
     story.cancel.ifPresent(this::checkCancel);
   }
 
@@ -209,12 +215,12 @@ final class Oracle {
     }
   }
 
-  /** A failure that the handler throws after nothing but a sleep is tried again, like any other. */
+  /** A failure that the handler throws after nothing but timers is tried again, like any other. */
   private void forgetPausedFailure(Run run, Map<String, String> known) {
     List<Saw> seen = run.all(Saw.class).toList();
     int failure = seen.size() - 1;
     while (failure >= 0
-        && (seen.get(failure).op().op() == Verb.SLEEP
+        && (Set.of(Verb.SLEEP, Verb.TIMER).contains(seen.get(failure).op().op())
             || seen.get(failure).outcome().equals("false"))) {
       failure--;
     }
@@ -227,7 +233,10 @@ final class Oracle {
     }
     boolean isAlone =
         run.all(Started.class)
-                .allMatch(it -> it.op().op() == Verb.STEP && it.op().flag() != Flag.PERMANENT)
+                .allMatch(
+                    it ->
+                        Set.of(Verb.STEP, Verb.TIMER).contains(it.op().op())
+                            && it.op().flag() != Flag.PERMANENT)
             && run.all(Entered.class)
                 .noneMatch(
                     it ->
@@ -261,12 +270,48 @@ final class Oracle {
                         || (!isForGood && it.hasEnded(End.FAILED)))
             .count();
     long rounds = 1 + story.retries.stream().filter(it -> it.isBefore(work.at)).count();
-    int retries = work.step.flag() == Flag.PERMANENT ? 0 : work.step.retries();
+    int retries = promises.retriesOf(work.step);
     // Only a manual retry, and no automatic one, runs a step again that has failed for good.
     require(
         earlier.size() <= lostAttempts + (rounds - 1) + rounds * retries,
         "a failed step has run too often",
         work);
+  }
+
+  /** A try resumes from the latest checkpoint that was saved, or from a later one in doubt. */
+  private void checkCheckpoint(Work work) {
+    List<Work> tries = story.worksOf(work.run.part, work.step);
+    int before = tries.indexOf(work);
+    require(work.resumesFrom <= before, "a checkpoint comes from no earlier try", work);
+    require(
+        !promises.keepsCheckpoints()
+            || tries.subList(work.resumesFrom, before).stream().noneMatch(it -> it.hasSaved),
+        "a checkpoint was lost",
+        work);
+  }
+
+  /** A task fails when it has used all its retries. A run that was stopped may have used one. */
+  private void checkAttempts(Run failed) {
+    List<Run> earlier =
+        story.runsOf(failed.part).stream()
+            .takeWhile(it -> !it.equals(failed))
+            .filter(it -> it.id().equals(failed.id()))
+            .toList();
+    When end = failed.confirmed.orElseThrow();
+    long sinceRetry =
+        earlier.stream()
+            .filter(it -> it.hasEnded(End.FAILED))
+            .filter(
+                run ->
+                    story.retries.stream()
+                        .noneMatch(
+                            it -> run.confirmed.orElseThrow().isBefore(it) && it.isBefore(end)))
+            .count();
+    long atMost = earlier.stream().filter(it -> it.isStopped || it.hasEnded(End.FAILED)).count();
+    int retries = promises.retriesOfTasks();
+    require(
+        !failed.isLast || atMost >= retries, "a task has failed with retries left", failed.id());
+    require(failed.isLast || sinceRetry < retries, "a task has had too many retries", failed.id());
   }
 
   // ---- cancels

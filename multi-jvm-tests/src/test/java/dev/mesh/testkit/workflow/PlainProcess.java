@@ -5,7 +5,6 @@ import static dev.mesh.testkit.workflow.Interpreter.NOT_COMPLETED;
 import static dev.mesh.testkit.workflow.Interpreter.TIMED_OUT;
 import static dev.mesh.testkit.workflow.Oracle.require;
 
-import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.testkit.workflow.Story.End;
 import dev.mesh.testkit.workflow.Story.Entered;
@@ -45,6 +44,7 @@ final class PlainProcess {
 
   private final Story story;
   private final Play.Plan plan;
+  private final Promises promises;
   private final Run run;
   private final Map<String, Integer> taken;
   private final Map<String, Start> starts = new LinkedHashMap<>();
@@ -66,6 +66,7 @@ final class PlainProcess {
   PlainProcess(Story story, Play.Plan plan, Run run, Map<String, Integer> taken) {
     this.story = story;
     this.plan = plan;
+    this.promises = new Promises(plan);
     this.run = run;
     this.taken = new HashMap<>(taken);
     this.clock =
@@ -96,7 +97,7 @@ final class PlainProcess {
   private void checkMayWork(Work work) {
     Start start = starts.get(work.step.id());
     boolean isCleanupStep =
-        start.isShielded() || isShielded || (start.isAfterCancel() && !plan.isSticky());
+        start.isShielded() || isShielded || (start.isAfterCancel() && !promises.isCancelSticky());
     require(!run.isCleanup || isCleanupStep, "a cancelled task goes on", work);
   }
 
@@ -162,7 +163,9 @@ final class PlainProcess {
         saw.awaited().stream()
             .anyMatch(it -> it.op() == Verb.STEP && !starts.get(it.id()).isAfterCancel());
     boolean mayComeAgain =
-        (plan.isSticky() && !isShielded) || isOfEarlierStep || saw.op().op() == Verb.CONTINUE;
+        (promises.isCancelSticky() && !isShielded)
+            || isOfEarlierStep
+            || saw.op().op() == Verb.CONTINUE;
     require(
         hasSeenCancel ? mayComeAgain : !isShielded,
         "the cancel comes from the wrong call",
@@ -269,8 +272,7 @@ final class PlainProcess {
       return Optional.empty();
     }
     Work last = works.get(works.size() - 1);
-    boolean hasRetries =
-        last.code > 0 && step.flag() != Flag.PERMANENT && works.size() <= step.retries();
+    boolean hasRetries = last.code > 0 && works.size() <= promises.retriesOf(step);
     String text = last.code == 0 ? step.id() : "declined " + last.code;
     return Optional.of(new Outcome(text, last.end.orElseThrow().millis(), last.code > 0))
         .filter(any -> !hasRetries);
@@ -308,12 +310,38 @@ final class PlainProcess {
             .filter(any -> end.isBefore(now));
       }
     }
+    Optional<Run> failed =
+        runs.stream()
+            .filter(it -> it.events.isEmpty() || it.events.get(0).at().isBefore(now))
+            .reduce((one, later) -> later)
+            .filter(it -> it.isLast && it.hasEnded(End.FAILED, End.FAILED_FOR_GOOD));
+    if (promises.passesExceptions() && failed.isPresent()) {
+      return Optional.of(new Outcome(exceptionOf(failed.get()), 0, true));
+    }
     boolean hasFailed =
         !runs.isEmpty()
             && (runs.get(runs.size() - 1).isStopped
                 || runs.get(runs.size() - 1).hasEnded(End.FAILED, End.FAILED_FOR_GOOD));
     return Optional.of(new Outcome(NOT_COMPLETED, 0, true))
         .filter(any -> hasFailed || story.cancel.isPresent());
+  }
+
+  /** Returns what a handler has thrown, or else the failure of a step that it has only started. */
+  private String exceptionOf(Run failed) {
+    return failed.thrown.orElseGet(
+        () ->
+            failed
+                .all(Started.class)
+                .map(
+                    it ->
+                        story.worksOf(failed.part, it.op()).stream()
+                            .filter(work -> work.at.isBefore(failed.confirmed.orElseThrow()))
+                            .reduce((one, later) -> later))
+                .flatMap(Optional::stream)
+                .filter(it -> it.code > 0)
+                .map(it -> "declined " + it.code)
+                .findFirst()
+                .orElseThrow());
   }
 
   // ---- the end of the run

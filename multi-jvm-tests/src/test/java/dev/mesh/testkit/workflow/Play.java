@@ -16,13 +16,17 @@ import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.testkit.workflow.Programs.Deploy;
 import dev.mesh.testkit.workflow.Story.End;
 import dev.mesh.testkit.workflow.Story.Run;
 import dev.mesh.testkit.workflow.Story.When;
 import dev.mesh.testkit.workflow.Story.Work;
 import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.TaskHandle;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -61,6 +66,8 @@ final class Play extends KitLedger {
   /**
    * Everything that decides a play.
    *
+   * @param typed present if the handlers have typed kinds
+   * @param isSticky whether handlers without a typed kind ask for a sticky cancel
    * @param level 1 for a mesh that still has peers of 0.3
    * @param isForgetful whether the ledger keeps ended tasks for seconds only
    */
@@ -69,6 +76,7 @@ final class Play extends KitLedger {
       List<Op> program,
       Optional<Deploy> deploy,
       Map<Integer, Disturbance> disturbances,
+      Optional<Api.Policy> typed,
       boolean isSticky,
       int level,
       boolean isForgetful,
@@ -129,21 +137,7 @@ final class Play extends KitLedger {
    * Sends signals from time to time, and repairs and retries a failed task, until all has ended.
    */
   Story play() {
-    HandlerRegistry registry = plan.isSticky() ? kit.stickyCancel() : kit;
-    List<Op> all = new ArrayList<>(plan.program());
-    plan.deploy().ifPresent(it -> all.addAll(it.program()));
-    Op.all(all)
-        .map(Interpreter::kindOf)
-        .distinct()
-        .forEach(kind -> registry.handle(kind, this::handle));
-    kit.submit(
-        Interpreter.task(Interpreter.KIND, Interpreter.ROOT)
-            .id(TASK)
-            .deadline(kit.now().plus(DEADLINE)));
-    if (plan.disturbances().containsValue(Disturbance.RERUN)) {
-      declare(
-          new KindRetention(Interpreter.KIND, KindRetention.Source.CODE, KindRetention.MAX_MILLIS));
-    }
+    begin();
     int retries = random.nextInt(3);
     for (int round = 0; round == 0 || state().kinds().openTasks() > 0; round++) {
       assertTrue(round < MAX_ROUNDS, "the tasks do not end");
@@ -172,6 +166,44 @@ final class Play extends KitLedger {
     return story;
   }
 
+  private void begin() {
+    List<Op> all = new ArrayList<>(plan.program());
+    plan.deploy().ifPresent(it -> all.addAll(it.program()));
+    Stream<String> kinds =
+        Stream.concat(Stream.of(Interpreter.KIND), Op.all(all).map(Api::kindOf)).distinct();
+    Instant deadline = kit.now().plus(DEADLINE);
+    boolean keepsHistories = plan.disturbances().containsValue(Disturbance.RERUN);
+    if (plan.typed().isPresent()) {
+      Api.Policy policy = plan.typed().get();
+      kinds
+          .map(policy::kind)
+          .map(
+              it -> keepsHistories ? it.retention(Duration.ofMillis(KindRetention.MAX_MILLIS)) : it)
+          .forEach(
+              kind ->
+                  kit.workflows()
+                      .handle(kind, (part, steps) -> handle(new Api.Typed(steps, policy), part)));
+      kit.workflows()
+          .start(
+              policy
+                  .task(Interpreter.KIND, Interpreter.ROOT)
+                  .id(TASK)
+                  .with(it -> it.deadline(deadline)));
+      return;
+    }
+    HandlerRegistry registry = plan.isSticky() ? kit.stickyCancel() : kit;
+    kinds.forEach(kind -> registry.handle(kind, this::handle));
+    kit.submit(Api.Untyped.task(Interpreter.KIND, Interpreter.ROOT).id(TASK).deadline(deadline));
+    if (keepsHistories) {
+      declare(
+          new KindRetention(Interpreter.KIND, KindRetention.Source.CODE, KindRetention.MAX_MILLIS));
+    }
+  }
+
+  private TaskHandle<String> handleOf(String id) {
+    return kit.workflows().task(Kind.of(Interpreter.KIND, String.class, String.class), id);
+  }
+
   private void rerun() {
     List<Work> finished =
         story.works.stream()
@@ -182,10 +214,7 @@ final class Play extends KitLedger {
     }
     Op step = finished.get(random.nextInt(finished.size())).step;
     try {
-      TaskRepair.Plan done =
-          kit.workflows()
-              .task(Kind.of(Interpreter.KIND, String.class, String.class), TASK)
-              .repair(TaskRepair.rerunFrom(step.id()));
+      TaskRepair.Plan done = handleOf(TASK).repair(TaskRepair.rerunFrom(step.id()));
       story.rerun = Optional.of(new Story.Rerun(step, done.again(), now()));
       audience.read(TASK, TASK);
     } catch (TasksException refused) {
@@ -218,9 +247,13 @@ final class Play extends KitLedger {
     // At level 1, a clean-up takes signals only under its own id.
     String id = story.cancel.isPresent() && plan.level() == 1 ? TASK + ":cleanup" : TASK;
     boolean isLarge = sent == 1 && Op.all(plan.program()).anyMatch(Op::large);
+    String content = isLarge ? value + Interpreter.PADDING : value;
     try {
-      kit.queueSignal(
-          id, name, value, MeshJson.write(isLarge ? value + Interpreter.PADDING : value));
+      if (plan.typed().isPresent()) {
+        handleOf(id).signal(Signal.of(name, String.class), content, value);
+      } else {
+        kit.queueSignal(id, name, value, MeshJson.write(content));
+      }
       story.signals.add(new Story.Signal(name, value, now()));
     } catch (TasksException ended) {
       // The sender knows that this signal does not count.
@@ -230,12 +263,18 @@ final class Play extends KitLedger {
   // ---- handlers
 
   private CompletionStage<byte[]> handle(TaskContext task) throws Exception {
+    return CompletableFuture.completedStage(
+        MeshJson.write(handle(new Api.Untyped(task), task.payloadAs(String.class))));
+  }
+
+  private String handle(Api api, String payload) throws Exception {
+    TaskContext task = api.steps();
     TaskRecord held =
         state().heldTasks().stream()
             .filter(it -> it.accepts(task.token()))
             .findFirst()
             .orElseThrow();
-    String part = Interpreter.partOf(task);
+    String part = payload.stripTrailing();
     Run run =
         new Run(
             task.id(),
@@ -251,7 +290,15 @@ final class Play extends KitLedger {
                     it.name(), any -> getValue(it).asUtf8().replace(Interpreter.PADDING, "*")));
     active.remove(byToken.put(task.token(), run));
     active.add(run);
-    return new Interpreter(task, new Witness(run)).run(programOf(run));
+    if (plan.typed().isPresent() && plan.disturbances().containsValue(Disturbance.TIME_OUT)) {
+      statusOf(TASK); // a run that takes hours has long told the mesh its kind's time-out
+    }
+    try {
+      return new Interpreter(api, new Witness(run)).run(programOf(run), part);
+    } catch (Exception e) {
+      run.thrown = Interpreter.textOfFailure(e);
+      throw e;
+    }
   }
 
   /** A child that a deploy has added is only in the new program. */
@@ -272,6 +319,24 @@ final class Play extends KitLedger {
 
     @Override
     public int work(Op step, Consumer<String> stream) {
+      return finish(begin(step), stream);
+    }
+
+    @Override
+    public int resume(Op step, Consumer<String> stream, Checkpoint checkpoint)
+        throws InterruptedException {
+      Work work = begin(step);
+      work.resumesFrom = checkpoint.load(Integer.class).orElse(0);
+      try {
+        checkpoint.save(story.worksOf(run.part, step).size());
+        work.hasSaved = true;
+      } catch (CancellationException stopped) {
+        // The step has its effect all the same.
+      }
+      return finish(work, stream);
+    }
+
+    private Work begin(Op step) {
       int number = story.worksOf(run.part, step).size() + 1;
       Work work = new Work(run, step, now(), number <= step.fails() ? number : 0);
       story.works.add(work);
@@ -281,6 +346,10 @@ final class Play extends KitLedger {
       }
       IntStream.range(0, step.emits())
           .forEach(it -> work.chunks.add(step.id() + "#" + number + "." + it));
+      return work;
+    }
+
+    private int finish(Work work, Consumer<String> stream) {
       point(true);
       try {
         for (String chunk : work.chunks) {
@@ -387,6 +456,7 @@ final class Play extends KitLedger {
             .flatMap(TaskRecord::award)
             .filter(it -> it.state() == TaskRecord.Award.State.SUSPENDED)
             .isPresent();
+    run.isLast = state().find(result.id()).filter(it -> it.record().isOpen()).isEmpty();
     run.result = result.outcome().isAnsweredWithTask() ? result.output().asUtf8() : "";
     run.end =
         switch (result.outcome()) {
@@ -415,6 +485,9 @@ final class Play extends KitLedger {
     }
     disturb(next);
     noteStops(isInHandler);
+    if (next == Disturbance.TIME_OUT && isInHandler && new Promises(plan).hasTimeOut()) {
+      Oracle.require(active.isEmpty(), "a run has outlasted its time-out");
+    }
     story.disturbances.add(next + "@" + order);
     statusOf(TASK);
     Thread.interrupted(); // the step ignores its interrupt
@@ -444,7 +517,7 @@ final class Play extends KitLedger {
         }
       }
       case TIME_OUT -> {
-        skipTo(nowMillis() + 2 * Interpreter.TIME_OUT.toMillis());
+        skipTo(nowMillis() + 2 * Api.TIME_OUT.toMillis());
       }
       case CANCEL, DEADLINE -> cancel(disturbance == Disturbance.DEADLINE);
     }

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Draws programs, and the changes that a deploy makes to them. */
@@ -39,15 +40,22 @@ final class Programs {
   /** Whether programs may use calls that only Java has. */
   private final boolean isForJava;
 
+  /** Whether programs may use what only typed kinds have. */
+  private final boolean isTyped;
+
   /** Few programs have large values, because those take time. */
   private final boolean hasLargeValues;
 
-  /** The ids of the signals that get a reply, which a deploy must leave in front of it. */
-  private final Set<String> requests = new HashSet<>();
+  /**
+   * The ids of the calls that a deploy must leave in their places: signals that get a reply, and
+   * calls that share a name, which only their order tells apart.
+   */
+  private final Set<String> pinned = new HashSet<>();
 
   private int ids;
 
-  Programs(SplittableRandom random, boolean isForJava) {
+  Programs(SplittableRandom random, boolean isForJava, boolean isTyped) {
+    this.isTyped = isTyped;
     this.random = random;
     this.isForJava = isForJava;
     this.hasLargeValues = random.nextInt(16) == 0;
@@ -88,7 +96,8 @@ final class Programs {
         case 1, 2 -> ops.add(op(Verb.TAG).named("t" + random.nextInt(2)));
         default -> {}
       }
-      ops.addAll(statements(depth, isRoot));
+      ops.addAll(
+          isTyped && random.nextInt(8) == 0 ? loop(depth, isRoot) : statements(depth, isRoot));
     }
     return ops;
   }
@@ -136,6 +145,25 @@ final class Programs {
     };
   }
 
+  /** Returns calls of one sort that all have the same name. */
+  private List<Op> loop(int depth, boolean isRoot) {
+    Supplier<Op> calls =
+        switch (random.nextInt(depth == 0 ? 3 : 7)) {
+          case 0, 1 -> this::step;
+          case 2 -> () -> op(Verb.TIMER).lasting(minutes());
+          case 3 -> () -> child(Verb.CHILD, depth);
+          case 4 -> () -> child(Verb.RUN, depth);
+          case 5 -> this::vote;
+          default -> () -> race(work(depth), depth, isRoot);
+        };
+    List<Op> ops = new ArrayList<>(List.of(calls.get()));
+    for (int left = random.nextInt(2); left >= 0; left--) {
+      ops.add(calls.get().withId(ops.get(0).id() + "." + (ops.size() + 1)));
+    }
+    ops.forEach(it -> pinned.add(it.id()));
+    return ops;
+  }
+
   /** Of two timers without a name and with nothing between them, each can pass for the other. */
   private List<Op> apart(Op timer, boolean isRoot) {
     return List.of(
@@ -167,7 +195,7 @@ final class Programs {
     if (random.nextInt(3) == 0) {
       return List.of(signal);
     }
-    requests.add(signal.id());
+    pinned.add(signal.id());
     Op reply = op(Verb.REPLY).named(signal.id());
     return random.nextBoolean() ? List.of(signal, reply) : List.of(signal, step(), reply);
   }
@@ -208,6 +236,10 @@ final class Programs {
 
   private Op step() {
     Op step = op(Verb.STEP).sending(Math.max(0, random.nextInt(6) - 2), isLarge());
+    if (isTyped && random.nextInt(3) == 0) {
+      return step.failing(Math.max(0, random.nextInt(8) - 3), Op.OF_KIND)
+          .with(oneOf(new Flag[] {null, Flag.BYTES, Flag.RESUMABLE}, random));
+    }
     return switch (random.nextInt(12)) {
       case 0 -> step.failing(1, 0);
       case 1 -> step.failing(random.nextInt(4), 2).lasting(minutes());
@@ -267,7 +299,7 @@ final class Programs {
 
   private Optional<List<Op>> changed(List<Op> old, Change change) {
     Op first = old.get(0);
-    boolean isMovable = old.stream().allMatch(it -> isCall(it) && !requests.contains(it.id()));
+    boolean isMovable = old.stream().allMatch(it -> isCall(it) && !pinned.contains(it.id()));
     return Optional.ofNullable(
         switch (change) {
           case ADD -> List.of(random.nextInt(4) == 0 ? signal(Verb.SIGNAL) : step(), first);
@@ -275,7 +307,7 @@ final class Programs {
           case SWAP -> isMovable && old.size() == 2 ? List.of(old.get(1), first) : null;
 
           case RENAME ->
-              first.op() == Verb.STEP || first.op() == Verb.CHILD
+              isMovable && (first.op() == Verb.STEP || first.op() == Verb.CHILD)
                   ? List.of(first.withId("n" + ++ids))
                   : null;
           case RENAME_FIELD ->

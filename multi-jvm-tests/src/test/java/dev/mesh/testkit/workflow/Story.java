@@ -67,6 +67,12 @@ final class Story {
     /** The chunks that the work wants to emit. */
     final List<String> chunks = new ArrayList<>();
 
+    /** The number of the try whose checkpoint this one has loaded, or 0. */
+    int resumesFrom;
+
+    /** Whether this try has saved its number as its checkpoint. */
+    boolean hasSaved;
+
     /** Whether the run was stopped before the mesh had the outcome. */
     boolean isInDoubt;
 
@@ -103,6 +109,12 @@ final class Story {
     Optional<End> end = Optional.empty();
     String result = "";
 
+    /** The exception that the handler has thrown, if programs have a text for it. */
+    Optional<String> thrown = Optional.empty();
+
+    /** Whether the task has ended with this run. */
+    boolean isLast;
+
     /** Whether its worker was lost or stopped, or its time was over. */
     boolean isStopped;
 
@@ -113,12 +125,12 @@ final class Story {
       this.isDeployed = isDeployed;
     }
 
-    /** Returns the id under which the mesh has this run. */
     /** Names its stream. Another child may get the id of one that the mesh has forgotten. */
     String stream() {
       return task.equals(Play.TASK) ? id() : id() + " " + part;
     }
 
+    /** Returns the id under which the mesh has this run. */
     String id() {
       return isCleanup ? task + ":cleanup" : task;
     }

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -70,7 +71,8 @@ record SuiteRun(
                   if (sticky) {
                     task.stickyCancel();
                   }
-                  return new Interpreter(task, host).run(ops);
+                  return CompletableFuture.completedStage(
+                      MeshJson.write(new Interpreter(new Api.Untyped(task), host).run(ops, part)));
                 });
     host.store(output.requests());
     return new SuiteRun(

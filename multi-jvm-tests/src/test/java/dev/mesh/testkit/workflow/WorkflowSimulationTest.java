@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Plays each random program undisturbed, and then with disturbances and deploys at random points.
- * The {@link Oracle} judges each play.
+ * The {@link Oracle} judges each play. Half of the seeds have typed kinds.
  *
  * <p>{@code mesh.sim.seeds} sets the number of seeds, and {@code mesh.sim.factor} multiplies it;
  * {@code mesh.sim.seed} runs only one.
@@ -44,7 +44,18 @@ class WorkflowSimulationTest {
       plays(seed, true).forEach(it -> noteRareEvents(it, drawn));
     }
     if (only == null && count >= SEEDS) {
-      assertEquals(Set.of("approved", "rejected", "expired", "replied", "rerun", "large"), drawn);
+      assertEquals(
+          Set.of(
+              "approved",
+              "rejected",
+              "expired",
+              "replied",
+              "gives up",
+              "rerun",
+              "large",
+              "resumed",
+              "repeated name"),
+          drawn);
     }
   }
 
@@ -52,9 +63,15 @@ class WorkflowSimulationTest {
     play.story.runs.stream()
         .flatMap(it -> it.all(Story.Saw.class))
         .map(Story.Saw::outcome)
-        .filter(Set.of("approved", "rejected", "expired", "replied")::contains)
+        .filter(Set.of("approved", "rejected", "expired", "replied", "gives up")::contains)
         .forEach(drawn::add);
     play.story.rerun.ifPresent(any -> drawn.add("rerun"));
+    if (play.story.works.stream().anyMatch(it -> it.resumesFrom > 0)) {
+      drawn.add("resumed");
+    }
+    if (play.story.works.stream().anyMatch(it -> it.step.id().endsWith(".3"))) {
+      drawn.add("repeated name");
+    }
     if (!play.values.isEmpty()) {
       drawn.add("large");
     }
@@ -63,14 +80,24 @@ class WorkflowSimulationTest {
   /** Returns the plays of a seed, after the oracle has agreed with them. */
   static List<Play> plays(long seed, boolean isForJava) {
     SplittableRandom random = new SplittableRandom(seed);
-    Programs programs = new Programs(random, isForJava);
+    Optional<Api.Policy> typed =
+        isForJava && seed % 8 < 4 ? Optional.of(policy(random)) : Optional.empty();
+    Programs programs = new Programs(random, isForJava, typed.isPresent());
     List<Op> program = programs.program();
     boolean isSticky = random.nextBoolean();
     List<Play> plays = new ArrayList<>();
     plays.add(
         check(
             new Plan(
-                seed, program, Optional.empty(), Map.of(), isSticky, 2, false, seed % 4 == 0)));
+                seed,
+                program,
+                Optional.empty(),
+                Map.of(),
+                typed,
+                isSticky,
+                2,
+                false,
+                seed % 4 == 0)));
     for (int i = 0; i < PLAYS; i++) {
       Optional<Deploy> deploy =
           i % 2 == 0 ? Optional.of(programs.change(program)) : Optional.empty();
@@ -101,6 +128,7 @@ class WorkflowSimulationTest {
                   i == 1 ? Programs.forOldPeers(program) : program,
                   deploy,
                   disturbances,
+                  typed,
                   isSticky,
                   i == 1 ? 1 : 2,
                   i == 3,
@@ -109,19 +137,26 @@ class WorkflowSimulationTest {
     return plays;
   }
 
+  private static Api.Policy policy(SplittableRandom random) {
+    return new Api.Policy(
+        random.nextInt(4),
+        random.nextInt(3) == 0 ? Optional.of(random.nextInt(4)) : Optional.empty());
+  }
+
   private static Play check(Plan plan) {
     Play play = new Play(plan);
     try {
       new Oracle(play.play(), plan).check();
     } catch (RuntimeException | AssertionError e) {
       throw new AssertionError(
-          "seed %d fails (replay it with -Dmesh.sim.seed=%d): %s%nlevel %d, sticky %b%n%s%n%s%n%s"
+          "seed %d fails (replay it with -Dmesh.sim.seed=%d): %s%nlevel %d, sticky %b, typed %s%n%s%n%s%n%s"
               .formatted(
                   plan.seed(),
                   plan.seed(),
                   e,
                   plan.level(),
                   plan.isSticky(),
+                  plan.typed(),
                   Op.describe(plan.program()),
                   plan.deploy().map(it -> Op.describe(it.program())).orElse("no deploy"),
                   play.story),

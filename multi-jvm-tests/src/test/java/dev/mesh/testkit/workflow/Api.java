@@ -1,0 +1,128 @@
+package dev.mesh.testkit.workflow;
+
+import dev.mesh.json.MeshJson;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskContext;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.testkit.workflow.Op.Flag;
+import dev.mesh.testkit.workflow.Op.Verb;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Request;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.TypedTask;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The calls that the {@link Interpreter} makes differently with and without a typed kind. */
+sealed interface Api {
+  Duration TIME_OUT = Duration.ofHours(1);
+
+  TaskContext steps();
+
+  Pending<String> startChild(Op child);
+
+  String runChild(Op child) throws Exception;
+
+  Pending<?> nextSignal(String name, boolean isRequest);
+
+  Optional<String> signal(String name, Duration timeout) throws Exception;
+
+  /** Replies to a request, which the handler has got as {@code taken}. */
+  void reply(Pending<?> request, Object taken, String answer);
+
+  /**
+   * The kind of the first task and of named children is one. Each child without a name has a kind
+   * of its own, by which a later run knows it.
+   */
+  static String kindOf(Op child) {
+    return child.op() == Verb.RUN ? "k" + child.callName() : Interpreter.KIND;
+  }
+
+  record Untyped(TaskContext steps) implements Api {
+    static final int RETRIES = 3;
+
+    static Task task(String kind, String part) {
+      return Task.of(kind, (Object) part).retries(RETRIES).timeout(TIME_OUT);
+    }
+
+    @Override
+    public Pending<String> startChild(Op child) {
+      Task task = task(kindOf(child), Interpreter.valueOf(child));
+      return (child.flag() == Flag.DETACHED
+              ? steps.startDetached(child.id(), task)
+              : steps.start(child.id(), task))
+          .as(String.class);
+    }
+
+    @Override
+    public String runChild(Op child) throws InterruptedException {
+      return MeshJson.read(
+          steps.run(task(kindOf(child), Interpreter.valueOf(child))), String.class);
+    }
+
+    @Override
+    public Pending<?> nextSignal(String name, boolean isRequest) {
+      return steps.nextSignal(name).as(String.class);
+    }
+
+    @Override
+    public Optional<String> signal(String name, Duration timeout) {
+      return steps.signal(name, timeout).map(it -> MeshJson.read(it, String.class));
+    }
+
+    @Override
+    public void reply(Pending<?> request, Object taken, String answer) {
+      steps.reply(request, MeshJson.write(answer));
+    }
+  }
+
+  /**
+   * What the typed kinds of a play say, and what their tasks say instead.
+   *
+   * @param ofTasks the retries of each task, which then also has its own time-out
+   */
+  record Policy(int retries, Optional<Integer> ofTasks) {
+    Kind<String, String> kind(String name) {
+      return Kind.of(name, String.class, String.class).retries(retries).timeout(TIME_OUT);
+    }
+
+    TypedTask<String> task(String kind, String part) {
+      TypedTask<String> task = kind(kind).task(part);
+      return ofTasks.map(it -> task.retries(it).timeout(TIME_OUT)).orElse(task);
+    }
+  }
+
+  record Typed(Steps steps, Policy policy) implements Api {
+    @Override
+    public Pending<String> startChild(Op child) {
+      TypedTask<String> task = policy.task(kindOf(child), Interpreter.valueOf(child));
+      return child.flag() == Flag.DETACHED
+          ? steps.startDetached(child.callName(), task)
+          : steps.start(child.callName(), task);
+    }
+
+    @Override
+    public String runChild(Op child) throws Exception {
+      return steps.run(policy.task(kindOf(child), Interpreter.valueOf(child)));
+    }
+
+    @Override
+    public Pending<?> nextSignal(String name, boolean isRequest) {
+      return isRequest
+          ? steps.nextRequest(Request.of(name, String.class, String.class))
+          : steps.nextSignal(Signal.of(name, String.class));
+    }
+
+    @Override
+    public Optional<String> signal(String name, Duration timeout) throws Exception {
+      return steps.signal(Signal.of(name, String.class), timeout);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // nextSignal has chosen the types
+    public void reply(Pending<?> request, Object taken, String answer) {
+      ((Request.Taken<String, String>) taken).reply(answer);
+    }
+  }
+}
