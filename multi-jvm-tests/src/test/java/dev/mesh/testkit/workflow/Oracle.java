@@ -215,7 +215,7 @@ final class Oracle {
     }
   }
 
-  /** A failure that the handler throws after nothing but timers is tried again, like any other. */
+  /** A step's failure that the handler throws after nothing but timers is tried again. */
   private void forgetPausedFailure(Run run, Map<String, String> known) {
     List<Saw> seen = run.all(Saw.class).toList();
     int failure = seen.size() - 1;
@@ -226,6 +226,7 @@ final class Oracle {
     }
     if (failure < 0
         || (failure == seen.size() - 1 && !run.isDeployed)
+        || Set.of(Verb.RUN, Verb.CHILD).contains(seen.get(failure).op().op())
         || !seen.get(failure).outcome().startsWith("declined")) {
       return;
     } else if (run.hasEnded(End.FAILED)) {
