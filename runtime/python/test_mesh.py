@@ -213,10 +213,11 @@ class Steps(Case):
         self.assertEqual({"part": 3}, self.calls)
 
     def test_what_cannot_work_fails_at_once(self):
+        raised = []
+
         def on_own_thread(task):
-            thread = threading.Thread(target=lambda: self.assertRaises(internals._Left, task.sleep, 1))
-            thread.start()
-            thread.join()
+            with ThreadPoolExecutor(1) as pool:
+                raised.append(type(pool.submit(task.sleep, 1).exception()))
 
         wrong = {
             "twice": lambda task: [task.step("a", int), task.step("a", int)],
@@ -236,6 +237,7 @@ class Steps(Case):
             refused = self.submit(reason, retries=5)
             self.assert_fails(reason, refused)
             self.assertEqual(1, client.get(refused)["attempt"])
+        self.assertEqual([internals._Left], raised)
 
 
 class Waits(Case):

@@ -231,6 +231,7 @@ assert.ok(files.length > 0);
 for (const file of files) {
   test(`each run of ${file} has its trace and its end`, async () => {
     const { programs, runs } = JSON.parse(readFileSync(new URL(file, SUITE), "utf8")) as { programs: Record<string, Op[]>; runs: Given[] };
+    assert.ok(runs.length > 0);
     for (const [number, given] of runs.entries()) {
       assert.deepEqual({ number, ...(await carryOut(given, programs[given.program]!)) }, { number, trace: given.trace ?? [], end: given.end });
     }

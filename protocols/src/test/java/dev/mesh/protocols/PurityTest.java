@@ -29,7 +29,7 @@ class PurityTest {
 
   private static final Set<String> IMPURE_PACKAGES =
       Set.of(
-          "java.io.",
+          "java.io",
           "java.nio.file",
           "java.nio.channels",
           "java.net",
@@ -38,10 +38,6 @@ class PurityTest {
 
   private static final Set<String> IMPURE_TYPES =
       Set.of(
-          "java.io.File",
-          "java.io.InputStream",
-          "java.io.OutputStream",
-          "java.io.PrintStream",
           "java.lang.Thread",
           "java.lang.Process",
           "java.util.Random",

@@ -319,12 +319,16 @@ final class Oracle {
     }
   }
 
-  /** Checks that a message has the entries of the logs, wherever the leader has kept them. */
+  /**
+   * Checks that a message has the entries of the logs, wherever the leader has kept them. An entry
+   * that no log has shown yet is remembered, so that the logs are checked against it.
+   */
   private void checkSent(PeerId from, Message.AppendEntries append) {
     long previousTerm = append.prevTerm();
     for (Entry entry : append.entries()) {
       Identity sent = new Identity(entry, previousTerm);
-      Identity known = entries.getOrDefault(new Position(entry.index(), entry.term()), sent);
+      Identity known =
+          entries.computeIfAbsent(new Position(entry.index(), entry.term()), any -> sent);
       require(known.equals(sent), () -> from + " sends " + sent + ", but the logs have " + known);
       previousTerm = entry.term();
     }

@@ -5,6 +5,7 @@ import static dev.mesh.cli.node.TestNode.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -107,8 +108,9 @@ class McpTest extends McpFixture {
     ObjectNode valid =
         json(
             "id: odd, token: 1, result: r, progress: p, to: bob, message: m, paths: [p], proposal: p, agentId: ann, key: k, value: v, operation: o, outcome: o");
-    for (JsonNode tool :
-        agent("ann&tools=all").request("tools/list", json("")).at("/result/tools")) {
+    JsonNode tools = agent("ann&tools=all").request("tools/list", json("")).at("/result/tools");
+    assertTrue(tools.findValues("properties").size() > 10, tools::toString);
+    for (JsonNode tool : tools) {
       String name = tool.path("name").asText();
       valid.put("action", name.equals("memory_usage") ? "store" : "learn");
       for (Map.Entry<String, JsonNode> argument : tool.at("/inputSchema/properties").properties()) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.mesh.protocols.PeerId;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -103,7 +104,9 @@ class MeshEventsTest {
     happens(KEPT + 2);
     next(other);
     gate.complete(null);
-    for (MeshEvent kept : events.recent().events()) {
+    List<MeshEvent> recent = events.recent().events();
+    assertEquals(KEPT, recent.size());
+    for (MeshEvent kept : recent) {
       assertEquals(kept, next(heard));
     }
   }
