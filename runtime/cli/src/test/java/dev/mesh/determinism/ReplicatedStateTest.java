@@ -95,7 +95,8 @@ class ReplicatedStateTest {
     for (URL url : Collections.list(Reach.class.getClassLoader().getResources("dev/mesh"))) {
       if (url.getPath().contains("/test-classes/") || url.getPath().contains("-tests.jar")) {
         continue;
-      } else if (url.openConnection() instanceof JarURLConnection it) {
+      }
+      if (url.openConnection() instanceof JarURLConnection it) {
         try (FileSystem jar = FileSystems.newFileSystem(Path.of(it.getJarFileURL().toURI()))) {
           classes.addAll(classesIn(jar.getPath("dev/mesh")));
         }
