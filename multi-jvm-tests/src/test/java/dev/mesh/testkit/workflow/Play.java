@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.task.HandlerRegistry;
@@ -440,8 +441,12 @@ final class Play extends KitLedger {
     if (result.outcome() == Outcome.STEP
         && run.all(Work.class).findAny().isEmpty()
         && result.commands().stream()
-            .allMatch(it -> it.isChunk() || it.equals(StepCommand.Store.WORKING))) {
-      return; // text outside steps leaves no trace in the task
+            .allMatch(
+                it ->
+                    it.isChunk()
+                        || it.equals(StepCommand.Store.WORKING)
+                        || it.name().equals(StepNames.POLICY))) {
+      return; // text outside steps, and the policy of a kind, leave no trace of the run
     }
     run.confirmed = Optional.of(now());
     if (result.outcome() == Outcome.STEP) {
