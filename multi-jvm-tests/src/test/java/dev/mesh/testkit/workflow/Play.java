@@ -332,7 +332,8 @@ final class Play extends KitLedger {
         checkpoint.save(story.worksOf(run.part, step).size());
         work.hasSaved = true;
       } catch (CancellationException stopped) {
-        // The step has its effect all the same.
+        work.end = Optional.of(now()); // the step has had its effect all the same
+        return work.code;
       }
       return finish(work, stream);
     }
