@@ -83,6 +83,10 @@ final class SampleChecks {
       if (opened.sample().facts().containsKey(Sample.HAS_WORKFLOWS)) {
         new WorkflowChecks(opened, client, round).finishesAll();
       }
+      if (opened.sample().facts().containsKey(Sample.HAS_TYPED_WORKFLOWS)) {
+        new KeyChecks(opened, client, round).finishesAll();
+        new ConversationChecks(opened, client, round).finishesAll();
+      }
       finishesTheOpenTasks(round);
       runsTheSchedule(round);
       passesTheLockOn(round);
@@ -96,7 +100,7 @@ final class SampleChecks {
     Instant wakesAt = Instant.ofEpochMilli(opened.sample().wakesAtMillis());
     await("the end of the sleep in a sample that was just written")
         .pollDelay(Duration.ZERO)
-        .atMost(Duration.ofMinutes(5))
+        .atMost(Duration.ofMinutes(10))
         .until(() -> Instant.now().isAfter(wakesAt));
     assertEquals(
         "charged when written, stamped when written, approved by Ada, to Lisbon, paid, shipped when opened",

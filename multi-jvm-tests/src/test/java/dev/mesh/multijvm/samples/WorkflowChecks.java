@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.multijvm.samples.writer.Request;
 import dev.mesh.multijvm.samples.writer.SampleClient;
 import java.time.Instant;
 import java.util.List;
@@ -17,17 +16,11 @@ import java.util.List;
  * Brings the workflows of one round of a sample to their ends, after their timers are due. The
  * writer's class {@code Workflows} has left them, and {@code SampleWorkflows} has their handlers.
  */
-final class WorkflowChecks {
+final class WorkflowChecks extends RoundChecks {
   private static final String GATE = "begun when written, now";
 
-  private final OpenedSample opened;
-  private final SampleClient client;
-  private final String round;
-
   WorkflowChecks(OpenedSample opened, SampleClient client, String round) {
-    this.opened = opened;
-    this.client = client;
-    this.round = round;
+    super(opened, client, round);
   }
 
   void finishesAll() {
@@ -155,31 +148,5 @@ final class WorkflowChecks {
 
   private static void assertHasCharged(JsonNode history) {
     assertTrue(history.findValuesAsText("value").contains("paid"), history::toString);
-  }
-
-  private void report(String id, String token) {
-    call(post("/v1/tasks/@-" + id + "/result", "{'token':" + token + ",'result':'made'}"));
-    assertResult(id, "made");
-  }
-
-  private void queue(String id, String name, String value) {
-    call(post("/v1/tasks/@-%s/signals/%s?id=%s".formatted(id, name, value), value));
-  }
-
-  private void assertResultAfterGo(String id, String expected) {
-    call(post("/v1/tasks/@-" + id + "/signals/go", "now"));
-    assertResult(id, expected);
-  }
-
-  private void assertResult(String id, String expected) {
-    assertEquals(expected, await(id, "completed").path("result").asText(), round + "-" + id);
-  }
-
-  private JsonNode await(String id, String status) {
-    return client.awaitTask(round + "-" + id, status);
-  }
-
-  private JsonNode call(Request request) {
-    return client.call(request.inRound(round));
   }
 }

@@ -45,9 +45,14 @@ final class Contents {
     storeEndedTasks();
     storeOpenTasks();
     storeWorkflow(wakesAt);
-    if (Workflows.hasHandlers()) {
+    if (Handlers.UNTYPED.isCompiled()) {
       facts.put(Sample.HAS_WORKFLOWS, "yes");
       new Workflows(client, recorder, facts, round, wakesAt).store();
+    }
+    if (Handlers.TYPED.isCompiled()) {
+      facts.put(Sample.HAS_TYPED_WORKFLOWS, "yes");
+      new KeysAndTenants(client, recorder, facts, round, wakesAt).store();
+      new Conversations(client, recorder, facts, round, wakesAt).store();
     }
     storeSchedules();
     storeDecisions();

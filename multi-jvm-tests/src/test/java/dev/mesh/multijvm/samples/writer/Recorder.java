@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Collects the requests that read a sample's contents, and records their answers at the end. */
 final class Recorder {
@@ -24,14 +25,19 @@ final class Recorder {
   }
 
   void addUntil(Instant end, Request request, String... ignored) {
-    wanted.add(new Wanted(request, end.toEpochMilli(), List.of(ignored)));
+    List<String> fields = Stream.concat(VOLATILE.stream(), Stream.of(ignored)).toList();
+    wanted.add(new Wanted(request, end.toEpochMilli(), fields));
+  }
+
+  /** Adds a request whose answer stays true in all its fields, whatever their names are. */
+  void addWhole(Request request) {
+    wanted.add(new Wanted(request, Long.MAX_VALUE, List.of()));
   }
 
   List<Probe> ask(SampleClient client) {
     List<Probe> probes = new ArrayList<>();
     for (Wanted it : wanted) {
       JsonNode answer = client.call(it.request());
-      remove(answer, VOLATILE);
       remove(answer, it.ignored());
       probes.add(new Probe(it.request(), answer, it.validUntilMillis()));
     }

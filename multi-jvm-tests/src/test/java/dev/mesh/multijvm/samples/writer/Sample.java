@@ -27,6 +27,12 @@ public record Sample(long wakesAtMillis, List<Probe> probes, Map<String, String>
   /** The fact that exists if the sample has the {@link Workflows}: from 9199b788 on. */
   public static final String HAS_WORKFLOWS = "has-workflows";
 
+  /**
+   * The fact that exists if the sample has the {@link KeysAndTenants} and the {@link
+   * Conversations}: from dc99c2f7 on.
+   */
+  public static final String HAS_TYPED_WORKFLOWS = "has-typed-workflows";
+
   private static final String FILE = "sample.json";
 
   /**

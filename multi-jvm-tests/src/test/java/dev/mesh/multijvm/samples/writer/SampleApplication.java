@@ -22,7 +22,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -89,25 +89,13 @@ public final class SampleApplication extends AbstractExtensionId<SampleApplicati
       mesh.tasks().handle("stamp", task -> result("stamped when " + phase));
       mesh.tasks().handle("slow", task -> isWritten() ? new CompletableFuture<>() : result("done"));
       mesh.tasks().handle("broken", task -> isWritten() ? fail() : result("mended"));
-      if (Workflows.hasHandlers()) {
-        workflowHandlers().accept(mesh, phase);
-      }
+      Stream.of(Handlers.values())
+          .filter(Handlers::isCompiled)
+          .forEach(it -> it.register(mesh, phase));
       mesh.decisions().onApproved("deploy", motion -> {});
       notebooks.put("raft", mesh.replicate("notebook", Notebook::new));
       notebooks.put("pbft", mesh.replicate("signed-notebook", Notebook::new, Consensus.PBFT));
       serve();
-    }
-
-    @SuppressWarnings("unchecked") // the class is not on every release's class path
-    private static BiConsumer<Mesh, String> workflowHandlers() {
-      try {
-        return Class.forName(Workflows.HANDLERS)
-            .asSubclass(BiConsumer.class)
-            .getConstructor()
-            .newInstance();
-      } catch (ReflectiveOperationException e) {
-        throw new LinkageError("cannot load " + Workflows.HANDLERS, e);
-      }
     }
 
     private boolean isWritten() {

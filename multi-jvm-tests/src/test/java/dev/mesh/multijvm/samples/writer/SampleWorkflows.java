@@ -22,7 +22,7 @@ import java.util.function.BiConsumer;
  * so the result of a workflow shows whether a finished step has run again.
  *
  * <p>This class needs the API of 9199b788, and {@code make-sample} leaves it out for 8b0f8337. So
- * the other classes know only its name, as {@link Workflows#HANDLERS}.
+ * the other classes know only its name, as {@link Handlers#UNTYPED}.
  */
 public final class SampleWorkflows implements BiConsumer<Mesh, String> {
   private static final Duration FAR = Duration.ofDays(70_000);

@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  */
 public final class SampleWriter {
   /** The time that the writer may take. The workflows wake up after it. */
-  private static final Duration SLEEP = Duration.ofMinutes(4);
+  private static final Duration SLEEP = Duration.ofMinutes(8);
 
   /** The number of commands after which a pBFT group has a stable checkpoint. */
   private static final int PBFT_CHECKPOINT = 130;

@@ -4,8 +4,6 @@ import static dev.mesh.multijvm.samples.writer.Request.delete;
 import static dev.mesh.multijvm.samples.writer.Request.get;
 import static dev.mesh.multijvm.samples.writer.Request.post;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -13,41 +11,15 @@ import java.util.Map;
 /**
  * Leaves a workflow in each state that the manual of 9199b788 describes. The handlers are in the
  * class {@code SampleWorkflows}, and {@code WorkflowChecks} brings each workflow to its end.
- *
- * <p>The {@link Recorder} gets only the tasks that stay as they are until a client calls.
  */
-final class Workflows {
-  /** The name of the class with the handlers. */
-  static final String HANDLERS = Workflows.class.getPackageName() + ".SampleWorkflows";
-
-  private static final String GO = "the signal 'go'";
-
-  private final SampleClient client;
-  private final Recorder recorder;
-  private final Map<String, String> facts;
-  private final String round;
-  private final Instant wakesAt;
-
-  /**
-   * @param round the prefix of all names, which {@code @} stands for in the requests below
-   * @param wakesAt when the timers and the pauses end
-   */
+final class Workflows extends RoundWriter {
   Workflows(
       SampleClient client,
       Recorder recorder,
       Map<String, String> facts,
       String round,
       Instant wakesAt) {
-    this.client = client;
-    this.recorder = recorder;
-    this.facts = facts;
-    this.round = round;
-    this.wakesAt = wakesAt;
-  }
-
-  /** Returns whether the build that writes the sample could compile the handlers. */
-  static boolean hasHandlers() {
-    return Workflows.class.getResource("/" + HANDLERS.replace('.', '/') + ".class") != null;
+    super(client, recorder, facts, round, wakesAt);
   }
 
   void store() {
@@ -193,58 +165,5 @@ final class Workflows {
     String token = claim("@-held");
     facts.put(round + "-held-token", token);
     call(post("/v1/tasks/@-held/steps", step.formatted(token, "")));
-  }
-
-  private String claim(String kind) {
-    String claim = "{'worker':'eve','kinds':['%s'],'lease':'1h','wait':'20s'}".formatted(kind);
-    return call(post("/v1/work", claim)).path(0).required("token").asText();
-  }
-
-  private String untilWaking() {
-    return ",'payload':'" + Duration.between(Instant.now(), wakesAt) + "'";
-  }
-
-  private String secondsLeft() {
-    return Duration.between(Instant.now(), wakesAt).toSeconds() + "s";
-  }
-
-  private void submit(String id, String kind, String fields) {
-    call(post("/v1/tasks", "{'id':'@-%s','kind':'%s'%s}".formatted(id, kind, fields)));
-  }
-
-  /** Queues a signal, whose id is made from its value. */
-  private void queue(String id, String name, String value) {
-    String path = "/v1/tasks/@-%s/signals/%s?id=%s";
-    call(post(path.formatted(id, name, value.replace(' ', '-')), value));
-  }
-
-  private void keep(String id, String status) {
-    client.awaitTask(round + "-" + id, status);
-    recorder.add(task(id));
-  }
-
-  private void keepWaiting(String id, String reason) {
-    awaitWaiting(id, reason);
-    recorder.add(task(id));
-  }
-
-  private void awaitWaiting(String id, String reason) {
-    client.await(task(id), it -> it.body().path("why").asText().contains(reason));
-  }
-
-  private void awaitStep(String id, String name) {
-    client.await(task(id), it -> it.body().path("steps").findValuesAsText("name").contains(name));
-  }
-
-  private Request task(String id) {
-    return named(get("/v1/tasks/@-" + id));
-  }
-
-  private JsonNode call(Request request) {
-    return client.call(named(request));
-  }
-
-  private Request named(Request request) {
-    return request.inRound(round);
   }
 }
