@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -38,6 +40,18 @@ class JavaApiTest {
                 .map(JavaClass::reflect)
                 .flatMap(Signatures::of)
                 .collect(toSet()));
+  }
+
+  @Test
+  void noNewOverloadTakesCallsOfAReleasedMethod() throws IOException {
+    Set<String> released = SurfaceList.named("java").released();
+    assertFalse(released.isEmpty());
+    List<String> clashes = new ArrayList<>();
+    for (JavaClass it : ApiTypes.promised()) {
+      Class<?> type = it.reflect();
+      clashes.addAll(Overloads.clashesIn(type, code -> Signatures.isListed(released, type, code)));
+    }
+    assertEquals("", String.join("\n", clashes), "give each of these new overloads another name");
   }
 
   @Test

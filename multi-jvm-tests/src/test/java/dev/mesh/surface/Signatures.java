@@ -7,9 +7,12 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
 import java.util.Arrays;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -23,7 +26,8 @@ final class Signatures {
     Stream<String> details =
         Stream.of(
                 Stream.of(kind(type) + variables(type.getTypeParameters())),
-                supertypes(type).map(it -> "is a " + it.getTypeName()),
+                supertypes(type).map(Signatures::supertype),
+                components(type),
                 subtyping(type),
                 visible(type.getDeclaredConstructors()).map(it -> call(it, "new")),
                 visible(type.getFields()).map(Signatures::field),
@@ -31,7 +35,43 @@ final class Signatures {
                     .filter(it -> !isObjectMethod(it))
                     .map(Signatures::method))
             .flatMap(lines -> lines);
-    return details.map(detail -> shorten(type.getName() + " | " + detail));
+    return details.map(detail -> line(type, detail));
+  }
+
+  /** Returns whether a type has had a constructor or a method when the lines were listed. */
+  static boolean isListed(Set<String> lines, Class<?> type, Executable code) {
+    Class<?> owner = code.getDeclaringClass();
+    if (!(code instanceof Method method)) {
+      return lines.contains(line(type, call(code, "new")));
+    } else if (isOurs(owner) && !isObjectMethod(method)) {
+      return Stream.of(type, owner)
+          .filter(it -> it == type || Modifier.isProtected(code.getModifiers()))
+          .anyMatch(it -> lines.contains(line(it, method(method))));
+    }
+    return isObjectMethod(method)
+        || supertypes(type)
+            .filter(it -> lines.contains(line(type, supertype(it))))
+            .map(it -> it instanceof ParameterizedType generic ? generic.getRawType() : it)
+            .anyMatch(it -> owner.isAssignableFrom((Class<?>) it));
+  }
+
+  private static String line(Class<?> type, String detail) {
+    return shorten(type.getName() + " | " + detail);
+  }
+
+  private static String supertype(Type type) {
+    return "is a " + type.getTypeName();
+  }
+
+  /** Names all components, because one more would break each record pattern. */
+  private static Stream<String> components(Class<?> type) {
+    if (!type.isRecord() || RecordDocs.announcesComponents(type)) {
+      return Stream.empty();
+    }
+    return Stream.of(
+        Stream.of(type.getRecordComponents())
+            .map(RecordComponent::getName)
+            .collect(joining(", ", "has exactly the components (", ")")));
   }
 
   private static String kind(Class<?> type) {

@@ -39,6 +39,28 @@ class SignaturesTest {
     List<String> find(int limit) throws IOException;
   }
 
+  record Point(int x) {}
+
+  record LongerPoint(int x, int y) {
+    LongerPoint(int x) {
+      this(x, 0);
+    }
+  }
+
+  /** A point. Later releases may add components. */
+  record GrowingPoint(int x) {}
+
+  @Test
+  void aNewComponentLosesALineAlthoughTheOldConstructorStays() {
+    assertEquals(List.of("| has exactly the components (x)"), lost(Point.class, LongerPoint.class));
+  }
+
+  @Test
+  void aRecordMayGrowOnlyIfItHasAnnouncedThatFromTheStart() {
+    assertEquals(List.of(), lost(GrowingPoint.class, LongerPoint.class));
+    assertEquals(1, lost(Point.class, GrowingPoint.class).size());
+  }
+
   @Test
   void aCompatibleChangeKeepsAllLines() {
     assertEquals(0, lostLines(WithDefaultMethod.class));
@@ -57,7 +79,11 @@ class SignaturesTest {
   }
 
   private static long lostLines(Class<?> changed) {
-    return details(Released.class).stream().filter(it -> !details(changed).contains(it)).count();
+    return lost(Released.class, changed).size();
+  }
+
+  private static List<String> lost(Class<?> released, Class<?> changed) {
+    return details(released).stream().filter(it -> !details(changed).contains(it)).toList();
   }
 
   private static Set<String> details(Class<?> type) {

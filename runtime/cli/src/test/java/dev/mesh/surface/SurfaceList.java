@@ -3,6 +3,8 @@ package dev.mesh.surface;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -14,7 +16,8 @@ import java.util.stream.Stream;
 
 /**
  * A committed list of what programs may rely on, one item on each line. Lines that begin with
- * {@code #} are comments.
+ * {@code #} are comments. The archive {@code released.zip} beside the lists has their copies from
+ * the latest release, so deleting a released line does not end its promise.
  *
  * @param mayAdd whether {@link #verify} adds new items to the file; it never removes one
  */
@@ -27,7 +30,21 @@ record SurfaceList(Path file, boolean mayAdd) {
   }
 
   SortedSet<String> items() throws IOException {
-    SortedSet<String> items = new TreeSet<>(Files.readAllLines(file));
+    SortedSet<String> items = read(file);
+    items.addAll(released());
+    return items;
+  }
+
+  /** Returns the items of the latest release; none if the list is newer than that. */
+  SortedSet<String> released() throws IOException {
+    try (FileSystem zip = FileSystems.newFileSystem(file.resolveSibling("released.zip"))) {
+      Path copy = zip.getPath(file.getFileName().toString());
+      return Files.exists(copy) ? read(copy) : new TreeSet<>();
+    }
+  }
+
+  private static SortedSet<String> read(Path list) throws IOException {
+    SortedSet<String> items = new TreeSet<>(Files.readAllLines(list));
     items.removeIf(line -> line.isBlank() || line.startsWith("#"));
     return items;
   }

@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,6 +23,17 @@ class SurfaceListTest {
   @BeforeEach
   void write(@TempDir Path folder) throws IOException {
     file = Files.writeString(folder.resolve("list.txt"), LISTED);
+    Path archive = folder.resolve("released.zip");
+    try (FileSystem zip = FileSystems.newFileSystem(archive, Map.of("create", "true"))) {
+      Files.writeString(zip.getPath("list.txt"), "b\n");
+    }
+  }
+
+  @Test
+  void onlyAnUnreleasedItemCanBeWithdrawn() throws IOException {
+    Files.writeString(file, "");
+    new SurfaceList(file, false).verify(Set.of("b"));
+    assertHas("if need be.\n  b", failure(false, Set.of()));
   }
 
   @Test

@@ -97,6 +97,18 @@ class SurfaceTest {
   }
 
   @Test
+  @Order(LAST)
+  void keepsTheJsonOfEachState() throws IOException {
+    SurfaceList.named("states").verify(new States(peer.node().url(), contract).visit());
+  }
+
+  @Test
+  void keepsTheNamesThatGeneratedClientsUse() throws IOException {
+    JsonNode document = peer.client(Credentials.NONE).get("/v1/openapi.json");
+    SurfaceList.named("openapi").verify(OpenApiNames.of(document));
+  }
+
+  @Test
   void theExamplesFitTheirSchemas() {
     assertEquals(List.of(), contract.faultsOfExamples());
   }

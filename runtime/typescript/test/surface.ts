@@ -1,0 +1,90 @@
+/**
+ * Prints all that a program can do with the built package, one line for each use. PackageApiIT keeps these lines.
+ *
+ * A change that breaks a program makes a line disappear. Other changes only add lines.
+ */
+
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import ts from "typescript";
+
+const ROOT = new URL("../../", import.meta.url);
+const { name: PACKAGE, exports: ENTRIES } = JSON.parse(readFileSync(new URL("package.json", ROOT), "utf8")) as {
+  name: string;
+  exports: Record<string, { types: string; default: string }>;
+};
+const pathOf = (file: string): string => fileURLToPath(new URL(file, ROOT));
+const files = Object.values(ENTRIES).map((it) => pathOf(it.types));
+const program = ts.createProgram(files, { strict: true, module: ts.ModuleKind.NodeNext, target: ts.ScriptTarget.ESNext, types: [] });
+const checker = program.getTypeChecker();
+const lines = new Set<string>();
+
+const isOurs = (it?: ts.Symbol): boolean => it?.declarations?.[0]?.getSourceFile().fileName.includes("/dist/src/") ?? false;
+const isOptional = (it: ts.Symbol): boolean => (it.flags & ts.SymbolFlags.Optional) !== 0;
+const isVisible = (it?: ts.Declaration): boolean => !it || !(ts.getCombinedModifierFlags(it) & ts.ModifierFlags.NonPublicAccessibilityModifier);
+const resolved = (it: ts.Symbol): ts.Symbol => (it.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(it) : it);
+
+function exportsOf(file: string): ts.Symbol[] {
+  return checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(pathOf(file))!)!);
+}
+
+const exported = new Set(Object.values(ENTRIES).flatMap((it) => exportsOf(it.types).map(resolved)));
+
+/** Describes each alternative of a type: by its name if a program knows that, or else by its members. */
+function describe(path: string, type: ts.Type, isGiven: boolean, outer: readonly ts.Type[]): void {
+  for (const it of type.isUnion() ? type.types : [type]) {
+    const named = [it.aliasSymbol, it.getSymbol()].find((symbol) => symbol && (exported.has(symbol) || !isOurs(symbol)));
+    if (it.flags & ts.TypeFlags.TypeParameter) lines.add(`${path} | generic`);
+    else if (it.flags & ts.TypeFlags.TemplateLiteral && outer.length > 0) lines.add(`${path} | Duration`);
+    else if (!named && it.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection) && !checker.isTupleType(it)) members(path, it, isGiven, outer);
+    else lines.add(`${path} | ${named?.name ?? checker.typeToString(it)}`);
+    if (named && isGiven) needs(path, it);
+    if (named && !isOurs(named) && it.flags & ts.TypeFlags.Object) {
+      const [content] = it.aliasTypeArguments ?? checker.getTypeArguments(it as ts.TypeReference);
+      if (content) describe(`${path}<>`, content, isGiven, outer);
+    }
+  }
+}
+
+/** Names all fields that a caller must give, because one more would break it. */
+function needs(path: string, type: ts.Type): void {
+  const fields = type.getProperties().filter(isOurs);
+  const needed = fields.filter((it) => !isOptional(it)).map((it) => it.name);
+  if (fields.length > 0 && !type.getSymbol()?.valueDeclaration) lines.add(`${path} | needs {${needed.sort().join(", ")}}`);
+}
+
+function members(path: string, type: ts.Type, isGiven: boolean, outer: readonly ts.Type[]): void {
+  if (outer.includes(type)) return;
+  const chain = [...outer, type];
+  if (isGiven) needs(path, type);
+  for (const it of type.getProperties().filter((member) => isOurs(member) && isVisible(member.valueDeclaration))) {
+    const name = it.name.replace(/^__@(\w+)@\d+$/, "[$1]");
+    if (!name.includes("#") && name !== "prototype") describe(`${path}.${name}`, checker.getTypeOfSymbol(it), isGiven, chain);
+  }
+  for (const it of type.getCallSignatures()) call(path, it, isGiven, chain);
+  for (const it of type.getConstructSignatures()) if (isVisible(it.declaration)) call(`${path}.new`, it, isGiven, chain);
+}
+
+function call(path: string, signature: ts.Signature, isGiven: boolean, outer: readonly ts.Type[]): void {
+  const parameters = signature.getParameters();
+  const needed = parameters.filter((it) => !checker.isOptionalParameter(it.valueDeclaration as ts.ParameterDeclaration)).length;
+  for (let count = needed; count <= parameters.length; count++) lines.add(`${path} | takes ${count}`);
+  parameters.forEach((it, at) => describe(`${path}(${at + 1})`, checker.getTypeOfSymbol(it), !isGiven, outer));
+  describe(`${path}()`, signature.getReturnType(), isGiven, outer);
+}
+
+for (const [entry, { types, default: code }] of Object.entries(ENTRIES)) {
+  const values = (await import(new URL(code, ROOT).href)) as object;
+  for (const it of exportsOf(types)) {
+    const symbol = resolved(it);
+    lines.add(`${it.name} | ${it.name in values ? "value" : "type"} of ${PACKAGE}${entry.slice(1)}`);
+    if (it.name in values) members(it.name, checker.getTypeOfSymbol(symbol), false, []);
+    if (symbol.flags & ts.SymbolFlags.Type) {
+      const type = checker.getDeclaredTypeOfSymbol(symbol);
+      for (const base of type.getBaseTypes() ?? []) if (base.getSymbol()?.name !== "__type") lines.add(`${it.name} | is a ${base.getSymbol()?.name}`);
+      if (type.isUnion()) describe(it.name, type, false, []);
+      else members(it.name, type, false, []);
+    }
+  }
+}
+console.log([...lines].sort().join("\n"));
