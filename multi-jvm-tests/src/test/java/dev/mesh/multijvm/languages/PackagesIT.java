@@ -36,7 +36,7 @@ class PackagesIT {
     assertTrue(Files.exists(built.resolve("mesh.py")), "the build has left no mesh.py in " + built);
     String tests =
         """
-        PYTHONPATH=$1 python3 -Bm unittest test_layout test_histories test_failures \
+        PYTHONPATH=$1 python3 -Bm unittest test_layout test_histories test_recordings test_failures \
         test_processes.Leases.test_a_lease_process_that_has_died_is_replaced
         """;
     assertHas("\nOK", shell(built, tests, Languages.PYTHON));

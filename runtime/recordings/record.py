@@ -1,0 +1,298 @@
+#!/usr/bin/env python3
+"""Records the histories that the Java, Python and TypeScript workers of a release write.
+
+    record.py FOLDER    uses a checkout of the release that is already built
+
+Each worker runs its language's recorded workflows at a real peer, through a proxy that takes notes.
+The result is the folder COMMIT beside this script; docs/histories.md describes its files. Needs git, a JDK and npm.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any, Callable, Iterator
+from urllib.parse import unquote
+
+Json = dict[str, Any]
+
+HERE = Path(__file__).resolve().parent
+RUNTIME = HERE.parent
+JAVA_SOURCE = RUNTIME.parent / "multi-jvm-tests/src/test/java/dev/mesh/recorded/RecordedWorkflows.java"
+PADDING = " " * 262_144
+PATIENCE_SECONDS = 120
+ENDS = ("result", "resultBase64", "error", "permanent", "wrongVersion", "waitFor", "continueAsNew")
+EFFECT = re.compile(r"reply:.*|note:key|note:chunk:\d+:.+")
+
+
+def wait_for(what: str, read: Callable[[], Any]) -> Any:
+    end = time.monotonic() + PATIENCE_SECONDS
+    while not (found := read()):
+        if time.monotonic() > end:
+            raise TimeoutError(f"{what} has not come within {PATIENCE_SECONDS} s")
+        time.sleep(0.05)
+    return found
+
+
+class Peer:
+    def __init__(self, port: int) -> None:
+        self.port = port
+
+    def send(self, method: str, path: str, body: bytes, headers: dict[str, str]) -> tuple[int, Any, bytes]:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
+            connection.request(method, path, body, headers)
+            answer = connection.getresponse()
+            return answer.status, answer.getheaders(), answer.read()
+
+    def read(self, method: str, path: str, body: Any = None) -> bytes:
+        data = b"" if body is None else json.dumps(body).encode()
+        headers = {"Content-Type": "application/json", "Mesh-Values": "references"}
+        status, _, answer = self.send(method, path, data, headers)
+        if status >= 300:
+            raise RuntimeError(f"{method} {path} is answered with {status}: {answer!r}")
+        return answer
+
+    def call(self, method: str, path: str, body: Any = None) -> Any:
+        return json.loads(self.read(method, path, body))
+
+    def is_ready(self) -> bool:
+        with contextlib.suppress(OSError, RuntimeError):
+            return bool(self.call("GET", "/v1/ready") and self.call("GET", "/v1/upgrade")["level"] >= 2)
+        return False
+
+
+class Notes:
+    """The runs so far. Each claim begins one, and so does each history at which a step began to work."""
+
+    def __init__(self, peer: Peer) -> None:
+        self.peer = peer
+        self.runs: list[Json] = []
+        self.values: dict[str, str] = {}
+
+    def open_runs(self, task_id: str) -> list[Json]:
+        return [it for it in self.runs if it["claim"]["id"] == task_id and "end" not in it]
+
+    def begin(self, claim: Json) -> None:
+        assert not claim.get("moreSteps"), f"the history of {claim['id']} has several pages; shorten it"
+        for name in re.findall(r"[0-9a-f]{64}-\d+", json.dumps(claim)):
+            value = self.peer.read("GET", f"/v1/tasks/{claim['id']}/values/{name}")
+            self.values[name] = value.decode().replace(PADDING, "*")
+        self.runs.append({"claim": claim, "works": [], "requests": []})
+
+    def report(self, task_id: str, report: Json) -> None:
+        for run in self.open_runs(task_id):
+            run["requests"] += [it for it in report.get("steps", [])
+                                if "task" in it or "timerMillis" in it or EFFECT.fullmatch(it["name"])]
+            if end := {name: report[name] for name in ENDS if report.get(name) not in (None, False)}:
+                run["end"] = end
+
+    def work(self, step: str) -> None:
+        """Notes the history that a crash would leave now. The step "slow" first lets "quick" end."""
+        claim = self.runs[-1]["claim"]
+
+        def history() -> list[Json]:
+            return list(self.peer.call("GET", f"/v1/tasks/{claim['id']}/steps?token={claim['token']}&from=0")["steps"])
+
+        if step == "slow":
+            wait_for("the step 'quick'", lambda: any(it["name"] == "quick" for it in history()))
+        if (steps := history()) != claim.get("steps", []):
+            self.begin({**claim, "steps": steps})
+        for run in self.open_runs(claim["id"]):
+            run["works"].append(step)
+
+    def text(self) -> str:
+        assert all("end" in it for it in self.runs), "a run has not ended; record again"
+        runs = ",\n".join("    " + json.dumps(it, ensure_ascii=False) for it in self.runs)
+        return f'{{\n  "values": {json.dumps(self.values)},\n  "runs": [\n{runs}\n  ]\n}}\n'
+
+
+class Proxy(BaseHTTPRequestHandler):
+    """Passes a worker's requests on. A step asks for /work/NAME when it begins."""
+
+    protocol_version = "HTTP/1.1"
+    notes: Notes
+
+    def handle(self) -> None:
+        with contextlib.suppress(ConnectionError):  # the worker and the peer are killed during a claim
+            super().handle()
+
+    def pass_on(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        path = self.path.partition("?")[0]
+        if path.startswith("/work/"):
+            self.notes.work(path.removeprefix("/work/"))
+            return self.answer(200, [], b"")
+        if path in ("/v1/work", "/v1/work/reports"):
+            reports = json.loads(body)
+            for it in reports.get("running", []) + reports.get("results", []):
+                self.notes.report(it["id"], it)
+        elif body and (route := re.fullmatch(r"/v1/tasks/(.+)/(steps|result)", unquote(path))):
+            self.notes.report(route[1], json.loads(body))
+        headers = {name: it for name, it in self.headers.items() if name.lower() != "host"}
+        status, answer_headers, answer = self.notes.peer.send(self.command, self.path, body, headers)
+        for claim in json.loads(answer) if path == "/v1/work" and status == 200 else ():
+            self.notes.begin(claim)
+        self.answer(status, answer_headers, answer)
+
+    do_GET = do_POST = do_PUT = do_DELETE = pass_on
+
+    def answer(self, status: int, headers: list[tuple[str, str]], body: bytes) -> None:
+        self.send_response_only(status)
+        for name, value in headers:
+            if name.lower() not in ("content-length", "transfer-encoding", "connection"):
+                self.send_header(name, value)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+class Caller:
+    """Leads one workflow after the other to its end. It acts only while the workflow waits."""
+
+    def __init__(self, notes: Notes) -> None:
+        self.notes = notes
+        self.call = notes.peer.call
+
+    def play(self) -> None:
+        self.run("order", {"customer": "Ada", "cents": 4200}, ("address", {"town": "Tromsø", "floor": 3}), "go")
+        self.run("failures", "", "go")
+        self.run("flaky", "", "go")
+        self.run("races", "", "fast", "go")
+        self.run("special", "", "go")
+        self.run("chat", "", ("ask", "one"), ("ask", "two"), "go")
+        self.run("counter", 0, ("add", 1), ("add", 2), ("add", 3), ("add", 4))
+        self.run("large", "payload" + PADDING, ("more", "signal" + PADDING), "go")
+        for number in (1, 2):
+            self.run("account", 100 * number, "go", id=f"ada~{number}", serialKey="ada")
+        self.run("plain", "", "go", "go", afterAny=["flaky", "failures:declined"])
+        self.vote()
+        for kind in ("booking", "plain"):
+            self.cancel(kind)
+
+    def submit(self, kind: str, payload: Any, **fields: Any) -> str:
+        task = {"id": kind, "kind": kind, "payload": json.dumps(payload), **fields}
+        return str(self.call("POST", "/v1/tasks", task)["id"])
+
+    def run(self, kind: str, payload: Any, *signals: str | tuple[str, Any], **fields: Any) -> None:
+        task_id = self.submit(kind, payload, **fields)
+        for it in signals:
+            self.signal(task_id, *(it if isinstance(it, tuple) else (it, "now")))
+        self.await_result(task_id)
+
+    def await_wait(self, task_id: str, entry: str) -> None:
+        def is_waiting() -> bool:
+            runs = [it for it in self.notes.runs if it["claim"]["id"] == task_id]
+            awaited = runs[-1].get("end", {}).get("waitFor", []) if runs else []
+            history = [it["name"] for it in self.call("GET", f"/v1/tasks/{task_id}/history")["entries"]]
+            return (any(it.startswith(entry) and it not in history for it in awaited)
+                    and self.call("GET", f"/v1/tasks/{task_id}")["status"] == "queued")
+
+        wait_for(f"the wait of '{task_id}' for '{entry}'", is_waiting)
+
+    def signal(self, task_id: str, name: str, value: Any) -> None:
+        self.await_wait(task_id, "signal:" + name)
+        self.call("POST", f"/v1/tasks/{task_id}/signals/{name}?id=s{len(self.notes.runs)}", value)
+
+    def await_result(self, task_id: str) -> None:
+        task = self.call("GET", f"/v1/tasks/{task_id}?wait=60s")
+        assert task["status"] == "completed", task
+
+    def vote(self) -> None:
+        self.submit("refund", "")
+        for name, approves in (("approved", True), ("rejected", False)):
+            self.await_wait("refund", "child:" + name)
+            decision = wait_for("a decision", lambda: self.call("GET", "/v1/decisions?voter=ada"))[0]["id"]
+            for voter in ("ada", "bob"):
+                self.call("POST", f"/v1/decisions/{decision}/votes", {"voter": voter, "approve": approves})
+        self.signal("refund", "go", "now")
+        self.await_result("refund")
+
+    def cancel(self, kind: str) -> None:
+        task_id = self.submit(kind, "", id=kind + "-cancelled", afterAny=["flaky", "failures:declined"])
+        self.await_wait(task_id, "signal:go")
+        self.call("DELETE", f"/v1/tasks/{task_id}")
+        self.signal(task_id + ":cleanup", "undo", "now")
+        self.await_result(task_id + ":cleanup")
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as it:
+        return int(it.getsockname()[1])
+
+
+@contextlib.contextmanager
+def running(command: list[Any], folder: Path, log: Path) -> Iterator[None]:
+    with log.open("w") as out, subprocess.Popen(command, cwd=folder, stdout=out, stderr=out,
+                                                env={**os.environ, "MESH_SKIP_BUILD": "1"}) as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
+def prepare(checkout: Path, work: Path) -> dict[str, list[Any]]:
+    """Joins today's workflows with the release's libraries, and returns the workers' commands."""
+    jars = checkout / "runtime/cli/target/lib/*"
+    subprocess.run(["javac", "-encoding", "UTF-8", "-proc:none", "-cp", jars, "-d", work, JAVA_SOURCE], check=True)
+    shutil.copytree(checkout / "runtime/python/mesh", work / "mesh")
+    shutil.copy(RUNTIME / "python/recorded_workflows.py", work)
+    package = work / "typescript"
+    shutil.copytree(checkout / "runtime/typescript", package, ignore=shutil.ignore_patterns("test", "dist", "node_*"))
+    (package / "test").mkdir()
+    shutil.copy(RUNTIME / "typescript/test/recorded-workflows.ts", package / "test")
+    subprocess.run(["npm", "install", "--silent", "--prefer-offline", "--no-audit"], cwd=package, check=True)
+    script = "import('./typescript/dist/test/recorded-workflows.js').then((it) => it.workAt(process.argv[1]))"
+    return {
+        "java": ["java", "-cp", f"{jars}{os.pathsep}.", "dev.mesh.recorded.RecordedWorkflows"],
+        "python": [sys.executable, "-Bc", "import sys, recorded_workflows as it; it.work_at(sys.argv[1])"],
+        "typescript": ["node", "-e", script],
+    }
+
+
+def record(checkout: Path, work: Path, language: str, worker: list[Any]) -> str:
+    notes = Notes(Peer(free_port()))
+    peer = [checkout / "runtime/bin/mesh", "up", "--name=peer", f"--data={work / language}-data",
+            f"--port={free_port()}", f"--http={notes.peer.port}"]
+    with ThreadingHTTPServer(("127.0.0.1", 0), type("NotingProxy", (Proxy,), {"notes": notes})) as proxy, \
+            running(peer, work, work / f"{language}-peer.log"):
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        wait_for("the start of the peer", notes.peer.is_ready)
+        with running([*worker, f"http://127.0.0.1:{proxy.server_port}"], work, work / f"{language}.log"):
+            Caller(notes).play()
+        proxy.shutdown()
+    return notes.text().replace(str(work), "/worker")  # stored failures have stack traces
+
+
+def main(arguments: list[str]) -> None:
+    if len(arguments) != 1 or not list(Path(arguments[0]).glob("runtime/cli/target/lib/mesh-client-*.jar")):
+        sys.exit("usage: record.py FOLDER, with a checkout in which 'mvn -DskipTests package' has run")
+    checkout = Path(arguments[0]).resolve()
+    if subprocess.run(["git", "-C", checkout, "diff", "--quiet", "HEAD"]).returncode:
+        sys.exit(f"'{checkout}' differs from its commit; commit the changes, or undo them")
+    target = HERE / subprocess.check_output(["git", "-C", checkout, "rev-parse", "HEAD"], text=True)[:8]
+    if target.exists():
+        sys.exit(f"{target} exists; delete it if you mean to replace it")
+    work = Path(tempfile.mkdtemp()).resolve()
+    print(f"the logs are in {work}", file=sys.stderr)
+    texts = {language: record(checkout, work, language, it) for language, it in prepare(checkout, work).items()}
+    target.mkdir()
+    for language, text in texts.items():
+        (target / f"{language}.json").write_text(text, encoding="utf-8")
+    shutil.rmtree(work)
+    print(f"wrote {target}; run the tests of all three languages, and commit it")
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
