@@ -30,10 +30,15 @@ function exportsOf(file: string): ts.Symbol[] {
 
 const exported = new Set(Object.values(ENTRIES).flatMap((it) => exportsOf(it.types).map(resolved)));
 
+const isKnown = (it?: ts.Symbol): boolean => it !== undefined && (exported.has(it) || !isOurs(it));
+
+/** Options are known by their fields, because a call may change to a type with more of them. */
+const isOptions = (it: ts.Type): boolean => it.getProperties().length > 0 && it.getProperties().every((field) => isOurs(field) && isOptional(field));
+
 /** Describes each alternative of a type: by its name if a program knows that, or else by its members. */
 function describe(path: string, type: ts.Type, isGiven: boolean, outer: readonly ts.Type[]): void {
   for (const it of type.isUnion() ? type.types : [type]) {
-    const named = [it.aliasSymbol, it.getSymbol()].find((symbol) => symbol && (exported.has(symbol) || !isOurs(symbol)));
+    const named = isGiven && isOptions(it) ? undefined : [it.aliasSymbol, it.getSymbol()].find(isKnown);
     if (it.flags & ts.TypeFlags.TypeParameter) lines.add(`${path} | generic`);
     else if (it.flags & ts.TypeFlags.TemplateLiteral && outer.length > 0) lines.add(`${path} | Duration`);
     else if (!named && it.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection) && !checker.isTupleType(it)) members(path, it, isGiven, outer);
