@@ -152,8 +152,9 @@ class ReleaseUpgradeIT {
         mesh.until(
             get("/v1/upgrade"),
             it ->
-                it.findValues("maxLevel").stream()
-                    .allMatch(max -> max.asInt() >= FeatureGate.THIS_BUILD.maxLevel()));
+                it.findValue("maxLevel") != null
+                    && it.findValues("maxLevel").stream()
+                        .allMatch(max -> max.asInt() >= FeatureGate.THIS_BUILD.maxLevel()));
     assertEquals(level, upgrade.path("level").asInt(), upgrade::toString);
   }
 
@@ -164,7 +165,9 @@ class ReleaseUpgradeIT {
     mesh.until(get("/v1/tasks?status=running"), JsonNode::isEmpty);
     mesh.until(
         get("/v1/consensus"),
-        it -> it.findValues("lag").stream().allMatch(lag -> lag.asInt() == 0));
+        it ->
+            it.findValue("lag") != null
+                && it.findValues("lag").stream().allMatch(lag -> lag.asInt() == 0));
     mesh.killAll();
     List<Path> copies = new ArrayList<>();
     for (Path data : mesh.dataFolders()) {

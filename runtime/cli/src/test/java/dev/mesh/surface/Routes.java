@@ -219,6 +219,7 @@ final class Routes {
       each.call("POST /v1/tasks/{id=w2}/signals/{name=go}").body("text/plain", "a").expect(200);
     }
     both("DELETE /v1/tasks/{id=w2}");
+    peer.ok("DELETE /v1/tasks/{id=w2}?ifOpen=true");
     both("POST /v1/kinds/{kind=other}/pause");
     both("GET /v1/kinds");
     both("POST /v1/kinds/{kind=other}/resume");
