@@ -92,9 +92,21 @@ public sealed interface Call {
 
   /**
    * Submits a task with a key, unless it has overtaken the caller's previous task for that key.
-   * This and the next three calls need level 2.
+   * This call, {@link GetKey}, {@link Skip} and {@link GetBacklogs} need level 2.
    */
   record SubmitAfter(Submit submit, String previous) implements Change {
+    @Override
+    public long number() {
+      return submit.number();
+    }
+  }
+
+  /**
+   * Works like {@link SubmitAfter}, but names the caller's previous call for the key. That call may
+   * repeat a task that the ledger has, so the id does not show that earlier calls have arrived. It
+   * needs level 3.
+   */
+  record SubmitAfterCall(SubmitAfter submit, long previousCall) implements Change {
     @Override
     public long number() {
       return submit.number();

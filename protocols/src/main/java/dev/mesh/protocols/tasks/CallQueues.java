@@ -58,6 +58,11 @@ public final class CallQueues {
     return Optional.empty();
   }
 
+  /** Sets the feature level of the mesh, which decides the form of some calls. */
+  public void updateLevel(int level) {
+    ledgers.forEach(calls -> calls.updateLevel(level));
+  }
+
   /** Returns the calls to send to the leader of a ledger now. */
   public List<Call> take(int ledger, long now) {
     return ledgers.get(ledger).take(now);

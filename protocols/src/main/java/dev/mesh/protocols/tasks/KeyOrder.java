@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks;
 
+import dev.mesh.protocols.directory.Build;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -54,11 +55,16 @@ final class KeyOrder {
   }
 
   /** Returns a call in the form in which it is sent. */
-  Call forLedger(Call call) {
+  Call forLedger(Call call, int level) {
     Link link = links.isEmpty() || !(call instanceof Call.Submit) ? null : links.get(call.number());
-    return link == null || link.previousId == null
-        ? call
-        : new Call.SubmitAfter(link.call, link.previousId);
+    if (link == null || link.previousId == null) {
+      return call;
+    }
+    Call.SubmitAfter afterTask = new Call.SubmitAfter(link.call, link.previousId);
+    // A call that was given up is not repeated to the next leader, which knows only its task.
+    return level >= Build.LEVEL_3 && link.previous != null
+        ? new Call.SubmitAfterCall(afterTask, link.previous.call.number())
+        : afterTask;
   }
 
   /** What becomes of a call that has overtaken the previous one. */

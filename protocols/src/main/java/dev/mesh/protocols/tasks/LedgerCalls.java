@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks;
 
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ledger.Letter;
@@ -94,6 +95,12 @@ public final class LedgerCalls {
   private int underWay; // the number of calls in flight
   private long bytesUnderWay;
   private long queuedBytes;
+  private int level = Build.BASE_LEVEL;
+
+  /** Sets the feature level of the mesh, which decides the form of some calls. */
+  void updateLevel(int committed) {
+    level = committed;
+  }
 
   /** Queues a call. */
   public void add(Call call) {
@@ -123,6 +130,8 @@ public final class LedgerCalls {
     if (call instanceof Call.Submit submit) {
       return submit.content().length();
     } else if (call instanceof Call.SubmitAfter it) {
+      return bytesOf(it.submit());
+    } else if (call instanceof Call.SubmitAfterCall it) {
       return bytesOf(it.submit());
     } else if (call instanceof Call.Signal signal) {
       return signal.value().length();
@@ -154,7 +163,7 @@ public final class LedgerCalls {
     while (underWay < MAX_UNDER_WAY && bytesUnderWay < MAX_BYTES_UNDER_WAY && !queued.isEmpty()) {
       next.add(send(queued.pollFirstEntry().getValue(), now));
     }
-    next.replaceAll(keys::forLedger);
+    next.replaceAll(call -> keys.forLedger(call, level));
     return next;
   }
 

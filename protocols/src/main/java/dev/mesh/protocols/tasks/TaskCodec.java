@@ -61,14 +61,15 @@ public final class TaskCodec {
   private static Forms<Call> calls() {
     Forms<Call> forms = new Forms<>("call", Call::number);
     forms.add(1, Call.Submit.class, TaskCodec::writeSubmit, TaskCodec::readSubmit);
+    forms.add(33, Call.SubmitAfter.class, TaskCodec::writeSubmitAfter, TaskCodec::readSubmitAfter);
     forms.add(
-        33,
-        Call.SubmitAfter.class,
-        (it, out) -> {
-          writeSubmit(it.submit(), out);
-          out.text(it.previous());
-        },
-        (n, in) -> new Call.SubmitAfter(readSubmit(n, in), in.text()));
+        49,
+        Call.SubmitAfterCall.class,
+        (it, out) -> writeSubmitAfter(it.submit(), out.i64(it.previousCall())),
+        (n, in) -> {
+          long previousCall = in.i64();
+          return new Call.SubmitAfterCall(readSubmitAfter(n, in), previousCall);
+        });
     QueryCodec.addKeyCalls(forms);
     forms.add(
         2,
@@ -174,6 +175,15 @@ public final class TaskCodec {
         (it, out) -> out.texts(it.kinds()),
         (n, in) -> new Call.GetActivity(n, in.texts()));
     return forms;
+  }
+
+  private static void writeSubmitAfter(Call.SubmitAfter call, BinaryWriter out) {
+    writeSubmit(call.submit(), out);
+    out.text(call.previous());
+  }
+
+  private static Call.SubmitAfter readSubmitAfter(long number, BinaryReader in) {
+    return new Call.SubmitAfter(readSubmit(number, in), in.text());
   }
 
   private static void writeSubmit(Call.Submit it, BinaryWriter out) {

@@ -142,6 +142,8 @@ final class CallHandler {
       submissions.submit(caller, it);
     } else if (call instanceof Call.SubmitAfter it) {
       submissions.submit(caller, it);
+    } else if (call instanceof Call.SubmitAfterCall it) {
+      submissions.submit(caller, it);
     } else if (call instanceof Call.GetKey it) {
       keys.get(caller, it);
     } else if (call instanceof Call.GetBacklogs it) {

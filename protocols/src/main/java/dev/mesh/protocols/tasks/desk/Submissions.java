@@ -22,11 +22,20 @@ import dev.mesh.protocols.tasks.state.TaskRow;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Accepts new tasks into the ledger, or refuses them. */
 final class Submissions {
+  /**
+   * If the previous call of a task is forgotten, its caller sends the task again a moment later.
+   */
+  private static final int MAX_IN_ORDER = 10_000;
+
+  private record Sender(PeerId caller, long call) {}
+
   private final Desk desk;
   private final LedgerState state;
   private final Desk.Parts parts;
@@ -43,6 +52,9 @@ final class Submissions {
   /** How many uncommitted tasks each key has. */
   private final Map<String, Integer> joining = new HashMap<>();
 
+  /** The latest calls for tasks with keys that have overtaken no earlier call, oldest first. */
+  private final Set<Sender> inOrder = new LinkedHashSet<>();
+
   Submissions(Desk desk, LedgerState state, Desk.Parts parts, Waiters waiters, Claims claims) {
     this.claims = claims;
     this.desk = desk;
@@ -53,12 +65,22 @@ final class Submissions {
   }
 
   void submit(PeerId caller, Call.SubmitAfter call) {
+    submitBehind(caller, call, isSubmitted(call.previous()));
+  }
+
+  void submit(PeerId caller, Call.SubmitAfterCall call) {
+    submitBehind(caller, call.submit(), inOrder.contains(new Sender(caller, call.previousCall())));
+  }
+
+  private boolean isSubmitted(String id) {
+    return uncommitted.containsKey(id) || state.isKnown(id);
+  }
+
+  /** Only a repeated task may overtake the caller's previous one, because it changes nothing. */
+  private void submitBehind(PeerId caller, Call.SubmitAfter call, boolean isInOrder) {
     String id = call.submit().id();
-    if (uncommitted.containsKey(call.previous())
-        || state.isKnown(call.previous())
-        || uncommitted.containsKey(id)
-        || state.isKnown(id)) {
-      submit(caller, call.submit());
+    if (isInOrder || isSubmitted(id)) {
+      submit(caller, call.submit(), isInOrder);
     } else {
       String message =
           "task '%s' was not accepted, because task '%s' of the same key was not; submit both again, in their order"
@@ -68,6 +90,10 @@ final class Submissions {
   }
 
   void submit(PeerId caller, Call.Submit call) {
+    submit(caller, call, true);
+  }
+
+  private void submit(PeerId caller, Call.Submit call, boolean isInOrder) {
     try {
       // In the log, an unreadable task would stop the replicas.
       TaskSpec.checkReadable(call.content().spec());
@@ -91,6 +117,16 @@ final class Submissions {
       replies.answer(caller, refusal.get());
     } else {
       submit(caller, call, spec, kind, isKnown);
+      if (isInOrder && spec.serial().isPresent()) {
+        rememberInOrder(new Sender(caller, call.number()));
+      }
+    }
+  }
+
+  private void rememberInOrder(Sender call) {
+    inOrder.add(call);
+    if (inOrder.size() > MAX_IN_ORDER) {
+      inOrder.remove(inOrder.iterator().next());
     }
   }
 

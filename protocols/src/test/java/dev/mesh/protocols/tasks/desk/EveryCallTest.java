@@ -10,7 +10,9 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.Orders;
 import dev.mesh.protocols.tasks.TaskCodec;
+import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -25,9 +27,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.Properties;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +40,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Walks all permitted subclasses of calls and answers, with a different value in each field. */
 class EveryCallTest {
+  /**
+   * The releases, by their feature levels from 1. A form that a release lacks is the one before.
+   */
+  private static final List<String> RELEASES = List.of("0.3", "0.4", "0.5");
+
   private final DeskFixture desk = new DeskFixture();
   private final TaskRecord task = submitted();
   private int next;
@@ -60,7 +70,7 @@ class EveryCallTest {
     assertEquals(
         call,
         BinaryReader.readWhole(bytes(out -> TaskCodec.write(call, out)), TaskCodec::readCall));
-    assertReleasedForm(type, bytes(out -> TaskCodec.write(call, out)));
+    assertReleasedForms(type, level -> bytes(out -> TaskCodec.write(call, out)));
   }
 
   @ParameterizedTest
@@ -68,7 +78,28 @@ class EveryCallTest {
   void anAnswerKeepsEveryField(Class<?> type) throws IOException {
     Answer answer = (Answer) filled(type);
     assertEquals(answer, received(answer, 2));
-    assertReleasedForm(type, bytes(out -> TaskCodec.write(answer, 1, out)));
+    assertReleasedForms(type, level -> bytes(out -> TaskCodec.write(answer, level, out)));
+  }
+
+  @Test
+  void aReportAndItsOrdersKeepTheirForms() throws IOException {
+    WorkerReport report = (WorkerReport) filled(WorkerReport.class);
+    Orders orders = (Orders) filled(Orders.class);
+    assertReleasedForms(WorkerReport.class, level -> bytes(out -> TaskCodec.write(report, out)));
+    assertReleasedForms(Orders.class, level -> bytes(out -> TaskCodec.write(orders, out)));
+  }
+
+  @Test
+  void noRecordedMessageIsGone() throws IOException {
+    List<String> names =
+        Stream.of(calls(), answers(), Stream.of(WorkerReport.class, Orders.class))
+            .flatMap(types -> types.map(Class::getSimpleName))
+            .toList();
+    for (String release : RELEASES) {
+      Set<String> gone = new TreeSet<>(formsOf(release).stringPropertyNames());
+      names.forEach(gone::remove);
+      assertEquals(Set.of(), gone, release);
+    }
   }
 
   @ParameterizedTest
@@ -97,13 +128,29 @@ class EveryCallTest {
     assertEquals(WaitCode.NO_SLOTS, ((Answer.Found) received(found, 1)).task().waitCode());
   }
 
-  private static void assertReleasedForm(Class<?> type, Bytes form) throws IOException {
-    String hex = HexFormat.of().formatHex(form.toArray());
-    Properties released = new Properties();
-    try (InputStream in = EveryCallTest.class.getResourceAsStream("forms-0.3.properties")) {
-      released.load(in);
+  /** Compares the form at each level with the release of that level. One of them must have it. */
+  private static void assertReleasedForms(Class<?> type, IntFunction<Bytes> formAtLevel)
+      throws IOException {
+    String name = type.getSimpleName();
+    String released = null;
+    for (int level = 1; level <= RELEASES.size(); level++) {
+      String release = RELEASES.get(level - 1);
+      String hex = HexFormat.of().formatHex(formAtLevel.apply(level).toArray());
+      released = formsOf(release).getProperty(name, released);
+      if (released != null || level == RELEASES.size()) {
+        assertEquals(
+            released, hex, "the form of %s in forms-%s.properties".formatted(name, release));
+      }
     }
-    assertEquals(released.getProperty(type.getSimpleName(), hex), hex);
+  }
+
+  private static Properties formsOf(String release) throws IOException {
+    Properties forms = new Properties();
+    try (InputStream in =
+        EveryCallTest.class.getResourceAsStream("forms-" + release + ".properties")) {
+      forms.load(in);
+    }
+    return forms;
   }
 
   private static Answer received(Answer answer, int level) {
@@ -162,7 +209,11 @@ class EveryCallTest {
     } else if (plain.isEnum()) {
       return plain.getEnumConstants()[1];
     }
-    if (plain == Letter.class) {
+    if (plain == OptionalDouble.class) {
+      return OptionalDouble.of(number);
+    } else if (plain == Integer.class) {
+      return number;
+    } else if (plain == Letter.class) {
       return filled(Letter.Watch.class);
     }
     return plain.isRecord() ? filledRecord(plain) : filled(plain.getPermittedSubclasses()[0]);

@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.CallQueues;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -54,6 +57,25 @@ class LateCopiesTest {
     desk.restart();
     desk.call(copy);
     assertEquals(List.of(), desk.state.paused());
+  }
+
+  @Test
+  void aRepeatedTaskLetsNoLaterTaskOfItsKeyOvertakeAnEarlierOne() {
+    TaskContent content = TaskContent.of(DeskFixture.spec().key("k").build(), Bytes.EMPTY);
+    desk.call(new Call.Submit(desk.nextCall(), "k~old", content, false));
+    caller.updateLevel(Build.LEVEL_3);
+    for (String id : List.of("k~first", "k~old", "k~last")) {
+      caller.add(0, new Call.Submit(desk.nextCall(), id, content, false));
+    }
+    List<Call> calls = caller.take(0, 0);
+    deliver(calls.subList(2, 3));
+    deliver(calls.subList(1, 2));
+    deliver(caller.take(0, 0));
+    deliver(calls.subList(0, 1));
+    deliver(caller.take(0, 0));
+    assertEquals(
+        List.of("k~first", "k~last"), desk.state.keys().view("k", desk.state.stamp()).next());
+    assertTrue(caller.isIdle());
   }
 
   @Test

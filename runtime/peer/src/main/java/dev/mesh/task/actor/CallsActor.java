@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.CallQueues;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
@@ -30,6 +31,7 @@ final class CallsActor extends BatchingActor {
   private final PendingCalls callers;
   private final CallQueues calls;
   private final Leaders leaders;
+  private final IntSupplier level;
 
   /**
    * @param numbers returns unused call numbers
@@ -42,6 +44,7 @@ final class CallsActor extends BatchingActor {
     super(context);
     long maxBytes = Runtime.getRuntime().maxMemory() / HEAP_PARTS;
     this.router = router;
+    this.level = () -> peer.directory().get().levels().current();
     this.callers =
         new PendingCalls(Callbacks.SHARED.forAnswers(context.getSystem().executionContext()));
     this.calls = new CallQueues(peer.ledgers(), maxBytes, numbers, callers::answer);
@@ -90,6 +93,7 @@ final class CallsActor extends BatchingActor {
   @Override
   protected void flush() {
     long now = MeshClock.monotonicMillis();
+    calls.updateLevel(level.getAsInt());
     for (int ledger = 0; ledger < leaders.count(); ledger++) {
       Optional<PeerId> leader = leaders.of(ledger);
       if (leader.isPresent()) {
