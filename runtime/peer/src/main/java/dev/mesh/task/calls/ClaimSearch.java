@@ -5,6 +5,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.actor.LedgerClient;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
@@ -52,9 +54,33 @@ final class ClaimSearch {
   CompletionStage<List<AwardedTask>> run() {
     if (ledgers.count() == 1 || claim.task().isPresent()) {
       Sent only = send(claim.task().map(ledgers::ledgerOf).orElse(0), claim.max(), claim.maxWait());
-      return only.answer().thenApply(answer -> only.tasks());
+      return only.answer()
+          .thenApply(
+              answer -> {
+                if (only.tasks().isEmpty() && ledgers.count() > 1) {
+                  ledgers.find(claim.task().orElseThrow()).thenAccept(this::announce);
+                }
+                return only.tasks();
+              });
     }
     return tryFrom(ThreadLocalRandom.current().nextInt(ledgers.count()), ledgers.count());
+  }
+
+  /**
+   * Tells all ledgers that a worker wants a task with several limits. A ledger grants the first
+   * permits only to tasks that have a worker, and a claim by id reaches only one ledger.
+   */
+  private void announce(Answer.TaskView task) {
+    TaskContent content = task.record().content();
+    if (task.record().isOpen() && !content.readQueueing().firstLimits().isEmpty()) {
+      Call.Wanted watch =
+          new Call.Wanted(Set.of(content.readKind()), Set.of(), Optional.empty(), 0);
+      ledgers.callAll(number -> new Call.Claim(number, workerOf(number), watch, 0, false, false));
+    }
+  }
+
+  private WorkerId workerOf(long call) {
+    return new WorkerId(new PeerId(claim.worker()), call, Optional.of(session));
   }
 
   private CompletionStage<List<AwardedTask>> tryFrom(int ledger, int untried) {
@@ -90,7 +116,7 @@ final class ClaimSearch {
   private synchronized Sent send(int ledger, int max, Duration wait) {
     Call.Wanted wanted = new Call.Wanted(claim.kinds(), claim.capabilities(), claim.task(), max);
     long number = ledgers.nextNumber();
-    WorkerId worker = new WorkerId(new PeerId(claim.worker()), number, Optional.of(session));
+    WorkerId worker = workerOf(number);
     Duration limited = abandoned ? Duration.ZERO : wait;
     Call call =
         new Call.Claim(

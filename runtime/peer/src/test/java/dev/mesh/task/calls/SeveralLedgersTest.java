@@ -41,6 +41,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -195,6 +196,27 @@ class SeveralLedgersTest extends WorkflowCases {
       assertEquals(List.of(), await(there.claims().claim(claim("late", 5, Duration.ofMillis(20)))));
       await(here.enqueue(Task.of("late").id(id)));
       assertEquals(List.of(id), await(waiting).stream().map(Claimed::id).toList());
+    }
+  }
+
+  @Test
+  void aClaimByIdGetsATaskWhoseLimitsOtherLedgersCount() throws Exception {
+    // The kinds differ, so that no claim makes up for another. One ledger counts the first limit.
+    for (String id : ids("named", LEDGERS)) {
+      await(
+          here.enqueue(
+              Task.of(id).id(id).limits(Task.Limit.of("narrow", 10), Task.Limit.of("wide", 20))));
+      Claim byId =
+          new Claim(
+              "agent",
+              Set.of(),
+              Set.of(),
+              Optional.of(id),
+              1,
+              Duration.ZERO,
+              PATIENCE,
+              Optional.empty());
+      Awaitility.await().atMost(PATIENCE).until(() -> !await(there.claims().claim(byId)).isEmpty());
     }
   }
 
