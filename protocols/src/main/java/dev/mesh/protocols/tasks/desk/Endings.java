@@ -55,7 +55,10 @@ final class Endings {
   /** Ends a task that may get entries in its history at the same time. */
   void end(TaskRow row, long token, End end, boolean hasNewSteps, AfterCommit then) {
     TaskRecord task = row.record();
-    boolean hasSteps = hasNewSteps || row.unreadBytes() > 0 || !task.steps().finished().isEmpty();
+    // A report of the run may be committed before a cancel, a deadline or a time-out.
+    boolean mayReport = end.status() != Status.COMPLETED && task.award().isPresent();
+    boolean hasSteps =
+        hasNewSteps || mayReport || row.unreadBytes() > 0 || !task.steps().finished().isEmpty();
     long copied =
         end.status() == Status.FAILED || end.status() == Status.COMPLETED
             ? task.steps().sharedBytes()

@@ -302,6 +302,13 @@ public final class EndedTasks {
     }
   }
 
+  /** Lets the retention of the current page run from now on, if the page is still empty. */
+  public void beginPage(long now) {
+    if (current.isEmpty()) {
+      current.freeId(IdHash.of(""), now); // no task has this id
+    }
+  }
+
   /** Returns whether the current page has a task that has ended before {@code time}. */
   public boolean currentBeganBefore(long time) {
     return !current.isEmpty() && current.firstEnd() < time;

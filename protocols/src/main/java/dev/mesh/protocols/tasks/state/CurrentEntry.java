@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
@@ -32,6 +33,11 @@ final class CurrentEntry {
   /** Returns whether the rules of {@link LedgerBounds#LOTS_LEVEL} apply. */
   boolean worksInLots() {
     return isStamped && level >= LedgerBounds.LOTS_LEVEL;
+  }
+
+  /** Returns whether the rules of release 0.5 apply. */
+  boolean isAtLevel3() {
+    return isStamped && level >= Build.LEVEL_3;
   }
 
   void beginLot(long bytes) {

@@ -59,7 +59,8 @@ public final class KeptTasks {
         && (!isOnPage
             || shown.largeBytes() > 0
             || belongings.hasAny(task)
-            || Previews.wouldLose(task.record(), state.bounds))) {
+            || Previews.wouldLose(task.record(), state.bounds)
+            || losesStepsToCleanup(shown))) {
       TaskRecord whole = shown.withData(task.record().content().payload(), historyOf(task, shown));
       add(new Archive.Entry(whole, now, state.ended.number(), isOnPage, whole.bytes()));
     }
@@ -68,6 +69,13 @@ public final class KeptTasks {
     } else {
       state.ended.addArchived(shown, now);
     }
+  }
+
+  /** The entry that names a clean-up takes its share of the previews, too. */
+  private boolean losesStepsToCleanup(TaskRecord shown) {
+    return state.entry.isAtLevel3()
+        && shown.steps().has(StepNames.CLEANUP)
+        && !Previews.areWhole(shown.steps(), state.bounds);
   }
 
   /**

@@ -159,6 +159,7 @@ final class LedgerRules implements Changes {
       return Verdict.TOO_MANY;
     }
     TaskRow next = entry.isStamped ? state.workflows.woken(task) : task;
+    next = entry.isAtLevel3() ? next.pastStartTime(entry.stamp) : next;
     state.replace(task, awarded(isInTurn ? next : next.with(next.seat().inRound(0)), winner));
     if (winner.isOutside()) {
       started(id, state.token, entry.wall()); // a claimed task starts at once
@@ -406,7 +407,7 @@ final class LedgerRules implements Changes {
         state.ended.pageOf(id) != EndedTasks.UNKNOWN && !state.ended.hasCompleted(id);
     Optional<TaskRow> source =
         failed.or(() -> record.filter(any -> mayHaveFailed).map(it -> TaskRow.of(it, 0)));
-    if (source.isEmpty() || source.get().hasPassed()) {
+    if (source.isEmpty() || source.get().hasPassed() || isDiscarded(source.get())) {
       return Verdict.STALE;
     }
     TaskRecord again = record.orElse(source.get().record()).reopened(state.order++, entry.wall());
@@ -426,6 +427,11 @@ final class LedgerRules implements Changes {
     state.countOpened(task);
     state.workflows.reopened(task);
     return Verdict.DONE;
+  }
+
+  /** The leader refuses the retry of such a task, but a retry may be in the log at a discard. */
+  private boolean isDiscarded(TaskRow task) {
+    return entry.isAtLevel3() && task.record().content().isPayloadUnknown();
   }
 
   @Override

@@ -57,6 +57,9 @@ public final class Redistribution {
     sources.forEach(it -> state.children.copy(it.children, target::storeIfDue));
     sources.forEach(it -> state.holds.copy(it.holds, it.stamp().offset(), target::storeIfDue));
     sources.forEach(this::copyGroups);
+    if (!state.groups("", "", 1).isEmpty()) {
+      state.ended.beginPage(state.entry.steady()); // the counts of groups go with that page
+    }
     target.store();
   }
 
@@ -156,6 +159,7 @@ public final class Redistribution {
       source.groups.forEach(
           (name, old) -> {
             count(name, group -> group.plusEndedOf(old));
+
             target.storeIfDue();
           });
     }

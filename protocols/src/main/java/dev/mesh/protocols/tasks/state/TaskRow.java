@@ -186,6 +186,28 @@ public record TaskRow(
         record, spec, kind, since, page, waits, ties, permit, seat, now, unreadBytes);
   }
 
+  /**
+   * Returns a task whose start time, once it has come, hides no later wait in {@link #ownTurn}. The
+   * wall clock may have jumped forward since the submission. The task keeps its rank.
+   */
+  TaskRow pastStartTime(Stamp now) {
+    long skipped = spec.notBefore() - record.submittedAt() - (now.steady() - since);
+    return spec.notBefore() <= record.submittedAt() || spec.notBefore() > now.wall() || skipped <= 0
+        ? this
+        : new TaskRow(
+            record,
+            spec,
+            kind,
+            since - skipped,
+            page,
+            waits,
+            ties,
+            permit,
+            seat,
+            Math.max(since, requeuedAt),
+            unreadBytes);
+  }
+
   TaskRow without(int bytes) {
     return new TaskRow(
         record, spec, kind, since, page, waits, ties, permit, seat, requeuedAt, bytes);

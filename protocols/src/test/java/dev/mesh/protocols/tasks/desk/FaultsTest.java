@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
@@ -73,6 +74,21 @@ class FaultsTest {
     desk.submit("bad");
 
     assertEquals(Reason.CONFLICT, ((Answer.Refused) desk.answers.get(0)).reason());
+    assertTrue(errorOf("bad").startsWith("an operator has discarded"));
+  }
+
+  @Test
+  void aRetryBehindADiscardDoesNotRunTheTaskWithoutItsPayload() {
+    desk.submit("bad");
+    LedgerEntry retry = new LedgerEntry(64);
+    retry.reopen("bad");
+
+    desk.state.apply(
+        new LedgerEntry(0).toBytes(desk.state.stamp(), LedgerId.ONLY),
+        Build.LEVEL_3,
+        List.of("bad"));
+    desk.state.apply(retry.toBytes(desk.state.stamp(), LedgerId.ONLY));
+
     assertTrue(errorOf("bad").startsWith("an operator has discarded"));
   }
 

@@ -4,7 +4,9 @@ import static dev.mesh.protocols.tasks.desk.DeskFixture.A;
 import static dev.mesh.protocols.tasks.desk.DeskFixture.B;
 import static dev.mesh.protocols.tasks.desk.DeskFixture.spec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
@@ -104,5 +106,21 @@ class LedgerClockTest {
     List.of(1_000, 2_000, 100).forEach(desk::pass);
 
     assertEquals(B, desk.view("t").record().award().orElseThrow().worker());
+  }
+
+  @Test
+  void aStartTimeThatAJumpHasPassedHidesNoBackoff() {
+    DeskFixture jumping = new DeskFixture();
+    jumping.level = Build.LEVEL_3;
+    jumping.offer(DeskFixture.A, 1);
+    jumping.submit(
+        "t", DeskFixture.spec().retries(1).notBefore(jumping.now + 3_600_000).build(), "");
+    jumping.jump(3_600_000);
+
+    jumping.end(DeskFixture.A, jumping.award(DeskFixture.A), Outcome.FAILURE, "down");
+
+    assertFalse(jumping.view("t").record().isHeld(), "the retry has no pause");
+    jumping.pass(100);
+    assertEquals(2, jumping.award(DeskFixture.A).attempt());
   }
 }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
@@ -25,6 +26,7 @@ import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tasks whose handlers have steps and waits. */
@@ -159,5 +161,36 @@ class StepsTest {
     assertEquals("its handler waits for task 'other' to end", why("t"));
     desk.end(A, other, Outcome.PERMANENT_FAILURE, "no");
     assertEquals("t", desk.award(A).id());
+  }
+
+  @Test
+  void theAnswerToACancelHasTheStepsThatWereCommittedJustBefore() {
+    DeskFixture busy = new DeskFixture();
+    busy.offer(DeskFixture.A, 1);
+    AwardedTask run = busy.start("t");
+    busy.entriesPerTurn = 0;
+    busy.store(run, List.of(new StepCommand.Store("charge", Bytes.utf8("done"))));
+    busy.entriesPerTurn = Integer.MAX_VALUE;
+    busy.call(new Call.Cancel(busy.nextCall(), "t"));
+    Steps shown = ((Answer.Found) busy.answers.get(0)).task().record().steps();
+    assertTrue(shown.has("charge") && shown.has("cleanup:"), shown::toString);
+  }
+
+  @Test
+  void aCancelledWorkflowKeepsStepsThatJustFitItsPreviews() {
+    DeskFixture full = new DeskFixture(DeskFixture.settings(1L << 40));
+    full.level = Build.LEVEL_3;
+    full.offer(DeskFixture.A, 1);
+    AwardedTask run = full.start("t");
+    full.store(
+        run,
+        IntStream.range(0, LedgerBounds.DEFAULT.previews())
+            .<StepCommand>mapToObj(i -> new StepCommand.Store("s" + i, Bytes.EMPTY))
+            .toList());
+    full.call(new Call.Cancel(full.nextCall(), "t"));
+
+    full.call(new Call.ReadHistory(full.nextCall(), "t", 0));
+
+    assertEquals("s0", ((Answer.History) full.answers.get(0)).steps().get(0).name());
   }
 }

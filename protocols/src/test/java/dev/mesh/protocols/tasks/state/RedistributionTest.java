@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RedistributionTest {
@@ -158,5 +159,20 @@ class RedistributionTest {
     assertTrue(ledger.row("p:cleanup").record().tries().notBefore() > ledger.wall());
     ledger.end("p:c:cleanup", ledger.award("p:c:cleanup"), Status.COMPLETED);
     assertEquals(0, ledger.row("p:cleanup").record().tries().notBefore());
+  }
+
+  @Test
+  void theCountsOfAGroupExpireInALedgerThatGetsNoEndedTask() {
+    String id =
+        Stream.iterate("t", it -> it + "t")
+            .filter(it -> LedgerId.numberOf(it, 2) == 1)
+            .findFirst()
+            .orElseThrow();
+    submitAndEnd(id, Status.COMPLETED);
+
+    LedgerState first = copy(List.of(old), 2).get(0);
+
+    assertTrue(
+        first.ended().currentBeganBefore(NOW.wall() + 1), "the page with the group never gets old");
   }
 }
