@@ -85,10 +85,7 @@ final class Cases {
           heavy("`priority`; `retries`", TaskTrials::allRetries),
           new HeldBy("pause before a retry", "DeskTest#retriesWithPausesUntilNoRetryIsLeft", SLOW),
           cheap("`timeout` and `backoff` of a task", TaskTrials::timeoutAndBackoff),
-          new HeldBy(
-              "tasks that wait for one key",
-              "TurnsSimulationTest#keysAndLimitsKeepTheirPromises",
-              MACHINE),
+          new HeldBy("tasks that wait for one key", "TaskSimulationTest#keepsItsPromises", MACHINE),
           new HeldBy(
               "the state of a key",
               "KeyedTasksTest#aStateMayHave256KiB",

@@ -15,15 +15,9 @@ import java.util.function.Function;
  * The changes that a {@link LedgerEntry} can contain. Each method returns the outcome of the
  * change. Times of waits are by the steady clock, see {@link Stamp}.
  */
-public interface Changes {
+public interface Changes extends OldChanges {
   /** Begins an entry that a leader has stamped. */
   void begin(Stamp stamp, LedgerId ledger);
-
-  /**
-   * Begins an entry that has only a wall time: an entry of data format 4, or of a restore. Replicas
-   * migrate at different indexes, so such an entry must not change what a migration cannot know.
-   */
-  void beginUnstamped(long wallMillis);
 
   /**
    * Applies a change that was read, which calls one of the methods below.
@@ -81,9 +75,6 @@ public interface Changes {
   /** Cancels a failed workflow, so that it cleans up. From level 2 on. */
   Verdict cancelFailed(String id);
 
-  /** Stores a finished step. Only entries of data format 4 have this change. */
-  Verdict step(String id, long token, Step step);
-
   /** Adds the timers that are over to the history, and carries out the commands of the handler. */
   Verdict record(String id, long token, List<StepCommand> commands);
 
@@ -137,9 +128,6 @@ public interface Changes {
 
   /** Records that the copies of a call must be dropped. */
   Verdict seal(String call);
-
-  /** Makes all later fencing tokens higher than {@code floor}, after a restore. */
-  Verdict raiseTokens(long floor);
 
   /** Grants a permit to the task of another ledger, unless its limit is reached. */
   Verdict grant(String ticket);

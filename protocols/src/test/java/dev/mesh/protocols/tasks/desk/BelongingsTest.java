@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The rules for values, retentions and repairs that {@code BelongingsSimulation} cannot see, or
+ * The rules for values, retentions and repairs that {@code TaskSimulationTest} cannot see, or
  * rarely meets.
  */
 class BelongingsTest {

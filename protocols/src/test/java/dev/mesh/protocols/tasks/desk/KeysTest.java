@@ -17,7 +17,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * The rules for keys that need a peer's worker, or that are about cost. {@code TurnsSimulationTest}
+ * The rules for keys that need a peer's worker, or that are about cost. {@code TaskSimulationTest}
  * has the others.
  */
 class KeysTest {

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.simulation;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,12 +21,21 @@ final class Callers {
   private record Open(
       SimulatedPeer peer, SimulatedLedger ledger, Call call, Consumer<Answer> then) {}
 
+  /** Checks a call at the moments at which a leader decides on it. */
+  interface Witness {
+    void answered(Answer answer);
+
+    /** Checks that the leader is right to keep the call waiting now. */
+    default void waits() {}
+  }
+
   private final World world;
 
   /** All calls by their numbers; empty for those that a peer has made by itself. */
   private final List<Optional<Call>> calls = new ArrayList<>();
 
   private final Map<Long, Open> open = new TreeMap<>();
+  private final Map<Long, Witness> witnesses = new HashMap<>();
 
   Callers(World world) {
     this.world = world;
@@ -39,6 +49,8 @@ final class Callers {
       return Optional.of(it.id());
     } else if (call instanceof Call.Cancel it) {
       return Optional.of(it.id());
+    } else if (call instanceof Call.CancelIfOpen it) {
+      return Optional.of(it.id());
     } else if (call instanceof Call.Retry it) {
       return Optional.of(it.id());
     } else if (call instanceof Call.Signal it) {
@@ -48,6 +60,14 @@ final class Callers {
     } else if (call instanceof Call.GiveBack it) {
       return Optional.of(it.id());
     } else if (call instanceof Call.Progress it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.Skip it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.ReadStream it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.PlanRepair it) {
+      return Optional.of(it.id());
+    } else if (call instanceof Call.RepairTask it) {
       return Optional.of(it.id());
     }
     return call instanceof Call.Finish it ? Optional.of(it.result().id()) : Optional.empty();
@@ -62,13 +82,23 @@ final class Callers {
     return calls.get((int) number);
   }
 
+  Optional<Witness> witnessOf(long number) {
+    return Optional.ofNullable(witnesses.get(number));
+  }
+
+  /** Makes a call about a task at any live peer, and shows what becomes of it to a witness. */
+  void call(String id, LongFunction<Call> call, Witness witness, Consumer<Answer> then) {
+    witnesses.put((long) calls.size(), witness);
+    call(id, call, then);
+  }
+
   /** Makes a call about a task at any live peer. */
   void call(String id, LongFunction<Call> call, Consumer<Answer> then) {
     call(world.ledgerOf(id), call, then);
   }
 
   void call(SimulatedLedger ledger, LongFunction<Call> call, Consumer<Answer> then) {
-    call(world.draws.pick(world.livePeers()), ledger, call, then);
+    call(world.anyPeer(), ledger, call, then);
   }
 
   /** Makes a call. If the peer crashes before the answer, {@code then} never runs. */
@@ -113,7 +143,16 @@ final class Callers {
     return open.values().stream().map(Open::call);
   }
 
-  boolean isOpen(long number) {
-    return open.containsKey(number);
+  /** Returns whether a signal, a cancel, a retry or a skip of a task is under way. */
+  boolean isChanging(String id) {
+    return unanswered()
+        .filter(
+            it ->
+                it instanceof Call.Signal
+                    || it instanceof Call.Cancel
+                    || it instanceof Call.CancelIfOpen
+                    || it instanceof Call.Retry
+                    || it instanceof Call.Skip)
+        .anyMatch(it -> idIn(it).orElseThrow().equals(id));
   }
 }

@@ -3,10 +3,6 @@ package dev.mesh.protocols.tasks.simulation;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -16,17 +12,11 @@ import java.util.stream.Stream;
  * looks at the tree of tasks, and keeps no counts.
  */
 final class CleanupChecks {
-  private static final long RUN_MILLIS = 30_000;
+  static final long RUN_MILLIS = 30_000;
   private static final long MAX_MILLIS = 600_000;
 
   private final World world;
   private final SimulatedLedger ledger;
-
-  /** When each task was stopped, by the steady clock. Has only the stops at level 2. */
-  private final Map<ModelTask, Long> stops = new HashMap<>();
-
-  /** The stopped runs that have not said that they are over. */
-  private final List<ModelTask.Award> runs = new ArrayList<>();
 
   CleanupChecks(World world, SimulatedLedger ledger) {
     this.world = world;
@@ -34,16 +24,17 @@ final class CleanupChecks {
   }
 
   void ended(ModelTask task, boolean wasHeld) {
-    if (task.isStopped() && ledger.isAtLevel2()) {
-      stops.put(task, now());
-      if (wasHeld) {
-        runs.add(task.award);
-      }
+    if (isStoppedAtLevel2(task) && wasHeld) {
+      task.award.isStopping = true;
     }
   }
 
-  void runEnded(ModelTask.Award run) {
-    runs.remove(run);
+  private static boolean isStoppedAtLevel2(ModelTask task) {
+    return task != null && task.isStopped() && task.hasEndedAtLevel2;
+  }
+
+  private static boolean isStopping(ModelTask task) {
+    return task.award != null && task.award.isStopping && task.isStopped();
   }
 
   private long now() {
@@ -58,21 +49,31 @@ final class CleanupChecks {
   }
 
   private void check(TaskRecord found) {
-    ModelTask stopped = world.model.find(found.id()).orElseThrow().cleansUpAfter;
-    if (!found.isOpen() || found.award().isPresent() || !stops.containsKey(stopped)) {
+    ModelTask cleanup = world.model.find(found.id()).orElseThrow();
+    ModelTask stopped = cleanup.cleansUpAfter;
+    if (!found.isOpen()
+        || found.award().isPresent()
+        || !isFirstTry(cleanup)
+        || !isStoppedAtLevel2(stopped)) {
       return;
     }
     long start = found.tries().notBefore();
-    long latest = stops.get(stopped) + MAX_MILLIS;
+    long latest = stopped.endedAt + MAX_MILLIS;
     Optional<String> obstacle = obstacleTo(stopped);
     if (obstacle.isPresent()) {
       assertTrue(
           start > now() || now() >= latest, () -> found.id() + " may overtake " + obstacle.get());
-    } else if (!ledger.hasWorkLeft() && family(stopped).noneMatch(it -> runs.contains(it.award))) {
+    } else if (!ledger.hasWorkLeft() && family(stopped).noneMatch(this::mayHoldBack)) {
       // The ledger keeps one time for all runs, and ends the hold of a silent run a little late.
       assertTrue(start <= now(), () -> found.id() + " waits for nothing until " + start);
     }
     assertTrue(start <= now() + MAX_MILLIS, () -> found.id() + " waits beyond its bound");
+  }
+
+  private boolean mayHoldBack(ModelTask task) {
+    return isStopping(task)
+        || task.isCutOff
+        || world.model.all.stream().anyMatch(it -> it.cleansUpAfter == task && isStopping(it));
   }
 
   /** Returns a task with its attached children of all generations. */
@@ -82,24 +83,26 @@ final class CleanupChecks {
   }
 
   private Optional<ModelTask> openCleanupOf(ModelTask task) {
-    return world.model.open.stream().filter(it -> it.cleansUpAfter == task).findAny();
+    return world.model.open.stream()
+        .filter(it -> it.cleansUpAfter == task && isFirstTry(it))
+        .findAny();
   }
 
   private boolean isRunning(ModelTask task) {
-    return runs.contains(task.award) && now() < stops.get(task) + RUN_MILLIS;
+    return isStopping(task) && now() < task.endedAt + RUN_MILLIS;
   }
 
   private Optional<String> obstacleTo(ModelTask stopped) {
     if (isRunning(stopped)) {
       return Optional.of("its own run");
     }
-    for (ModelTask child : family(stopped).filter(it -> it != stopped).toList()) {
+    for (ModelTask child : family(stopped).filter(it -> it != stopped && !it.isCutOff).toList()) {
       if (child.isOpen() && child.isAbandoned) {
         return Optional.of("the cancel of " + child);
       } else if (isRunning(child) && !child.hasCleanup) {
         world.coverage.add(Coverage.Situation.CLEANUP_BEHIND_RUN_OF_CHILD);
         return Optional.of("the run of " + child);
-      } else if (stops.containsKey(child) && isFirstTry(child)) {
+      } else if (isStoppedAtLevel2(child) && openCleanupOf(child).isPresent()) {
         world.coverage.add(Coverage.Situation.CLEANUP_BEHIND_CLEANUP);
         return Optional.of("the clean-up of " + child);
       }
@@ -108,7 +111,7 @@ final class CleanupChecks {
   }
 
   /** A clean-up that has failed once holds nothing back, also when it is retried. */
-  private boolean isFirstTry(ModelTask child) {
-    return openCleanupOf(child).filter(it -> it.endings.isEmpty()).isPresent();
+  private static boolean isFirstTry(ModelTask cleanup) {
+    return cleanup.endings.isEmpty() && !cleanup.isCopy;
   }
 }

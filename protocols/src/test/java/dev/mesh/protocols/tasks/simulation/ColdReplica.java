@@ -3,13 +3,13 @@ package dev.mesh.protocols.tasks.simulation;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.rows.Rows;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
-import dev.mesh.protocols.tasks.simulation.SimulatedLedger.CommittedEntry;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -23,8 +23,10 @@ final class ColdReplica implements Rows {
   /** Fewer bytes of padding in a row may be parts of numbers. */
   private static final int LEAST_PADDING = 8;
 
+  private static final int MAX_TAGS = 16;
+
   private final World world;
-  private final MemoryRows disk = new MemoryRows();
+  private final MemoryRows disk;
   private long rows;
   private long bytes;
 
@@ -32,17 +34,19 @@ final class ColdReplica implements Rows {
   private int largestTask;
   private int longestHistory;
 
-  ColdReplica(World world) {
+  ColdReplica(World world, MemoryRows disk) {
     this.world = world;
+    this.disk = disk;
   }
 
   /** Checks that only the last change of an entry passes the size, and by a bounded amount. */
-  static void checkSize(World world, CommittedEntry entry) {
+  static void checkSize(World world, LedgerLog.Entry entry) {
     int full = world.scenario.bounds().entryBytes();
     int size = entry.bytes().length();
     world.coverage.addIf(size > full, Coverage.Situation.FULL_ENTRY);
+    int piece = world.values.hasSeveralPieces() ? LargeValue.PIECE_BYTES : 0;
     assertTrue(
-        size <= full + Math.max(full, 2 * TaskChecks.MAX_TASK_BYTES),
+        size <= full + Math.max(full, 2 * TaskChecks.MAX_TASK_BYTES) + piece,
         () -> "an entry has " + size + " bytes");
   }
 
@@ -53,7 +57,7 @@ final class ColdReplica implements Rows {
   /**
    * @param after a replica that has applied the entry
    */
-  void apply(CommittedEntry entry, LedgerState after) {
+  void apply(LedgerLog.Entry entry, LedgerState after) {
     LedgerState state = new LedgerState(this, world.scenario.bounds());
     rows = 0;
     bytes = 0;
@@ -76,13 +80,19 @@ final class ColdReplica implements Rows {
 
   /**
    * Checks the work of an entry. Each kind of work may touch a lot of tasks, each with a few rows.
-   * Beyond that, an entry may go through a few histories, and write the ledger's counters and its
-   * open page. No term grows with the number of tasks.
+   * Beyond that, an entry may go through a few histories and streams, and write the ledger's
+   * counters and its open page. No term grows with the number of tasks.
    */
   private void checkWork() {
     LedgerBounds bounds = world.scenario.bounds();
-    long mostRows = 40 + 25L * bounds.lot() + 2L * longestHistory;
-    long mostBytes = 2 * bounds.lotBytes() + 4L * largestTask + 3L * bounds.pageWeight();
+    int longestStream = world.model.all.stream().mapToInt(it -> it.stream.events()).max().orElse(0);
+    long ofTask = world.scenario.has(Feature.TAGS) ? 25 + 2 * MAX_TAGS : 25;
+    long mostRows = 15 + ofTask * (1 + bounds.lot()) + 2L * (longestHistory + longestStream);
+    long mostBytes =
+        2 * bounds.lotBytes()
+            + 4L * largestTask
+            + 3L * bounds.pageWeight()
+            + (world.values.hasSeveralPieces() ? 4 * LargeValue.PIECE_BYTES : 0);
     assertTrue(rows <= mostRows, () -> "an entry touches %d rows of %d".formatted(rows, mostRows));
     assertTrue(
         bytes <= mostBytes, () -> "an entry touches %d bytes of %d".formatted(bytes, mostBytes));
@@ -92,8 +102,11 @@ final class ColdReplica implements Rows {
   private void checkCopies() {
     LedgerBounds bounds = world.scenario.bounds();
     long inLetters = countResultBytes(Table.OUTBOX);
+    long ofKeyedChildren = world.model.proxies.size() * (long) TaskChecks.MAX_TASK_BYTES;
+    long ofSuccessors =
+        (world.ledgers.size() - 1) * (bounds.lotBytes() + TaskChecks.MAX_TASK_BYTES);
     assertTrue(
-        inLetters <= (world.ledgers.size() - 1) * (bounds.lotBytes() + TaskChecks.MAX_TASK_BYTES),
+        inLetters <= ofSuccessors + ofKeyedChildren,
         () -> "letters hold " + inLetters + " bytes of results");
     if (world.scenario.has(Feature.SMALL_DISK)) {
       long capacity = world.scenario.settings().maxOpenBytes() / world.ledgers.size();

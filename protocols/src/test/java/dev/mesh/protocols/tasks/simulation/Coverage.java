@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Changes;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.lang.reflect.InvocationHandler;
@@ -14,6 +15,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
@@ -63,8 +65,61 @@ final class Coverage {
     RESTART_FROM_CHECKPOINT,
     ENTRY_OF_DEPOSED_LEADER,
     ENTRY_PUT_BACK,
-    LEVEL_1_AFTER_LEVEL_2
+    LEVEL_1_AFTER_LEVEL_2,
+    RESTORE_WITH_OTHER_LEDGERS,
+    DISCARD,
+    DISCARDED_SUBMISSION,
+    CAPABILITY,
+    SEVERAL_LIMITS,
+    CONTINUED_HEAD,
+    STOPPED_HEAD,
+    FAILED_KEYED_CHILD,
+    KEY_AFTER_PERMANENT_FAILURE,
+    KEY_AFTER_SILENT_RUN,
+    KEY_WAIT_IS_OVER,
+    KEYED_CHILD_IN_OTHER_LEDGER,
+    CHILD_WITH_KEY_OF_ANCESTOR,
+    CHILD_AT_FULL_KEY,
+    STATE_OF_CANCELLED_PARENT,
+    EXPIRED_STATE,
+    START_AFTER_END,
+    REPEATED_START_AFTER_END,
+    REPLY,
+    NO_REPLY_CAN_COME,
+    END_WITHOUT_REPLY,
+    RESET,
+    GAP,
+    REPEATED_CHUNK,
+    SECOND_PIECE,
+    MISSING_VALUE,
+    TOO_MANY_LARGE_VALUES,
+    TOO_MANY_TAGS,
+    CHILD_WITH_TOO_MANY_TAGS,
+    LIST_BY_SEVERAL_TAGS,
+    OWN_RETENTION_IS_OVER,
+    KEPT_TASK_GIVES_WAY,
+    HISTORY_IN_PAGES,
+    REPAIR_STOPS_RUN,
+    REPAIR_CANCELS_CHILD,
+    OUTDATED_PREVIEW
   }
+
+  /** The repairs, each with a state in which it must meet a task. */
+  private static final List<String> REPAIRS =
+      List.of(
+          "RERUN OPEN",
+          "RERUN FAILED",
+          "RERUN COMPLETED",
+          "RERUN CANCELLED",
+          "COPY OPEN",
+          "COPY FAILED",
+          "COPY COMPLETED",
+          "COPY CANCELLED",
+          "DROP_SIGNAL OPEN",
+          "DROP_SIGNAL FAILED",
+          "DELETE FAILED",
+          "DELETE COMPLETED",
+          "DELETE CANCELLED");
 
   private final Set<Object> seen = new HashSet<>();
 
@@ -102,7 +157,9 @@ final class Coverage {
             .map(type -> recordsOf(type).toArray());
     Stream<Object[]> others =
         Stream.of(
-            Changes.class.getMethods(),
+            Changes.class.getDeclaredMethods(),
+            Serial.Mode.values(),
+            REPAIRS.toArray(),
             Outcome.values(),
             Verdict.values(),
             Reason.values(),

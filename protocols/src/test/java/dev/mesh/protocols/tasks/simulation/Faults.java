@@ -3,7 +3,12 @@ package dev.mesh.protocols.tasks.simulation;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.rows.MemoryRows;
+import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.Redistribution;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +31,7 @@ final class Faults {
     this.world = world;
     this.draws = world.draws;
     add(Feature.ELECTIONS, () -> ledger().depose());
+    add(Feature.DISCARDS, this::stopLedger);
     add(Feature.CRASHES, this::crashOrRestart);
     add(Feature.CUT_LINKS, this::cutLink);
     add(Feature.SLOW_COMMITS, () -> ledger().slowUntil = world.now() + draws.between(1_100, 1_600));
@@ -51,6 +57,9 @@ final class Faults {
   void begin() {
     if (world.scenario.has(Feature.LOSSY_NETWORK)) {
       world.wire.network.setFaults(draws.below(10), draws.below(10), draws.between(1, 40));
+    }
+    if (world.scenario.has(Feature.RESTORES)) {
+      world.events.after(draws.between(100, world.scenario.faultMillis() - 1), this::restore);
     }
     if (!possible.isEmpty()) {
       world.events.after(draws.below(400), this::disturb);
@@ -92,6 +101,39 @@ final class Faults {
     }
     peer.crash();
     world.ledgers.forEach(ledger -> ledger.crashed(peer));
+  }
+
+  /** Lets entries pile up, and then deposes their leader, so that a discard can come before one. */
+  private void stopLedger() {
+    SimulatedLedger ledger = ledger();
+    ledger.slowUntil = world.now() + 150;
+    world.events.after(100, ledger::depose);
+  }
+
+  /** Starts a new mesh from a backup of this instant. Whatever is under way is lost. */
+  private void restore() {
+    int count = 1 + draws.below(3);
+    world.log(() -> "fault: a restore into " + count + " ledgers");
+    world.coverage.addIf(count != world.ledgers.size(), Situation.RESTORE_WITH_OTHER_LEDGERS);
+    TaskChecks.checkRates(world);
+    List<SimulatedLedger> old = List.copyOf(world.ledgers);
+    List<LedgerState> backup = old.stream().map(SimulatedLedger::backUp).toList();
+    old.forEach(ledger -> ledger.checks.beforeRestore());
+    world.peers.forEach(SimulatedPeer::crash);
+    world.ledgers.clear();
+    for (int number = 0; number < count; number++) {
+      LedgerId id = new LedgerId(number, count);
+      MemoryRows disk = new MemoryRows();
+      LedgerState state = new LedgerState(disk, world.scenario.bounds());
+      new Redistribution(backup, state, id, () -> disk.store(state)).run(0);
+      state.checkInvariants();
+      world.ledgers.add(new SimulatedLedger(world, id, disk.rows));
+    }
+    world.ledgers.forEach(
+        it -> it.checks.afterRestore(old.stream().map(one -> one.checks).toList()));
+    world.peers.forEach(SimulatedPeer::replaceDisk);
+    world.peers.forEach(SimulatedPeer::start);
+    world.ledgers.forEach(SimulatedLedger::elect);
   }
 
   private void cutLink() {

@@ -62,11 +62,15 @@ final class Handler {
   private final Plan plan;
   private final List<Plan.Action> actions;
   private final Map<String, Bytes> history = new LinkedHashMap<>();
-  private final Set<String> published = new HashSet<>();
+
+  /** The things that this run does once, although they leave no entry. */
+  private final Set<String> done = new HashSet<>();
+
   private List<StepCommand> unstored = new ArrayList<>();
   private int entriesRead;
   private int position;
   private int signalsTaken;
+  private int chunks;
   private boolean hasBegunStep;
   private boolean isBlocked;
   private boolean isOver;
@@ -100,9 +104,7 @@ final class Handler {
     if (award.task.isHeld && !award.worker.isOutside()) {
       award.startedAt = world.trueTime();
     }
-    if (!isCleanup()) {
-      assertEquals(plan.payload(award.generation.number), received.content().payload());
-    }
+    assertEquals(award.generation.payload, received.content().payload());
     world.coverage.addIf(received.isCut(), Coverage.Situation.PAGED_AWARD);
     read(received.steps(), received.isCut());
   }
@@ -124,6 +126,8 @@ final class Handler {
           });
     } else {
       HistoryChecks.check(world, award, history);
+      world.values.download(received.id(), received.content().payload(), award::isCurrent);
+      history.values().forEach(it -> world.values.download(received.id(), it, award::isCurrent));
       begin();
     }
   }
@@ -153,7 +157,7 @@ final class Handler {
         if (isNote(command)) {
           continue;
         }
-        Bytes value = command instanceof StepCommand.Store it ? it.value() : Bytes.EMPTY;
+        Bytes value = ModelTask.storedValueOf(command);
         boolean isStored =
             command.name().equals(StepNames.STATE)
                 ? award.task.published.contains(value)
@@ -212,14 +216,14 @@ final class Handler {
     return switch (action.verb()) {
       case STEP -> steps(name, 1, amount);
       case PARALLEL_STEPS -> steps(name, amount, plan.resultBytes / 2);
-      case RETRIED_STEP ->
-          sleep(StepNames.RETRY + name + ":1", amount, "the step has failed once")
-              && steps(name, 1, 0);
+      case RETRIED_STEP -> retriedStep(name, amount);
       case SLEEP -> sleep(StepNames.SLEEP + (position + 1), amount, "");
       case PUBLISH -> publish(amount);
+      case EMIT -> emitOutsideSteps(amount);
+      case TAG -> tag();
       case TAKE_SIGNAL -> takeSignal(name, amount);
-      case START_CHILDREN -> !startChildren(name, amount).isEmpty();
-      case RUN_CHILDREN -> awaitChildren(startChildren(name, amount));
+      case START_CHILDREN -> !startChildren(name, amount, false).isEmpty();
+      case RUN_CHILDREN -> awaitChildren(startChildren(name, amount, true));
     };
   }
 
@@ -239,19 +243,51 @@ final class Handler {
         award.isCurrent() && missing.stream().anyMatch(award.generation.stored::containsKey),
         () -> award.task + " runs a stored step again: " + missing);
     hasBegunStep = true;
+    if (plan.streams && done.add(name) && draws.chance(70)) {
+      missing.forEach(it -> emit(it, 1 + draws.below(2)));
+      flush();
+      return false;
+    }
     later(
         draws.below(20),
         () -> {
-          missing.forEach(it -> store(it, text(it, bytes)));
+          missing.forEach(it -> emit(it, plan.streams ? draws.below(3) : 0));
+          missing.forEach(it -> store(it, world.values.inlineOrLarge(text(it, bytes))));
           advance();
         });
     return false;
   }
 
+  /** Runs a step that fails once, after it has emitted some text. */
+  private boolean retriedStep(String name, int pauseMillis) {
+    String pause = StepNames.RETRY + name + "-0:1";
+    if (plan.streams && !history.containsKey(StepNames.START + pause)) {
+      emit(name + "-0", draws.below(3));
+    }
+    return sleep(pause, pauseMillis, "the step has failed once") && steps(name, 1, 0);
+  }
+
+  private void emit(String step, int count) {
+    for (int left = count; left > 0; left--) {
+      chunks++;
+      note("chunk:" + chunks + ":" + step, Bytes.utf8(award.token + "/" + chunks));
+    }
+  }
+
+  private boolean emitOutsideSteps(int count) {
+    emit("", count);
+    return true;
+  }
+
+  private boolean tag() {
+    note("tag:" + draws.pick(Specs.TAG_NAMES), Bytes.utf8(draws.pick(Specs.TAG_VALUES)));
+    return true;
+  }
+
   /** Publishes twice in a row, so that two reports end in the same entry. */
   private boolean publish(int bytes) {
     for (String mark : List.of("published " + position, "published again " + position)) {
-      if (published.add(mark)) {
+      if (done.add(mark)) {
         unstored.add(new StepCommand.Store(StepNames.STATE, text(mark, bytes)));
         flush();
         return false;
@@ -282,18 +318,22 @@ final class Handler {
     }
     signalsTaken++;
     store(StepNames.TAKEN + signal, Bytes.EMPTY);
+    if (plan.replies && (plan.number + position) % 5 > 0) {
+      store(StepNames.REPLY + signal, text("reply to " + signal, 0));
+    }
     return true;
   }
 
   /** Starts the children that the history lacks, and returns the entries of all. */
-  private List<String> startChildren(String name, int count) {
+  private List<String> startChildren(String name, int count, boolean isAwaited) {
     List<String> entries = new ArrayList<>();
     Optional<String> sibling = Optional.empty();
     for (int i = 0; i < count; i++) {
       String suffix = count == 1 ? "" + (position + 1) : name + "-" + i;
       String entry = (count == 1 ? StepNames.RUN : StepNames.CHILD) + suffix;
       if (!history.containsKey(StepNames.START + entry)) {
-        start(child(entry, world.plans.child(plan, sibling, count > FEW_CHILDREN)));
+        Optional<String> awaitable = sibling.filter(any -> isAwaited || !plan.isUnderKey);
+        start(child(entry, world.plans.child(plan, awaitable, isAwaited, count > FEW_CHILDREN)));
       }
       entries.add(entry);
       sibling = Optional.of(received.id() + ":" + suffix);
@@ -331,6 +371,10 @@ final class Handler {
   }
 
   private void finish() {
+    if (isCleanup() && !mayMissCancel()) {
+      store(StepNames.CANCELLED, Bytes.EMPTY);
+    }
+    setKeyState();
     if (plan.flaw == Plan.Flaw.FAILS_SOMETIMES && draws.chance(60)) {
       end(Outcome.FAILURE, text("bad luck", 0));
     } else if (plan.flaw == Plan.Flaw.FAILS_PERMANENTLY_ONCE && award.task.endings.isEmpty()) {
@@ -340,10 +384,27 @@ final class Handler {
           signalsTaken == 0 ? List.of() : List.of(signalEntry(SIGNAL, signalsTaken));
       end(
           Outcome.CONTINUED,
-          new Continuation(plan.payload(award.generation.number + 1), taken).toBytes());
+          new Continuation(
+                  world.values.inlineOrLarge(plan.payload(award.generation.number + 1)), taken)
+              .toBytes());
     } else {
       String padding = String.valueOf(RESULT_PADDING).repeat(plan.resultBytes);
-      end(Outcome.SUCCESS, Bytes.utf8(plan.number + "@" + award.token + padding));
+      Bytes result = Bytes.utf8(plan.number + "@" + award.token + padding);
+      end(Outcome.SUCCESS, world.values.inlineOrLarge(result));
+    }
+  }
+
+  /**
+   * Returns whether a clean-up reaches the end of its code without a call that meets the cancel.
+   */
+  private boolean mayMissCancel() {
+    return plan.key.isEmpty() || (plan.number + award.token) % 2 == 0;
+  }
+
+  /** Sets the next state of the key. Runs whose state must not count send one, too. */
+  private void setKeyState() {
+    if (plan.key.isPresent() && draws.chance(80)) {
+      note("key", draws.chance(5) ? Bytes.EMPTY : text("state", plan.resultBytes));
     }
   }
 
@@ -352,6 +413,10 @@ final class Handler {
   /** Returns a value that no other run has. */
   private Bytes text(String what, int paddingBytes) {
     return Bytes.utf8(what + " @" + award.token + ".".repeat(paddingBytes));
+  }
+
+  private void note(String name, Bytes value) {
+    unstored.add(new StepCommand.Store("note:" + name, value));
   }
 
   private void store(String name, Bytes value) {
@@ -374,26 +439,39 @@ final class Handler {
   private void drawNotes() {
     if (takesNotes() && draws.chance(50)) {
       String padding = "x".repeat(draws.below(2) * 2_000);
-      unstored.add(new StepCommand.Store("note:", Bytes.utf8("start:s" + position + padding)));
-      unstored.add(new StepCommand.Store("note:types", text("types", 0)));
+      note("", Bytes.utf8("start:s" + position + padding));
+      note("types", text("types", 0));
     }
   }
 
   private void flush() {
     drawNotes();
     isBlocked = true;
-    host.store(report(Outcome.STEP, Bytes.EMPTY).commands());
+    Result report = report(Outcome.STEP, Bytes.EMPTY);
+    upload(
+        report,
+        () -> {
+          if (!isOver) {
+            host.store(report.commands());
+          }
+        });
   }
 
   /** Ends the run with a wait. Returns false, because the action is not done. */
   private boolean await(List<String> entries) {
+    setKeyState();
     end(Outcome.SUSPENDED, Wait.forAny(entries).toBytes());
     return false;
   }
 
   private void end(Outcome outcome, Bytes output) {
     isOver = true;
-    host.ended(report(outcome, output));
+    Result report = report(outcome, output);
+    upload(report, () -> host.ended(report));
+  }
+
+  private void upload(Result report, Runnable then) {
+    world.values.upload(peer, received.id(), award.task.kind, Values.in(report), then);
   }
 
   private Result report(Outcome outcome, Bytes output) {

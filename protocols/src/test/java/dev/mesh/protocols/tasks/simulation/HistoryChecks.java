@@ -27,6 +27,7 @@ final class HistoryChecks {
   }
 
   static void check(World world, ModelTask.Award award, Map<String, Bytes> history) {
+    award.history = Map.copyOf(history);
     HistoryChecks checks = new HistoryChecks(world, award, history);
     checks.checkSteps();
     if (award.task.cleansUpAfter != null) {
@@ -74,21 +75,22 @@ final class HistoryChecks {
         "differs");
     int marks = 2; // a task's first wait and its first step may each add one beyond the bound
     require(
-        award.storedEntries <= world.scenario.bounds().historyEntries() + marks,
+        award.generation.hasLastReport
+            || award.storedEntries <= world.scenario.bounds().historyEntries() + marks,
         "the history",
         "is too long");
   }
 
   /** Checks that the history has the signals that no earlier generation has taken, in order. */
   private void checkSignals() {
+    int sent = 0;
     int found = 0;
-    for (int i = 0; i < task.signals.size(); i++) {
-      ModelTask.Signal signal = task.signals.get(i);
-      int number = signal.number() - award.generation.signalsTaken.getOrDefault(signal.name(), 0);
-      String entry = Handler.signalEntry(signal.name(), number);
-      if (number > 0 && (i < award.signals || history.containsKey(entry))) {
-        require(signal.value().equals(history.get(entry)), entry, "is not " + signal);
-        world.coverage.addIf(number < signal.number(), Coverage.Situation.SIGNAL_OVER_CONTINUATION);
+    for (Map.Entry<String, ModelTask.Signal> it : award.generation.signalEntries().entrySet()) {
+      if (sent++ < award.signals || history.containsKey(it.getKey())) {
+        require(
+            it.getValue().value().equals(history.get(it.getKey())),
+            it.getKey(),
+            "is not " + it.getValue());
         found++;
       }
     }
@@ -124,6 +126,8 @@ final class HistoryChecks {
     if (child == null) {
       boolean isRefused = !history.containsKey(entry) && !failureOf(entry).isEmpty();
       require(isRefused || showsNamesake(entry), entry, "was not refused");
+    } else if (failureOf(entry).contains("before an operator ran its parent again")) {
+      require(child.plan.isDetached, entry, "is attached");
     } else if (history.containsKey(entry) || !failureOf(entry).isEmpty()) {
       checkOutcome(entry, child.endings, true);
     }
@@ -176,7 +180,11 @@ final class HistoryChecks {
   private boolean mayLackRoom(Bytes result) {
     LedgerBounds bounds = world.scenario.bounds();
     int used = history.entrySet().stream().mapToInt(it -> 100 + it.getValue().length()).sum();
+    long ofLedger =
+        history.keySet().stream().filter(it -> !award.generation.stored.containsKey(it)).count();
     return used + result.length() > bounds.historyBytes()
+        || ofLedger > bounds.historyEntries()
+        || (world.scenario.hasFewLargeBytes() && world.values.largeBytes(result) > 0)
         || (world.scenario.has(Feature.SMALL_DISK) && result.length() > bounds.copiedBytes());
   }
 
@@ -188,11 +196,13 @@ final class HistoryChecks {
     String id = task.spec.after().tasks().get(0);
     String report = history.getOrDefault("body", Bytes.EMPTY).asUtf8().toUpperCase(Locale.ROOT);
     world.coverage.add(Coverage.Situation.NOTIFICATION);
+    // The report is the first step of a notification, so a repair lets the handler make it again.
     require(
-        world
-            .model
-            .endingsSince(id, task.acceptedAt)
-            .anyMatch(it -> report.contains(it.status.name())),
+        (report.isEmpty() && award.generation.isRepaired)
+            || world
+                .model
+                .endingsSince(id, task.acceptedAt)
+                .anyMatch(it -> report.contains(it.status.name())),
         "the report",
         "is wrong");
   }

@@ -26,12 +26,16 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -40,20 +44,23 @@ import java.util.function.Function;
 
 /**
  * Follows the committed changes of one ledger in the {@link Model}. Checks the verdict of each
- * change, and leaves the rules for accepted changes to {@link TaskChecks} and {@link
- * WorkflowChecks}.
+ * change, and leaves the rules for accepted changes to the other checks.
  */
 final class LogChecks implements Changes {
   private final World world;
   private final Model model;
   private final SimulatedLedger ledger;
+  final RetentionChecks retentions;
   private final TaskChecks tasks;
+  private final SignalChecks signals;
+  private final ProxyChecks proxies;
+  private final RepairChecks repairs;
   private final WorkflowChecks workflows;
   private final CleanupChecks cleanups;
   private final Changes recorded;
 
-  /** The awards, by their fencing tokens less one. */
-  final List<ModelTask.Award> awards = new ArrayList<>();
+  /** The awards, by their fencing tokens. */
+  final NavigableMap<Long, ModelTask.Award> awards = new TreeMap<>();
 
   /** The paused kinds, each with the {@link Model#time} of its pause. */
   final Map<String, Long> paused = new TreeMap<>();
@@ -61,24 +68,47 @@ final class LogChecks implements Changes {
   /** The groups that had no open task when the ledger dropped tasks. */
   final Set<String> idleGroups = new HashSet<>();
 
-  Stamp stamp = Stamp.ZERO;
+  Stamp stamp;
 
   /** The {@link Model#time} before the latest entry. */
   long entryBeganAt;
 
-  private Bytes verdicts;
+  private long latestToken;
+  private LedgerLog.Entry entry;
   private int changes;
+  private boolean hasDropped;
   private Verdict verdict;
   private long draftedAfter;
 
-  LogChecks(World world, SimulatedLedger ledger) {
+  LogChecks(World world, SimulatedLedger ledger, Stamp stamp) {
     this.world = world;
     this.model = world.model;
     this.ledger = ledger;
+    this.stamp = stamp;
+    this.retentions = new RetentionChecks(world, ledger);
     this.tasks = new TaskChecks(world, ledger);
-    this.workflows = new WorkflowChecks(world, ledger, tasks);
+    this.proxies = new ProxyChecks(world, ledger, tasks);
+    this.workflows = new WorkflowChecks(world, ledger, tasks, proxies);
+    this.signals = new SignalChecks(world, ledger, tasks);
     this.cleanups = new CleanupChecks(world, ledger);
+    this.repairs = new RepairChecks(world, ledger, tasks);
     this.recorded = world.coverage.recording(this, this::log);
+  }
+
+  /** Returns the tasks that the changes of an entry name. */
+  static List<String> tasksIn(Bytes entry) {
+    List<String> ids = new ArrayList<>();
+    InvocationHandler collector =
+        (proxy, method, fields) -> {
+          if (method.getName().equals("apply") && !fields[0].equals("")) {
+            ids.add((String) fields[0]);
+          }
+          return Verdict.DONE;
+        };
+    Class<?>[] types = {Changes.class};
+    LedgerEntry.apply(
+        entry, (Changes) Proxy.newProxyInstance(Changes.class.getClassLoader(), types, collector));
+    return ids;
   }
 
   /**
@@ -86,22 +116,49 @@ final class LogChecks implements Changes {
    *
    * @param decidedAfter a {@link Model#time} before the leader decided on any of its changes
    */
-  void follow(Bytes entry, Bytes entryVerdicts, long decidedAfter) {
-    verdicts = entryVerdicts;
+  void follow(LedgerLog.Entry next, long decidedAfter) {
+    entry = next;
     changes = 0;
     draftedAfter = decidedAfter;
     entryBeganAt = model.time;
     workflows.beginEntry();
-    assertEquals(verdicts, LedgerEntry.apply(entry, recorded));
+    assertEquals(entry.verdicts(), LedgerEntry.apply(entry.bytes(), recorded));
     workflows.endEntry();
     cleanups.endEntry();
+    world.keys.endEntry(ledger);
+    if (hasDropped) {
+      hasDropped = false;
+      retentions.checkKept();
+    }
+  }
+
+  /** Gives the held tasks back, and moves all times to the wall clock, as a restore does. */
+  void beforeRestore() {
+    long offset = stamp.wall() - stamp.steady();
+    ledger.tasks().forEach(task -> task.moveTimes(offset));
+    ledger.openTasks().forEach(task -> task.isHeld = false);
+    world.keys.moveTimes(ledger, offset);
+  }
+
+  /** Takes over what each new ledger gets from all old ones. */
+  void afterRestore(List<LogChecks> old) {
+    for (LogChecks other : old) {
+      latestToken = Math.max(latestToken, other.latestToken);
+      other.paused.forEach(paused::putIfAbsent);
+      idleGroups.addAll(other.idleGroups);
+      retentions.takeOver(other.retentions);
+    }
   }
 
   @Override
   public Verdict apply(String task, Function<Changes, Verdict> change) {
     model.time++;
-    verdict = LedgerEntry.verdict(verdicts, changes++);
+    verdict = LedgerEntry.verdict(entry.verdicts(), changes++);
     world.coverage.add(verdict);
+    if (entry.discarded().contains(task)) {
+      assertEquals(Verdict.STALE, verdict, "a change of a discarded task");
+      return verdict;
+    }
     return change.apply(recorded);
   }
 
@@ -114,8 +171,8 @@ final class LogChecks implements Changes {
 
   /** Returns the award that a worker has received, which must be committed. */
   ModelTask.Award awardOf(AwardedTask received) {
-    assertTrue(received.token() <= awards.size(), "an award is not committed");
-    ModelTask.Award award = awards.get((int) received.token() - 1);
+    assertTrue(awards.containsKey(received.token()), "an award is not committed");
+    ModelTask.Award award = awards.get(received.token());
     assertEquals(award.task.id, received.id(), "the task of a fencing token");
     return award;
   }
@@ -151,6 +208,33 @@ final class LogChecks implements Changes {
     assertEquals(ledger.id, id);
     assertTrue(next.steady() >= stamp.steady(), "the steady clock goes back");
     stamp = next;
+    entry.discarded().forEach(this::discard);
+  }
+
+  /** Lets a task fail for good without its payload and its history. */
+  private void discard(String id) {
+    world.log(() -> "  discard " + id);
+    Optional<ModelTask> task = model.find(id).filter(it -> it.isOpen() || it.isFailed());
+    if (task.isEmpty()) {
+      task =
+          ledger.find(id).filter(TaskRecord::hasFailed).map(it -> tasks.accept(id, it.content()));
+      world.coverage.addIf(task.isPresent(), Situation.DISCARDED_SUBMISSION);
+    }
+    task.ifPresent(
+        it -> {
+          world.coverage.add(Situation.DISCARD);
+          repairs.strip(it);
+          if (it.isOpen()) {
+            ended(
+                it,
+                new End(
+                    Status.FAILED,
+                    ledger.find(id).orElseThrow().end().orElseThrow().output(),
+                    0,
+                    0,
+                    true));
+          }
+        });
   }
 
   // ---- a task's way
@@ -161,9 +245,19 @@ final class LogChecks implements Changes {
     if (verdict == Verdict.DONE) {
       ModelTask task = tasks.accept(id, content);
       tasks.checkDiskShare(task);
-      winner.ifPresent(it -> award(task, it));
+      // Of the tasks with a key, only the head gets its worker.
+      winner.filter(any -> task.key().isEmpty() || hasAward(id)).ifPresent(it -> award(task, it));
     }
     return verdict;
+  }
+
+  /** Returns whether the ledger has given the next fencing token to a task. */
+  private boolean hasAward(String id) {
+    return ledger
+        .find(id)
+        .flatMap(TaskRecord::award)
+        .filter(it -> it.token() == latestToken + 1)
+        .isPresent();
   }
 
   @Override
@@ -176,17 +270,18 @@ final class LogChecks implements Changes {
 
   @Override
   public Verdict awardOutOfTurn(String id, WorkerId winner) {
-    return fail(id + " has no tenant");
+    assertTrue(ledger.isAtLevel2());
+    return award(id, winner);
   }
 
   @Override
   public Verdict revisit(String id) {
-    return fail(id + " has no key, no tenant and no first limits");
+    return change(id, open(id), task -> {});
   }
 
   @Override
   public Verdict skip(String id) {
-    return fail(id + " has no key");
+    return change(id, model.find(id).filter(world.keys::isBlockedBy), world.keys::skipped);
   }
 
   private void award(ModelTask task, WorkerId winner) {
@@ -194,9 +289,11 @@ final class LogChecks implements Changes {
         paused.getOrDefault(task.kind, Long.MAX_VALUE) > draftedAfter,
         () -> task + " gets an award while its kind is paused");
     tasks.checkAward(task, draftedAfter);
-    task.award = new ModelTask.Award(task, awards.size() + 1, winner);
+    tasks.checkCapabilities(task, winner);
+    world.keys.awarded(task, stamp.steady());
+    task.award = new ModelTask.Award(task, ++latestToken, winner);
     task.award.startedAt = winner.isOutside() ? stamp.wall() : 0;
-    awards.add(task.award);
+    awards.put(latestToken, task.award);
     task.isHeld = true;
     task.acceptsReports = true;
     task.awaits = List.of();
@@ -209,12 +306,17 @@ final class LogChecks implements Changes {
 
   @Override
   public Verdict end(String id, long token, End end) {
+    Optional<ModelTask> proxy = open(id).filter(ModelTask::isProxy);
+    if (proxy.isPresent()) {
+      proxies.stop(proxy.get(), verdict).ifPresent(it -> ended(proxy.get(), it));
+      return verdict;
+    }
     return change(
         id,
         open(id).filter(it -> token == 0 || it.accepts(token)),
         task -> {
           tasks.checkEnd(task, token != 0, end);
-          ended(task, end.status(), end.output());
+          ended(task, end);
         });
   }
 
@@ -225,7 +327,7 @@ final class LogChecks implements Changes {
         token,
         task -> {
           assertTrue(task.failures++ < task.spec.retries(), () -> task + " has too many retries");
-          if (!tasks.isTimeout(task, error)) {
+          if (!tasks.isTimeout(task, error) && !tasks.lacksValue(task, error)) {
             assertEquals(tasks.takeReport(task, Outcome.FAILURE).asUtf8(), error);
           }
           task.retryAt = notBefore;
@@ -267,15 +369,15 @@ final class LogChecks implements Changes {
   @Override
   public Verdict runEnded(String id, long token) {
     assertTrue(ledger.isAtLevel2());
-    cleanups.runEnded(awards.get((int) token - 1));
+    awards.get(token).isStopping = false;
     return verdict;
   }
 
   @Override
   public Verdict cancelFailed(String id) {
-    assertTrue(ledger.isAtLevel2() && model.cancelledIds.contains(id));
+    assertTrue(ledger.isAtLevel2() && model.undoneIds.contains(id));
     Optional<ModelTask> failed =
-        model.find(id).filter(it -> it.isFailed() && it.cleansUpAfter == null);
+        model.find(id).filter(it -> it.isFailed() && it.cleansUpAfter == null && !it.isDiscarded);
     // The model does not know the marks of late reports.
     boolean isWorkflow =
         failed.filter(it -> it.hasBegunWithSteps() || verdict == Verdict.DONE).isPresent();
@@ -284,16 +386,22 @@ final class LogChecks implements Changes {
         failed.filter(any -> isWorkflow),
         task -> {
           task.end.until = model.time;
-          ended(task, Status.CANCELLED, Bytes.EMPTY);
+          ended(task, new End(Status.CANCELLED, Bytes.EMPTY, 0, stamp.wall()));
         });
   }
 
-  private void ended(ModelTask task, Status how, Bytes output) {
-    world.coverage.add(how);
+  private void ended(ModelTask task, End end) {
+    world.coverage.add(end.status());
+    world.values.used(end.output());
+    if (end.status() == Status.COMPLETED && task.award != null) {
+      task.stream.keepOnly("", task.award.token);
+    }
     boolean wasHeld = task.isHeld;
-    model.end(task, how, output);
+    model.end(task, end.status(), end.output());
+    retentions.ended(task);
     workflows.ended(task);
     cleanups.ended(task, wasHeld);
+    world.keys.ended(task, end, stamp.steady());
   }
 
   @Override
@@ -309,12 +417,8 @@ final class LogChecks implements Changes {
     }
     return change(
         id,
-        model.find(id).filter(ModelTask::isFailed),
-        task -> {
-          model.reopen(task);
-          task.generation.isRetried |= ledger.isAtLevel2() && task.generation.hasRetriedStep();
-          task.submittedAt = stamp.wall();
-        });
+        model.find(id).filter(it -> it.isFailed() && !it.hasPassed && !it.isDiscarded),
+        repairs::reopen);
   }
 
   // ---- workflows
@@ -323,7 +427,7 @@ final class LogChecks implements Changes {
   public Verdict record(String id, long token, List<StepCommand> commands) {
     if (verdict == Verdict.STALE
         && commands.stream().noneMatch(it -> it.name().startsWith("note:"))) {
-      cleanups.runEnded(awards.get((int) token - 1));
+      awards.get(token).isStopping = false;
     }
     return report(id, token, task -> commands.forEach(it -> workflows.carryOut(task, it)));
   }
@@ -346,6 +450,7 @@ final class LogChecks implements Changes {
         token,
         task -> {
           assertEquals(tasks.takeReport(task, Outcome.CONTINUED), next.toBytes());
+          world.keys.continued(task, stamp.steady());
           workflows.continued(task, next);
           endRun(task);
         });
@@ -364,8 +469,41 @@ final class LogChecks implements Changes {
   private Verdict signal(String id, Step signal, Optional<String> signalId) {
     open(id)
         .ifPresentOrElse(
-            task -> workflows.signalled(task, signal, signalId, verdict),
+            task -> signals.signalled(task, signal, signalId, verdict),
             () -> assertEquals(Verdict.STALE, verdict, id));
+    return verdict;
+  }
+
+  @Override
+  public Verdict signalOrStart(String id, TaskContent content, Step signal, String signalId) {
+    assertTrue(ledger.isAtLevel2());
+    signals.signalledOrStarted(id, content, signal, signalId, verdict);
+    return verdict;
+  }
+
+  @Override
+  public Verdict repair(String id, Repair repair, String call) {
+    assertEquals(
+        model.repairs.contains(repair.by()), verdict == Verdict.EXISTS, "a repeated repair");
+    if (verdict == Verdict.DONE) {
+      repairs.carryOut(id, repair);
+    }
+    return verdict;
+  }
+
+  // ---- large values
+
+  @Override
+  public Verdict putPiece(String kind, LargeValue.Piece piece) {
+    world.values.stored(piece.value(), stamp.steady());
+    return doneAtLevel2();
+  }
+
+  @Override
+  public Verdict dropValue(LargeValue value) {
+    if (verdict == Verdict.DONE) {
+      world.values.dropped(value, stamp.steady());
+    }
     return verdict;
   }
 
@@ -374,10 +512,24 @@ final class LogChecks implements Changes {
   @Override
   public Verdict dropFailed(String id, long order) {
     if (verdict == Verdict.DONE) {
-      change(id, model.find(id).filter(ModelTask::isFailed), task -> task.isDropped = true);
+      change(id, model.find(id).filter(ModelTask::isFailed), retentions::dropped);
       dropped();
     }
     return verdict;
+  }
+
+  @Override
+  public Verdict dropArchived(String id, long order) {
+    if (verdict == Verdict.DONE) {
+      retentions.dropped(model.find(id).orElseThrow());
+    }
+    return verdict;
+  }
+
+  @Override
+  public Verdict setRetention(KindRetention retention) {
+    retentions.set(retention);
+    return doneAtLevel2();
   }
 
   @Override
@@ -387,8 +539,8 @@ final class LogChecks implements Changes {
   }
 
   private void dropped() {
-    assertTrue(tasks.mayForget(), "the ledger drops tasks before their retention is over");
-    for (String group : List.of(Plans.GROUPS.get(0), Plans.GROUPS.get(1), Plans.ORPHAN_GROUP)) {
+    hasDropped = true;
+    for (String group : List.of(Specs.GROUPS.get(0), Specs.GROUPS.get(1), Plans.ORPHAN_GROUP)) {
       if (ledger.openTasks().noneMatch(it -> it.isIn(group))) {
         idleGroups.add(group);
       }
@@ -476,36 +628,6 @@ final class LogChecks implements Changes {
   @Override
   public Verdict delivered(int other, long lastLetter) {
     return done();
-  }
-
-  @Override
-  public Verdict signalOrStart(String id, TaskContent content, Step signal, String signalId) {
-    return fail("only BelongingsSimulation draws this change");
-  }
-
-  @Override
-  public Verdict putPiece(String kind, LargeValue.Piece piece) {
-    return fail("only BelongingsSimulation draws this change");
-  }
-
-  @Override
-  public Verdict dropValue(LargeValue value) {
-    return fail("only BelongingsSimulation draws this change");
-  }
-
-  @Override
-  public Verdict dropArchived(String id, long order) {
-    return done();
-  }
-
-  @Override
-  public Verdict setRetention(KindRetention retention) {
-    return fail("only BelongingsSimulation draws this change");
-  }
-
-  @Override
-  public Verdict repair(String id, Repair repair, String call) {
-    return fail("only BelongingsSimulation draws this change");
   }
 
   // ---- what no leader writes

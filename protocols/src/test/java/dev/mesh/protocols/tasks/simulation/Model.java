@@ -1,6 +1,10 @@
 package dev.mesh.protocols.tasks.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,13 +28,27 @@ final class Model {
 
   // What callers have asked for. A late copy of such a call may take effect at any time.
   final Set<String> cancelledIds = new HashSet<>();
+  final Set<String> undoneIds = new HashSet<>();
   final Set<String> cancelledGroups = new HashSet<>();
   final Set<String> assignedIds = new HashSet<>();
+  final Set<String> claimedIds = new HashSet<>();
+
+  /** The preview of each repair, and the repairs that were done, by {@link Repair#by}. */
+  final Map<String, RepairPlan> previews = new HashMap<>();
+
+  final Set<String> repairs = new HashSet<>();
+
+  /** The proxies of the children with keys, by the ids of these children. */
+  final Map<String, ModelTask> proxies = new HashMap<>();
 
   private final Map<String, List<ModelTask>> byId = new HashMap<>();
 
-  /** Returns the latest task with this id. */
+  /** Returns the latest task with this id, unless that task was deleted. */
   Optional<ModelTask> find(String id) {
+    return latest(id).filter(it -> !it.isDeleted);
+  }
+
+  Optional<ModelTask> latest(String id) {
     List<ModelTask> tasks = withId(id);
     return tasks.isEmpty() ? Optional.empty() : Optional.of(tasks.get(tasks.size() - 1));
   }
@@ -45,7 +63,8 @@ final class Model {
   }
 
   void add(ModelTask task) {
-    find(task.id).ifPresent(earlier -> earlier.end.until = time);
+    latest(task.id).ifPresent(earlier -> earlier.end.until = time);
+    latest(task.id).ifPresent(earlier -> earlier.isDeleted = true);
     byId.computeIfAbsent(task.id, any -> new ArrayList<>()).add(task);
     all.add(task);
     open.add(task);
@@ -67,7 +86,20 @@ final class Model {
     task.retryAt = 0;
     task.isAbandoned = false;
     task.isInCancelledGroup = false;
+    task.isDropped = false;
+
     open.add(task);
+  }
+
+  /** Deletes a task with its clean-up and its notification. None of them may be open. */
+  void delete(String id) {
+    Stream.of(id, id + ":cleanup", id + ":" + Plan.NOTIFY)
+        .flatMap(it -> find(it).stream())
+        .forEach(
+            task -> {
+              assertFalse(task.isOpen(), () -> task + " is deleted");
+              task.isDeleted = true;
+            });
   }
 
   /** Counts the predecessors that a task may have seen end without completing. */

@@ -4,6 +4,8 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.Limit;
+import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
@@ -16,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** A task as the {@link Model} knows it. A task that gets a forgotten id is another object. */
 final class ModelTask {
@@ -33,12 +37,14 @@ final class ModelTask {
     }
   }
 
-  /** What a handler has stored since the task began, or last continued as new. */
+  /** The history of a task since it began, last continued as new, or was last repaired. */
   static final class Generation {
     final int number;
 
-    /** The signals that earlier generations have taken, by name. */
-    final Map<String, Integer> signalsTaken;
+    final Bytes payload;
+
+    /** The signals that no earlier generation has taken, oldest first. */
+    final List<Signal> signals = new ArrayList<>();
 
     /** The handler's entries, oldest first. The start of a timer or a child has no value here. */
     final Map<String, Bytes> stored = new LinkedHashMap<>();
@@ -57,9 +63,48 @@ final class ModelTask {
     /** Whether a manual retry has given its steps their retries back. */
     boolean isRetried;
 
-    Generation(int number, Map<String, Integer> signalsTaken) {
+    boolean hasWaited;
+
+    /**
+     * Whether the history has entries of a successful run's last report, which no bound refuses.
+     */
+    boolean hasLastReport;
+
+    /** Whether a repair has cut the history. */
+    boolean isRepaired;
+
+    Generation(int number, Bytes payload) {
       this.number = number;
-      this.signalsTaken = signalsTaken;
+      this.payload = payload;
+    }
+
+    Generation copy() {
+      Generation copy = new Generation(number, payload);
+      copy.signals.addAll(signals);
+      copy.stored.putAll(stored);
+      copy.timers.putAll(timers);
+      copy.children.putAll(children);
+      copy.namesakes.putAll(namesakes);
+      copy.bytes = bytes;
+      copy.hasWaited = hasWaited;
+      copy.isRetried = isRetried;
+      copy.hasLastReport = hasLastReport;
+      copy.isRepaired = isRepaired;
+      return copy;
+    }
+
+    List<Signal> signalsNamed(String name) {
+      return signals.stream().filter(it -> it.name().equals(name)).toList();
+    }
+
+    /** Returns the signals by the names of their entries, oldest first. */
+    Map<String, Signal> signalEntries() {
+      Map<String, Signal> entries = new LinkedHashMap<>();
+      Map<String, Integer> counts = new HashMap<>();
+      for (Signal it : signals) {
+        entries.put(Handler.signalEntry(it.name(), counts.merge(it.name(), 1, Integer::sum)), it);
+      }
+      return entries;
     }
 
     boolean hasRetriedStep() {
@@ -83,6 +128,15 @@ final class ModelTask {
 
     boolean hasRun;
 
+    /** Whether the task was stopped during the run, and the run has not said that it is over. */
+    boolean isStopping;
+
+    /** The history that the run has begun with. */
+    Map<String, Bytes> history = Map.of();
+
+    /** The latest state that the run has sent for its key. */
+    Optional<Bytes> nextKeyState = Optional.empty();
+
     /** Whether the run has ended with a report that the ledger has accepted. */
     boolean hasCounted;
 
@@ -95,7 +149,7 @@ final class ModelTask {
       this.worker = worker;
       this.generation = task.generation;
       this.storedEntries = generation.stored.size();
-      this.signals = task.signals.size();
+      this.signals = generation.signals.size();
       this.state = task.state;
       this.isRetried = generation.isRetried;
     }
@@ -105,15 +159,14 @@ final class ModelTask {
     }
   }
 
-  /**
-   * A signal that the ledger has accepted.
-   *
-   * @param number its place among all signals of the task with this name, from 1
-   */
-  record Signal(String name, Optional<String> id, int number, Bytes value) {}
+  /** A signal that the ledger has accepted. */
+  record Signal(String name, Optional<String> id, Bytes value) {}
 
   final String id;
+
+  /** Null for a task that was discarded before the ledger had accepted it. */
   final Plan plan;
+
   final TaskContent content;
   final TaskSpec spec;
   final String kind;
@@ -122,7 +175,11 @@ final class ModelTask {
   final long acceptedAt;
 
   final List<Ending> endings = new ArrayList<>();
-  final List<Signal> signals = new ArrayList<>();
+
+  /** The signals of all generations, and those of earlier tasks whose ids this one has got. */
+  final List<Signal> received = new ArrayList<>();
+
+  final Map<String, String> tags;
 
   /** All states that the handler has ever published. */
   final Set<Bytes> published = new HashSet<>();
@@ -130,7 +187,8 @@ final class ModelTask {
   /** The children of all generations that a cancel of this task must reach if they are open. */
   final List<ModelTask> children = new ArrayList<>();
 
-  Generation generation = new Generation(0, Map.of());
+  Generation generation;
+  ModelStream stream = new ModelStream();
   Bytes state = Bytes.EMPTY;
   long submittedAt;
 
@@ -143,8 +201,32 @@ final class ModelTask {
   boolean isHeld;
   boolean acceptsReports;
 
-  /** Whether the ledger has dropped the failed task. */
+  /** Whether the ledger has dropped the failed task, or the whole record of another ended one. */
   boolean isDropped;
+
+  /** Whether a repair or the next task with this id has deleted the task. */
+  boolean isDeleted;
+
+  boolean isDiscarded;
+
+  /** Whether the leader has checked the room for the task on the disk. */
+  boolean isAdmitted;
+
+  /** Whether the task was accepted at level 2, so that all its entries have today's rules. */
+  boolean isOfLevel2;
+
+  /** When the ledger applied the present end, by the steady clock. */
+  long endedAt;
+
+  boolean hasEndedAtLevel2;
+
+  /** The shortest retention that has counted since that end. */
+  long retention;
+
+  boolean hasOwnRetention;
+
+  /** Whether a repair has made the task from another one. */
+  boolean isCopy;
 
   int failures;
   int losses;
@@ -158,13 +240,20 @@ final class ModelTask {
   /** The entries that the handler waits for. */
   List<String> awaits = List.of();
 
-  boolean hasWaited;
+  /** Whether the task has continued as new, or was run again after some steps. */
+  boolean hasStartedAfresh;
 
   /** The task that has started this one; null if a caller has. */
   ModelTask parent;
 
   /** Whether the task must be cancelled with its parent. */
   boolean isAbandoned;
+
+  /** Whether the parent was stopped, or was run again from before this child. */
+  boolean isOrphan;
+
+  /** Whether a repair has cut this child out of its parent's history. */
+  boolean isCutOff;
 
   boolean isInCancelledGroup;
 
@@ -179,6 +268,22 @@ final class ModelTask {
   /** The ids under which the task has asked for its predecessors, in the order of its spec. */
   List<String> askedFor;
 
+  /** When the task could first join the queue of its key, by {@link Model#time}. */
+  long queuedAt;
+
+  /** Whether the task has left its key for good. */
+  boolean hasPassed;
+
+  /** Whether a debounced task or a singleton has taken the place of this one. */
+  boolean isSuperseded;
+
+  /** For a child with a key, the task that stands for it in its parent's ledger. */
+  ModelTask proxy;
+
+  // For such a proxy.
+  String calledId;
+  boolean hasPassedCancelOn;
+
   ModelTask(String id, Plan plan, TaskContent content, long acceptedAt) {
     this.id = id;
     this.plan = plan;
@@ -187,6 +292,39 @@ final class ModelTask {
     this.kind = Requirement.kindOf(spec.requirement());
     this.acceptedAt = acceptedAt;
     this.askedFor = spec.after().tasks();
+    this.queuedAt = acceptedAt;
+    this.tags = new TreeMap<>(spec.tags().all());
+    this.generation = new Generation(0, content.payload());
+  }
+
+  /** Returns what the history keeps of a command. */
+  static Bytes storedValueOf(StepCommand command) {
+    return command instanceof StepCommand.Store it && !it.name().startsWith("reply:")
+        ? it.value()
+        : Bytes.EMPTY;
+  }
+
+  /** Moves the task's times to the steady clock of a restored ledger. */
+  void moveTimes(long millis) {
+    generation.timers.replaceAll((timer, end) -> end + millis);
+    retryAt += retryAt == 0 ? 0 : millis;
+    endedAt += millis;
+  }
+
+  Optional<String> key() {
+    return spec.serial().map(Serial::key);
+  }
+
+  List<Limit> limits() {
+    return Stream.concat(spec.queueing().firstLimits().stream(), spec.limit().stream()).toList();
+  }
+
+  boolean isProxy() {
+    return kind.equals(Plan.PROXY);
+  }
+
+  boolean isEndless() {
+    return plan != null && plan.continuations == Plan.ENDLESS;
   }
 
   boolean isOpen() {
@@ -203,7 +341,7 @@ final class ModelTask {
   }
 
   boolean hasBegunWithSteps() {
-    return hasWaited || generation.number > 0 || !generation.stored.isEmpty();
+    return hasStartedAfresh || generation.hasWaited || !generation.stored.isEmpty();
   }
 
   boolean accepts(long token) {
@@ -214,19 +352,11 @@ final class ModelTask {
     return spec.group().filter(group::equals).isPresent();
   }
 
-  int countSignals(String name) {
-    return (int) signals.stream().filter(it -> it.name().equals(name)).count();
-  }
-
-  int signalsTaken(String name) {
-    return generation.signalsTaken.getOrDefault(name, 0);
-  }
-
   @Override
   public String toString() {
     String phase = isOpen() ? (isHeld ? "held" : "waiting") : end.status.name();
-    String limit = spec.limit().map(Limit::key).orElse("none");
-    return "task %s (%s, %s, after %s, limit %s, awaits %s)"
-        .formatted(id, kind, phase, spec.after().tasks(), limit, awaits);
+    List<String> limits = limits().stream().map(Limit::key).toList();
+    return "task %s (%s, %s, after %s, limits %s, awaits %s)"
+        .formatted(id, kind, phase, spec.after().tasks(), limits, awaits);
   }
 }

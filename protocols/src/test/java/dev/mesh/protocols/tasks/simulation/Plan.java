@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** What the handler of a task does. The task's payload names its plan and its generation. */
 final class Plan {
@@ -18,6 +19,10 @@ final class Plan {
   static final String ORPHAN = "orphan";
 
   static final String NOTIFY = "notify";
+
+  /** The kind of the tasks that stand for children with a key in their parents' ledgers. */
+  static final String PROXY = "keyed-child";
+
   static final int ENDLESS = Integer.MAX_VALUE;
 
   /** The calls of a handler. The comments say what the amount of an {@link Action} means. */
@@ -30,6 +35,10 @@ final class Plan {
     RETRIED_STEP,
     /** The size of the state. */
     PUBLISH,
+    /** The number of chunks, outside any step. */
+    EMIT,
+    /** None. */
+    TAG,
     /** The duration. */
     SLEEP,
     /** The time-out; 0 for none. */
@@ -65,6 +74,14 @@ final class Plan {
 
   final List<Action> actions = new ArrayList<>();
   TaskSpec spec;
+  Optional<String> key = Optional.empty();
+
+  /** Whether the task or one of its ancestors has a key. */
+  boolean isUnderKey;
+
+  /** The payload of the first generation, which may be the reference of a large value. */
+  Bytes firstPayload;
+
   int paddingBytes;
   int resultBytes;
   long runMillis;
@@ -78,6 +95,12 @@ final class Plan {
   /** Whether the handler goes on after a child has failed. */
   boolean catchesFailures;
 
+  /** Whether the steps emit chunks. */
+  boolean streams;
+
+  /** Whether the handler replies to the signals that it takes. */
+  boolean replies;
+
   Plan(int number, int root, int depth) {
     this.number = number;
     this.root = root;
@@ -89,14 +112,6 @@ final class Plan {
   }
 
   TaskContent content() {
-    return TaskContent.of(spec, payload(0));
-  }
-
-  static int numberIn(Bytes payload) {
-    int number = 0;
-    for (int i = 0; payload.at(i) != '/'; i++) {
-      number = 10 * number + payload.at(i) - '0';
-    }
-    return number;
+    return TaskContent.of(spec, firstPayload);
   }
 }

@@ -1,50 +1,58 @@
 package dev.mesh.protocols.tasks.simulation;
 
-import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.placement.Requirement.Way;
 import dev.mesh.protocols.simulation.SeededRandom;
-import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.Queueing;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
- * Draws the plans of tasks from the features of the seed. A task waits only for tasks with a lower
- * number in their id and for its earlier siblings, so no tasks wait in a cycle.
+ * Draws the plans of tasks from the features of the seed. No tasks wait in a cycle that only a user
+ * could end:
+ *
+ * <ul>
+ *   <li>A task waits only for roots with a lower number, and for its earlier siblings.
+ *   <li>Under a key, a child waits for no root, and nothing waits for a detached child. Either one
+ *       may need that key.
+ * </ul>
  */
 final class Plans {
-  static final List<String> GROUPS = List.of("g1", "g2");
   static final String ORPHAN_GROUP = "orphans";
-  static final List<Limit> LIMITS = List.of(new Limit("one", 1, 0), new Limit("two", 2, 0));
-  static final Limit RATE = new Limit("rate", 2, 300);
 
+  final Specs specs;
   private final World world;
   private final SeededRandom draws;
   private final List<Plan> all = new ArrayList<>();
 
+  /** The key of each root, which is part of its id. */
+  private final List<Optional<String>> rootKeys = new ArrayList<>();
+
   Plans(World world) {
     this.world = world;
     this.draws = world.draws;
+    this.specs = new Specs(world);
   }
 
-  static String rootId(int root) {
-    return "t" + root;
+  /** Returns the number of a new root, which is a task that a caller submits. */
+  int nextRoot(int percentWithKey) {
+    rootKeys.add(specs.key(percentWithKey));
+    return rootKeys.size() - 1;
   }
 
-  Plan of(Bytes payload) {
-    return all.get(Plan.numberIn(payload));
+  String rootId(int root) {
+    return rootKeys.get(root).map(key -> key + "~").orElse("") + "t" + root;
   }
 
-  /** Draws a task that a caller submits. */
+  /** Returns the plan that a payload names; empty for the payload of a discarded task. */
+  Optional<Plan> of(Bytes payload) {
+    String text = world.values.beginningOf(payload);
+    return text.isEmpty()
+        ? Optional.empty()
+        : Optional.of(all.get(Integer.parseInt(text, 0, text.indexOf('/'), 10)));
+  }
+
   Plan root(int root) {
     List<String> after = new ArrayList<>();
     if (root > 0 && world.chance(Feature.PREDECESSORS, 45)) {
@@ -52,13 +60,29 @@ final class Plans {
         after.add(rootId(root - 1 - draws.below(Math.min(root, 4))));
       }
     }
-    return workflow(root, 0, after);
+    return workflow(addRoot(root), after);
+  }
+
+  /** Draws a workflow that takes signals first, and that a signal can start. */
+  Plan conversation(int root) {
+    Plan plan = workflow(addRoot(root), List.of());
+    for (int left = draws.below(4); left > 0; left--) {
+      plan.actions.add(0, new Plan.Action(Plan.Verb.TAKE_SIGNAL, draws.chance(50) ? 0 : 200));
+    }
+    return plan;
   }
 
   /** Draws a task without steps that waits for others. */
   Plan successor(int root, List<String> after) {
-    Plan plan = add(root, 0);
-    plan.spec = spec(plan, kind(), after);
+    Plan plan = addRoot(root);
+    plan.spec = specs.draw(plan, after);
+    return plan;
+  }
+
+  /** Draws a task without steps, predecessors and key. */
+  Plan bystander() {
+    Plan plan = add(0, 0);
+    plan.spec = specs.draw(plan, List.of());
     return plan;
   }
 
@@ -76,62 +100,63 @@ final class Plans {
    * Draws a child.
    *
    * @param sibling the id of the child that was started before it
+   * @param isAwaited whether the parent waits for the child's end
    * @param isOneOfMany whether the child has no steps, and starts late
    */
-  Plan child(Plan parent, Optional<String> sibling, boolean isOneOfMany) {
+  Plan child(Plan parent, Optional<String> sibling, boolean isAwaited, boolean isOneOfMany) {
+    Plan plan = add(parent.root, parent.depth + 1);
+    plan.key = specs.key(45);
+    plan.isUnderKey = parent.isUnderKey || plan.key.isPresent();
+    plan.isDetached = draws.chance(20) && !(parent.isUnderKey && isAwaited);
     List<String> after = new ArrayList<>();
-    if (world.chance(Feature.PREDECESSORS, 45)) {
+    if (world.chance(Feature.PREDECESSORS, plan.key.isPresent() ? 5 : 45)) {
       sibling.ifPresent(after::add);
-      String earlier = rootId(parent.root - 1 - draws.below(3));
-      if (draws.chance(40) && world.model.find(earlier).isPresent()) {
-        after.add(earlier);
+      int earlier = parent.root - 1 - draws.below(3);
+      if (earlier >= 0 && !parent.isUnderKey && draws.chance(40)) {
+        world.model.find(rootId(earlier)).ifPresent(it -> after.add(it.id));
       }
     }
-    Plan plan;
     if (isOneOfMany) {
-      plan = add(parent.root, parent.depth + 1);
-      plan.spec = spec(plan, kind(), after, world.trueTime() + draws.below(1_500));
-    } else {
-      plan = workflow(parent.root, parent.depth + 1, after);
+      plan.spec = specs.draw(plan, after, world.trueTime() + draws.below(1_500));
+      return plan;
     }
-    plan.isDetached = draws.chance(20);
-    return plan;
+    return workflow(plan, after);
   }
 
   Plan failingOnce(int root, long runMillis) {
-    Plan plan = plain(add(root, 0), Plan.WORK, Optional.empty(), "");
+    Plan plan = add(root, 0);
+    plan.spec = specs.plain(Plan.WORK, List.of(), Optional.empty());
     plan.flaw = Plan.Flaw.FAILS_PERMANENTLY_ONCE;
     plan.runMillis = runMillis;
     return plan;
   }
 
   Plan notification(Plan parent) {
-    return plain(add(parent.root, parent.depth + 2), Plan.NOTIFY, Optional.empty(), "");
+    Plan plan = add(parent.root, parent.depth + 2);
+    plan.spec = specs.plain(Plan.NOTIFY, List.of(), Optional.empty());
+    plan.firstPayload = plan.payload(0);
+    return plan;
   }
 
   Plan orphan() {
-    return plain(add(0, 0), Plan.ORPHAN, limit(80), ORPHAN_GROUP);
+    Plan plan = add(0, 0);
+    plan.spec = specs.plain(Plan.ORPHAN, specs.limits(80), Optional.of(ORPHAN_GROUP));
+    return plan;
   }
 
   /** Draws a workflow that continues as new until it is cancelled. */
-  Plan loop(Optional<Limit> limit) {
-    Plan plan = plain(add(0, 0), Plan.WORK, limit, "");
+  Plan loop(List<Limit> limits) {
+    Plan plan = add(0, 0);
+    plan.spec = specs.plain(Plan.WORK, limits, Optional.empty());
     plan.continuations = Plan.ENDLESS;
     plan.runMillis = 200L * world.scenario.slots();
     return plan;
   }
 
-  private static Plan plain(Plan plan, String kind, Optional<Limit> limit, String group) {
-    plan.spec =
-        new TaskSpec(
-            new Requirement(kind, Set.of(), Way.AUCTION).toBytes(),
-            0,
-            0,
-            0,
-            Long.MAX_VALUE,
-            Predecessors.NONE,
-            limit,
-            Optional.of(group).filter(it -> !it.isEmpty()));
+  private Plan addRoot(int root) {
+    Plan plan = add(root, 0);
+    plan.key = rootKeys.get(root);
+    plan.isUnderKey = plan.key.isPresent();
     return plan;
   }
 
@@ -141,21 +166,24 @@ final class Plans {
     plan.paddingBytes = size();
     plan.resultBytes = size();
     plan.runMillis = draws.chance(10) ? draws.below(500) : draws.below(20);
+    plan.firstPayload = world.values.inlineOrLarge(plan.payload(0));
     return plan;
   }
 
   private int size() {
-    return world.chance(Feature.LARGE_VALUES, 40) ? 100 + draws.below(1_500) : draws.below(30);
+    return world.chance(Feature.LONG_VALUES, 40) ? 100 + draws.below(1_500) : draws.below(30);
   }
 
-  private Plan workflow(int root, int depth, List<String> after) {
-    Plan plan = add(root, depth);
+  private Plan workflow(Plan plan, List<String> after) {
     plan.flaw = flaw();
-    plan.spec = spec(plan, kind(), after);
+    plan.spec = specs.draw(plan, after);
     plan.catchesFailures = draws.chance(60);
-    plan.continuations = depth == 0 && world.chance(Feature.CONTINUATIONS, 30) ? 2 : 0;
-    for (int left = draws.below(depth == 0 ? 7 : 3); left > 0; left--) {
-      action(depth).ifPresent(plan.actions::add);
+    plan.streams = world.chance(Feature.STREAMS, 70);
+    plan.replies = world.chance(Feature.REQUESTS, 80);
+    plan.continuations =
+        plan.depth <= 1 && world.chance(Feature.CONTINUATIONS, 30) ? 2 - plan.depth : 0;
+    for (int left = draws.below(plan.depth == 0 ? 9 : 4); left > 0; left--) {
+      action(plan.depth).ifPresent(plan.actions::add);
     }
     return plan;
   }
@@ -165,6 +193,8 @@ final class Plans {
     Feature needed =
         switch (verb) {
           case STEP, PARALLEL_STEPS, PUBLISH -> Feature.STEPS;
+          case EMIT -> Feature.STREAMS;
+          case TAG -> Feature.TAGS;
           case RETRIED_STEP, SLEEP -> Feature.TIMERS;
           case TAKE_SIGNAL -> Feature.SIGNALS;
           case START_CHILDREN, RUN_CHILDREN -> Feature.CHILDREN;
@@ -172,7 +202,8 @@ final class Plans {
     int amount =
         switch (verb) {
           case STEP, PUBLISH -> size();
-          case PARALLEL_STEPS -> 2 + draws.below(6);
+          case PARALLEL_STEPS, EMIT -> 2 + draws.below(6);
+          case TAG -> 0;
           case RETRIED_STEP, SLEEP -> draws.below(300);
           case TAKE_SIGNAL -> draws.chance(60) ? 0 : 1 + draws.below(300);
           case START_CHILDREN, RUN_CHILDREN -> 1 + draws.below(2);
@@ -190,42 +221,5 @@ final class Plans {
       return draws.chance(75) ? Plan.Flaw.UNFIT_WORKER : Plan.Flaw.UNFIT_CODE;
     }
     return Plan.Flaw.NONE;
-  }
-
-  private String kind() {
-    if (world.chance(Feature.PROGRAMS, 35)) {
-      return Plan.OUTSIDE;
-    }
-    return draws.chance(70) ? Plan.WORK : Plan.OTHER;
-  }
-
-  private Optional<Limit> limit(int percent) {
-    if (world.chance(Feature.LIMITS, percent)) {
-      return Optional.of(draws.pick(LIMITS));
-    }
-    return Optional.of(RATE).filter(any -> world.chance(Feature.RATES, percent));
-  }
-
-  private TaskSpec spec(Plan plan, String kind, List<String> after) {
-    long notBefore = world.chance(Feature.TIMES, 20) ? world.trueTime() + draws.below(1_000) : 0;
-    return spec(plan, kind, after, notBefore);
-  }
-
-  private TaskSpec spec(Plan plan, String kind, List<String> after, long notBefore) {
-    Way way = draws.chance(70) ? Way.AUCTION : draws.pick(List.of(Way.values()));
-    Optional<Backoff> backoff =
-        Optional.of(new Backoff(Duration.ofMillis(5), Duration.ofMillis(50)))
-            .filter(any -> draws.chance(20));
-    return new TaskSpec(
-        new Requirement(kind, Set.of(), way).toBytes(),
-        world.chance(Feature.PRIORITIES, 70) ? draws.below(12) : 0,
-        new Attempts(draws.below(3), plan.flaw == Plan.Flaw.HANGS ? 200 : 0, backoff),
-        notBefore,
-        world.chance(Feature.TIMES, 25) ? world.trueTime() + draws.below(1_500) : Long.MAX_VALUE,
-        new Predecessors(after, draws.chance(25)),
-        limit(35),
-        Optional.of(draws.pick(GROUPS)).filter(any -> world.chance(Feature.GROUPS, 50)),
-        Bytes.EMPTY,
-        Queueing.NONE);
   }
 }

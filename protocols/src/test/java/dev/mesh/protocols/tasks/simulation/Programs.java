@@ -78,9 +78,25 @@ final class Programs {
         SimulatedLedger ledger = world.ledgerOf(task.id);
         if (sessions.values().stream().noneMatch(it -> it.isClaiming && it.ledger == ledger)) {
           claim(ledger, task.id);
+          if (ledger
+              .openTasks()
+              .anyMatch(it -> it.kind.equals(Plan.OUTSIDE) && it.limits().size() > 1)) {
+            world.ledgers.stream().filter(it -> it != ledger).forEach(this::watch);
+          }
         }
       }
     }
+  }
+
+  /** Asks a ledger for no task, as a claim does at all ledgers that have none for it. */
+  private void watch(SimulatedLedger ledger) {
+    Call.Wanted wanted = new Call.Wanted(Set.of(Plan.OUTSIDE), Set.of(), Optional.empty(), 0);
+    LongFunction<WorkerId> worker =
+        number -> new WorkerId(new PeerId("program0"), number, Optional.of("watch"));
+    world.callers.call(
+        ledger,
+        number -> new Call.Claim(number, worker.apply(number), wanted, 0, false, false),
+        answer -> {});
   }
 
   private void claim(SimulatedLedger ledger, String waitingTask) {
@@ -93,9 +109,10 @@ final class Programs {
     Call.Wanted wanted =
         new Call.Wanted(
             draws.chance(80) ? Set.of(Plan.OUTSIDE) : Set.of(Plan.OUTSIDE, Plan.OTHER),
-            Set.of(),
+            SimulatedPeer.capabilitiesOf(program),
             Optional.of(waitingTask).filter(any -> draws.chance(10)),
             draws.chance(10) ? 0 : 1 + draws.below(4));
+    wanted.task().ifPresent(world.model.claimedIds::add);
     world.callers.call(
         session.peer,
         ledger,

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.simulation;
 
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
@@ -11,10 +12,11 @@ import java.util.stream.Stream;
 /**
  * What one seed fixes at its start.
  *
+ * @param ledgers the number of ledgers until the first restore
  * @param slots the number of handlers that each peer runs at once
  * @param faultMillis for how long faults happen and new work comes
- * @param level2At when the mesh rises to feature level 2: 0, a time of the faults, or {@link
- *     #NEVER}
+ * @param level2At when the mesh leaves feature level 1: 0, a time of the faults, or {@link #NEVER}
+ * @param highestLevel the level to which it rises
  */
 record Scenario(
     Set<Feature> features,
@@ -23,7 +25,8 @@ record Scenario(
     LedgerBounds bounds,
     DeskSettings settings,
     long faultMillis,
-    long level2At) {
+    long level2At,
+    int highestLevel) {
   static final long NEVER = Long.MAX_VALUE;
   static final long HOUR = 3_600_000;
 
@@ -32,10 +35,14 @@ record Scenario(
 
   private static final long AMPLE_BYTES = 64 << 20;
   private static final int AMPLE_LINES = 1_000;
+  private static final int FEW_LARGE_BYTES = 500;
 
   static Scenario draw(SeededRandom draws) {
     Set<Feature> features = EnumSet.noneOf(Feature.class);
-    Stream.of(Feature.values()).filter(it -> draws.chance(it.percent)).forEach(features::add);
+    int leastPercent = draws.chance(10) ? 60 : 0; // some seeds cross many features
+    Stream.of(Feature.values())
+        .filter(it -> draws.chance(Math.max(it.percent, it == Feature.LOOPS ? 0 : leastPercent)))
+        .forEach(features::add);
     if (features.contains(Feature.LOOPS)) {
       features.remove(Feature.WRONG_VERSIONS); // loops would run through its rounds of 10 s
     }
@@ -49,7 +56,8 @@ record Scenario(
         lowBounds(draws),
         settings(draws, features, ledgers),
         faultMillis,
-        level2At);
+        level2At,
+        Build.LEVEL_3);
   }
 
   private static LedgerBounds lowBounds(SeededRandom draws) {
@@ -67,9 +75,9 @@ record Scenario(
         /* pausedKinds= */ 1 + draws.below(2),
         /* pageWeight= */ draws.pick(List.of(200, 1_000, 4_000)),
         /* droppedIds= */ draws.pick(List.of(2, 10, 100)),
-        /* keyQueue= */ 1,
-        LedgerBounds.DEFAULT.largeBytes(),
-        LedgerBounds.DEFAULT.streamBytes());
+        /* keyQueue= */ draws.pick(List.of(2, 5, 100)),
+        /* largeBytes= */ draws.chance(30) ? FEW_LARGE_BYTES : LedgerBounds.DEFAULT.largeBytes(),
+        /* streamBytes= */ draws.pick(List.of(60, 300, 1 << 20)));
   }
 
   private static DeskSettings settings(SeededRandom draws, Set<Feature> features, int ledgers) {
@@ -88,14 +96,30 @@ record Scenario(
         /* lostAfterMillis= */ draws.between(300, 2_000));
   }
 
-  /** Returns this scenario with the bounds of real peers, and at feature level 1 throughout. */
+  /** Returns this scenario with the bounds of real peers, at level 1, and without restores. */
   Scenario atLevel1WithRealBounds() {
+    Set<Feature> rest = EnumSet.copyOf(features);
+    rest.remove(Feature.RESTORES);
     return new Scenario(
-        features, ledgers, slots, LedgerBounds.DEFAULT, settings, faultMillis, NEVER);
+        rest, ledgers, slots, LedgerBounds.DEFAULT, settings, faultMillis, NEVER, 1);
+  }
+
+  /** Returns this scenario for a mesh that rises no higher than a level. */
+  Scenario upTo(int level) {
+    return new Scenario(features, ledgers, slots, bounds, settings, faultMillis, level2At, level);
   }
 
   boolean hasFewLines() {
     return bounds.lines() < AMPLE_LINES;
+  }
+
+  boolean hasFewLargeBytes() {
+    return bounds.largeBytes() == FEW_LARGE_BYTES;
+  }
+
+  /** Returns whether ended tasks may have to go before their retention is over. */
+  boolean hasLittleRoomForEnded() {
+    return settings.maxEndedBytes() < AMPLE_BYTES;
   }
 
   boolean has(Feature feature) {
@@ -130,7 +154,25 @@ record Scenario(
     PROGRAMS(30),
     /** One task has many children or successors. */
     FAN_OUTS(25),
-    LARGE_VALUES(35),
+    /** Payloads, results and signals have up to 1,600 bytes. */
+    LONG_VALUES(35),
+    CAPABILITIES(20),
+    KEYS(45, 2),
+    TENANTS(25, 2),
+    SEVERAL_LIMITS(35, 2),
+    TAGS(25, 2),
+    /** Values are uploaded in pieces, and tasks have only their references. */
+    LARGE_VALUES(30, 2),
+    STREAMS(30, 2),
+    /** Handlers reply to signals, and signals start tasks. */
+    REQUESTS(35, 2),
+    /** Kinds get retentions of their own. */
+    RETENTIONS(20, 2),
+    REPAIRS(40, 2),
+    /** An operator takes a task out, as if a rule had thrown at it. */
+    DISCARDS(12, 2),
+    /** The mesh is restored from a backup, with one to three ledgers. */
+    RESTORES(20),
     /** A kind has no worker until all other tasks have ended. */
     ORPHANS(20),
     /** Some workflows continue as new until all other tasks have ended. */
@@ -148,14 +190,22 @@ record Scenario(
     SLOW_COMMITS(25),
     FULL_LOG(20),
     CLOCK_JUMPS(20),
-    /** A {@link ColdReplica} measures every entry. */
+    /** A {@link ColdReplica} measures every entry, and the invariants are checked after each. */
     MEASUREMENT(25);
 
     /** The share of the seeds that have this feature. */
     final int percent;
 
+    /** The feature level that a mesh must have before it offers this feature. */
+    final int level;
+
     Feature(int percent) {
+      this(percent, 1);
+    }
+
+    Feature(int percent, int level) {
       this.percent = percent;
+      this.level = level;
     }
   }
 }

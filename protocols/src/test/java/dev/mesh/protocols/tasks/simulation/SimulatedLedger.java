@@ -10,21 +10,24 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.Key;
-import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.TaskRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -42,6 +45,7 @@ final class SimulatedLedger {
   private record Proposal(Bytes entry, int level, long draftedAfter) {}
 
   final LedgerId id;
+  final LedgerLog log;
   final LogChecks checks;
 
   // The ends of faults.
@@ -52,7 +56,7 @@ final class SimulatedLedger {
 
   private final World world;
   private final AnswerChecks answerChecks;
-  private final List<CommittedEntry> entries = new ArrayList<>();
+  private final List<LedgerLog.Entry> entries = new ArrayList<>();
   private final Deque<Proposal> proposals = new ArrayDeque<>();
 
   /** A replica that applies each entry at once, and keeps everything in its heap. */
@@ -62,6 +66,9 @@ final class SimulatedLedger {
 
   /** The numbers of the calls that carry the desk's letters. */
   private final Set<Long> deliveries = new HashSet<>();
+
+  /** The numbers of the calls that the desk has received, and has not answered. */
+  private final Set<Long> waiting = new TreeSet<>();
 
   private SimulatedPeer leader;
 
@@ -74,29 +81,28 @@ final class SimulatedLedger {
   /** A new leader writes level 1 until this time. */
   private long level1Until;
 
-  private int highestLevel = 1;
+  private int highestLevel;
   private long emptyAt;
   private long proposedAt;
   private long committedAt;
 
-  SimulatedLedger(World world, LedgerId id) {
+  SimulatedLedger(World world, LedgerId id, Map<Key, Bytes> firstRows) {
     this.world = world;
     this.id = id;
-    this.checks = new LogChecks(world, this);
+    this.log = new LedgerLog(world.scenario.bounds(), firstRows, entries);
+    this.observer = new LedgerState(log.newDisk(), log.bounds());
+    this.highestLevel = observer.level();
+    this.checks = new LogChecks(world, this, observer.stamp());
     this.answerChecks = new AnswerChecks(world, this);
-    this.observer = new LedgerState(new MemoryRows(), world.scenario.bounds());
     this.cold =
         world.scenario.has(Feature.MEASUREMENT)
-            ? Optional.of(new ColdReplica(world))
+            ? Optional.of(new ColdReplica(world, log.newDisk()))
             : Optional.empty();
+    world.logs.add(log);
   }
 
   long term() {
     return term;
-  }
-
-  List<CommittedEntry> entries() {
-    return entries;
   }
 
   /** Returns when the latest proposed entry is committed. */
@@ -130,6 +136,19 @@ final class SimulatedLedger {
     return observer.ended().find(task).isPresent();
   }
 
+  Optional<TaskRecord> find(String task) {
+    return observer.find(task).map(TaskRow::record).or(() -> observer.ended().find(task));
+  }
+
+  KeyView viewOf(String key) {
+    return observer.keys().view(key, observer.stamp());
+  }
+
+  /** Returns the tasks that the model has for this ledger, and that nobody has deleted. */
+  Stream<ModelTask> tasks() {
+    return world.model.all.stream().filter(it -> !it.isDeleted && id.keeps(it.id));
+  }
+
   /** Returns the open tasks that the model has for this ledger. */
   Stream<ModelTask> openTasks() {
     return world.model.open.stream().filter(it -> id.keeps(it.id));
@@ -152,17 +171,35 @@ final class SimulatedLedger {
     }
   }
 
+  /** Ends this ledger for good, and returns its state as a backup has it. */
+  LedgerState backUp() {
+    desk = null;
+    isDeposed = true;
+    return new LedgerState(leader.replicaOf(this).storedDisk(), log.bounds());
+  }
+
+  /** Returns whether a restore has replaced this ledger. */
+  boolean isReplaced() {
+    return !world.ledgers.contains(this);
+  }
+
   void elect() {
-    if (desk != null) {
+    if (isReplaced()) {
+      return;
+    } else if (desk != null) {
       desk.close();
     }
     for (int left = world.draws.below(proposals.size() + 1); left > 0; left--) {
       world.coverage.add(Coverage.Situation.ENTRY_OF_DEPOSED_LEADER);
-      commit(proposals.remove());
+      commitAfterStop(proposals.remove());
     }
     proposals.clear();
     deliveries.clear();
-    world.staleReports.entry(this).ifPresent(it -> commit(new Proposal(it, highestLevel, 0)));
+    waiting.clear();
+    world
+        .staleReports
+        .entry(this)
+        .ifPresent(it -> commitAfterStop(new Proposal(it, highestLevel, 0)));
     leader = world.draws.pick(world.livePeers());
     term++;
     isDeposed = false;
@@ -182,6 +219,18 @@ final class SimulatedLedger {
             world.moment());
     desk.updateFreeDisk(1 << 30);
     world.livePeers().forEach(this::announceTo);
+  }
+
+  /** Commits an entry of a deposed leader, at which the ledger may have stopped until a discard. */
+  private void commitAfterStop(Proposal proposal) {
+    List<String> suspects = new ArrayList<>();
+    if (proposal.level() > 1 && world.hasFaults() && world.chance(Feature.DISCARDS, 70)) {
+      suspects.addAll(LogChecks.tasksIn(proposal.entry()));
+      if (suspects.isEmpty() || world.draws.chance(50)) {
+        forEachTask(task -> suspects.add(task.id()));
+      }
+    }
+    commit(proposal, suspects.isEmpty() ? List.of() : List.of(world.draws.pick(suspects)));
   }
 
   void announceTo(SimulatedPeer peer) {
@@ -206,7 +255,10 @@ final class SimulatedLedger {
 
   void receive(SimulatedPeer at, PeerId caller, List<Call> calls) {
     if (at == leader && desk != null) {
-      calls.forEach(call -> desk.receive(caller, call, world.moment()));
+      for (Call call : calls) {
+        waiting.add(call.number());
+        desk.receive(caller, call, world.moment());
+      }
       flush();
     }
   }
@@ -234,6 +286,8 @@ final class SimulatedLedger {
     output.reads().forEach(read -> answer(read.caller(), List.of(read.answer().get())));
     output.orders().forEach((to, orders) -> world.wire.send(leader.id, to, this, orders));
     output.mail().forEach((to, letters) -> deliver(world.ledgers.get(to), letters));
+    waiting.removeIf(number -> world.callers.witnessOf(number).isEmpty());
+    waiting.forEach(number -> world.callers.witnessOf(number).orElseThrow().waits());
   }
 
   private void answer(PeerId caller, List<Answer> answers) {
@@ -244,6 +298,8 @@ final class SimulatedLedger {
           .callers
           .find(answer.call())
           .ifPresent(call -> answerChecks.check(call, Wire.asReceived(answer)));
+      world.callers.witnessOf(answer.call()).ifPresent(it -> it.answered(answer));
+      waiting.remove(answer.call());
     }
     world.wire.sendAnswers(leader.id, caller, this, answers);
   }
@@ -277,7 +333,8 @@ final class SimulatedLedger {
         return;
       }
       boolean isLevel2 = world.now() >= Math.max(world.scenario.level2At(), level1Until);
-      proposals.add(new Proposal(entry.get(), isLevel2 ? 2 : 1, emptyAt));
+      proposals.add(
+          new Proposal(entry.get(), isLevel2 ? world.scenario.highestLevel() : 1, emptyAt));
       proposedAt = world.now();
       committedAt =
           Math.max(Math.max(committedAt, slowUntil), world.now() + world.draws.between(2, 15));
@@ -288,50 +345,43 @@ final class SimulatedLedger {
 
   private void commitNext(long proposedIn) {
     if (term == proposedIn && !isDeposed) {
-      Bytes verdicts = commit(proposals.remove());
+      Bytes verdicts = commit(proposals.remove(), List.of());
       leader.replicaOf(this).applyAll();
       desk.committed(verdicts);
       flush();
     }
   }
 
-  private Bytes commit(Proposal proposal) {
+  private Bytes commit(Proposal proposal, List<String> discarded) {
     world.log(
         () ->
             "ledger %d commits entry %d at level %d"
                 .formatted(id.number(), entries.size(), proposal.level()));
     world.coverage.addIf(proposal.level() < highestLevel, Coverage.Situation.LEVEL_1_AFTER_LEVEL_2);
     highestLevel = Math.max(highestLevel, proposal.level());
-    Bytes verdicts = observer.apply(proposal.entry(), proposal.level(), List.of());
-    CommittedEntry entry = new CommittedEntry(proposal.entry(), proposal.level(), verdicts);
+    Bytes verdicts = observer.apply(proposal.entry(), proposal.level(), discarded);
+    LedgerLog.Entry entry =
+        new LedgerLog.Entry(proposal.entry(), proposal.level(), discarded, verdicts);
     entries.add(entry);
-    checks.follow(entry.bytes(), verdicts, proposal.draftedAfter());
+    checks.follow(entry, proposal.draftedAfter());
     ColdReplica.checkSize(world, entry);
     cold.ifPresent(it -> it.apply(entry, observer));
+    cold.ifPresent(any -> observer.checkInvariants());
     return verdicts;
   }
 
   /** Checks that all replicas have the same rows, wherever their checkpoints were. Returns them. */
   NavigableMap<Key, Bytes> compareReplicas() {
-    NavigableMap<Key, Bytes> rows = leader.replicaOf(this).storeAll();
+    NavigableMap<Key, Bytes> rows = leader.replicaOf(this).storedDisk().rows;
     leader.replicaOf(this).state().checkInvariants();
     world
         .livePeers()
         .forEach(
-            it -> assertEquals(rows, it.replicaOf(this).storeAll(), "the rows of two replicas"));
+            it ->
+                assertEquals(
+                    rows, it.replicaOf(this).storedDisk().rows, "the rows of two replicas"));
     cold.filter(any -> !entries.isEmpty())
         .ifPresent(it -> assertEquals(rows, it.rows(), "the rows of a cold replica"));
     return rows;
-  }
-
-  /**
-   * An entry of a ledger's log, with the verdicts that every replica must give.
-   *
-   * @param level the feature level that the leader has written into the entry
-   */
-  record CommittedEntry(Bytes bytes, int level, Bytes verdicts) {
-    void applyTo(LedgerState state) {
-      assertEquals(verdicts, state.apply(bytes, level, List.of()), "the verdicts of two replicas");
-    }
   }
 }

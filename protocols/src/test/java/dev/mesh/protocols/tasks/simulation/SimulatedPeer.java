@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 final class SimulatedPeer {
   final PeerId id;
   private final World world;
-  private final List<SimulatedReplica> replicas;
+
   private final Set<String> kinds = new HashSet<>(Set.of(Plan.WORK, Plan.OTHER, Plan.NOTIFY));
 
   private final Set<AwardId> inOwnSlots = new HashSet<>();
@@ -40,6 +40,7 @@ final class SimulatedPeer {
   private final Deque<AwardedTask> queue = new ArrayDeque<>();
 
   private final Map<AwardId, Handler> runs = new HashMap<>();
+  private List<SimulatedReplica> replicas;
   private long incarnation;
   private boolean isUp;
   private boolean isFlushDue;
@@ -50,7 +51,21 @@ final class SimulatedPeer {
   SimulatedPeer(World world, PeerId id) {
     this.world = world;
     this.id = id;
-    this.replicas = world.ledgers.stream().map(it -> new SimulatedReplica(world, it)).toList();
+    replaceDisk();
+  }
+
+  /** Gives the peer a new replica of each ledger. */
+  void replaceDisk() {
+    replicas = world.ledgers.stream().map(it -> new SimulatedReplica(world, it)).toList();
+  }
+
+  /** Returns the capabilities of a worker. The second peer and the second program have all. */
+  static Set<String> capabilitiesOf(PeerId worker) {
+    return switch (worker.value()) {
+      case "a", "program0" -> Set.of("gpu");
+      case "b", "program1" -> Set.of("gpu", "ssd");
+      default -> Set.of();
+    };
   }
 
   boolean isUp() {
@@ -80,7 +95,7 @@ final class SimulatedPeer {
     worker =
         new Worker(new WorkerId(id, incarnation), world.scenario.slots(), 1 << 20, replicas.size());
     worker.updateOwnSlots(ownSlots());
-    worker.offer(kinds, Set.of(), true, 1);
+    worker.offer(kinds, capabilitiesOf(id), true, 1);
     world.ledgers.forEach(ledger -> ledger.announceTo(this));
   }
 
@@ -101,7 +116,7 @@ final class SimulatedPeer {
 
   void addKind(String kind) {
     kinds.add(kind);
-    worker.offer(kinds, Set.of(), true, 1);
+    worker.offer(kinds, capabilitiesOf(id), true, 1);
   }
 
   /** Runs an action after some time, unless the peer has crashed by then. */
@@ -212,6 +227,7 @@ final class SimulatedPeer {
   }
 
   private void flush(SimulatedLedger ledger, PeerId leader) {
+    calls.updateLevel(world.isAtLevel2() ? world.scenario.highestLevel() : 1);
     List<Call> next = calls.take(ledger.id.number(), world.now());
     if (!next.isEmpty()) {
       world.wire.sendCalls(id, leader, ledger, next);

@@ -6,7 +6,6 @@ import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 
 /**
@@ -16,7 +15,7 @@ import java.util.Optional;
 final class SimulatedReplica {
   private final World world;
   private final SimulatedLedger ledger;
-  private final MemoryRows disk = new MemoryRows();
+  private final MemoryRows disk;
 
   /** The changes of the checkpoints that are not written yet. */
   private final Map<Key, Optional<Bytes>> unwritten = new HashMap<>();
@@ -31,6 +30,7 @@ final class SimulatedReplica {
   SimulatedReplica(World world, SimulatedLedger ledger) {
     this.world = world;
     this.ledger = ledger;
+    this.disk = ledger.log.newDisk();
   }
 
   LedgerState state() {
@@ -46,7 +46,7 @@ final class SimulatedReplica {
   }
 
   void tick() {
-    if (applied < ledger.entries().size()) {
+    if (applied < ledger.log.entries().size()) {
       applyAll();
       if (world.draws.chance(3)) {
         state.checkInvariants();
@@ -56,8 +56,8 @@ final class SimulatedReplica {
 
   /** Applies the committed entries. All replicas must give the same verdicts. */
   void applyAll() {
-    while (applied < ledger.entries().size()) {
-      ledger.entries().get(applied++).applyTo(state);
+    while (applied < ledger.log.entries().size()) {
+      ledger.log.entries().get(applied++).applyTo(state);
       if (taken > written && world.draws.chance(30)) {
         world.coverage.add(Coverage.Situation.LATE_CHECKPOINT);
         write();
@@ -80,11 +80,11 @@ final class SimulatedReplica {
     state.checkpointWritten();
   }
 
-  /** Returns the rows after all committed entries. */
-  NavigableMap<Key, Bytes> storeAll() {
+  /** Returns the disk after all committed entries. */
+  MemoryRows storedDisk() {
     applyAll();
     takeCheckpoint();
     write();
-    return disk.rows;
+    return disk;
   }
 }

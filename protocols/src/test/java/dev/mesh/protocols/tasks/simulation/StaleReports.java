@@ -44,7 +44,7 @@ final class StaleReports {
     }
     boolean mustBeOpen = world.draws.chance(80);
     List<ModelTask.Award> stale =
-        ledger.checks.awards.stream()
+        ledger.checks.awards.values().stream()
             .filter(it -> !it.isCurrent() && (it.task.isOpen() || !mustBeOpen))
             .toList();
     return stale.isEmpty() ? Optional.empty() : Optional.of(world.draws.pick(stale));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
@@ -16,6 +17,8 @@ import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +29,7 @@ final class TaskChecks {
   private static final int TASK_BYTES = 300;
 
   /** The largest task that {@link Plans} draws. */
-  static final int MAX_TASK_BYTES = 2_100;
+  static final int MAX_TASK_BYTES = 2_600;
 
   private final World world;
   private final Model model;
@@ -38,14 +41,9 @@ final class TaskChecks {
     this.ledger = ledger;
   }
 
-  /** Returns whether the retention of any task can be over. */
-  boolean mayForget() {
-    return world.scenario.has(Feature.SHORT_RETENTION) || world.now() >= Scenario.LONG_RETENTION;
-  }
-
   /** Returns whether a ledger may treat an id as unknown. */
   boolean mayBeUnknown(String id) {
-    return model.find(id).map(it -> !it.isOpen() && !it.isFailed() && mayForget()).orElse(true);
+    return model.find(id).map(world.ledgerOf(id).checks.retentions::mayBeGone).orElse(true);
   }
 
   // ---- submissions
@@ -54,7 +52,7 @@ final class TaskChecks {
     Optional<ModelTask> known = model.find(id);
     List<String> after =
         content.readSpec().after().tasks().stream().filter(ledger.id::keeps).toList();
-    boolean isSame = known.filter(it -> it.content.equals(content)).isPresent();
+    boolean isSame = known.filter(it -> it.content.digest() == content.digest()).isPresent();
     boolean isOpen = known.filter(ModelTask::isOpen).isPresent();
     boolean isRight =
         switch (verdict) {
@@ -74,7 +72,10 @@ final class TaskChecks {
   ModelTask accept(String id, TaskContent content) {
     assertTrue(mayBeUnknown(id), () -> "a second task has the id " + id);
     world.coverage.addIf(model.find(id).isPresent(), Coverage.Situation.REUSED_ID);
-    ModelTask task = new ModelTask(id, world.plans.of(content.payload()), content, model.time);
+    Plan plan = world.plans.of(content.payload()).orElse(null);
+    ModelTask task = new ModelTask(id, plan, content, model.time);
+    task.isOfLevel2 = ledger.isAtLevel2();
+    world.values.used(content.payload());
     task.submittedAt = ledger.checks.stamp.wall();
     model.add(task);
     return task;
@@ -85,6 +86,7 @@ final class TaskChecks {
    * 90% of the bound. Children have a reserve of half the bound, and one child for each depth.
    */
   void checkDiskShare(ModelTask task) {
+    task.isAdmitted = true;
     if (!world.scenario.has(Feature.SMALL_DISK)) {
       return;
     }
@@ -94,9 +96,14 @@ final class TaskChecks {
         ledger
             .openTasks()
             .filter(it -> it.kind.equals(task.kind))
-            .filter(it -> it.endings.isEmpty() && it.cleansUpAfter == null)
+            .filter(it -> it.endings.isEmpty() && it.isAdmitted)
             .filter(it -> isChild || !it.id.contains(":"))
-            .mapToLong(it -> TASK_BYTES + it.id.length() + it.content.length())
+            .mapToLong(
+                it ->
+                    TASK_BYTES
+                        + it.id.length()
+                        + it.content.spec().length()
+                        + it.generation.payload.length())
             .sum();
     long bound = isChild ? capacity * 3 / 2 + 3 * MAX_TASK_BYTES : capacity * 9 / 10;
     assertTrue(
@@ -124,43 +131,63 @@ final class TaskChecks {
       // The late failure of a lost worker may overtake the next award.
       assertTrue(
           task.retryAt <= now.steady() || task.retriedAt > decidedAfter,
-          () -> task + " starts during its back-off");
+          () -> task + " starts at " + now + ", during its back-off");
       assertTrue(
           task.spec.notBefore() <= now.wall() || world.scenario.has(Feature.CLOCK_JUMPS),
           () -> task + " starts too early");
     }
-    task.spec.limit().filter(it -> !it.isRate()).ifPresent(limit -> checkLimit(task, limit));
+    task.limits().stream().filter(it -> !it.isRate()).forEach(limit -> checkLimit(task, limit));
+    world.coverage.addIf(task.limits().size() > 2, Situation.SEVERAL_LIMITS);
+  }
+
+  /**
+   * Checks that a worker offers all capabilities of a task but the preferred ones. An assignment
+   * and a claim that name the task ignore them.
+   */
+  void checkCapabilities(ModelTask task, WorkerId winner) {
+    if ((winner.isOutside() ? model.claimedIds : model.assignedIds).contains(task.id)) {
+      return;
+    }
+    for (String wanted : Requirement.fromBytes(task.spec.requirement()).capabilities()) {
+      world.coverage.add(Situation.CAPABILITY);
+      assertTrue(
+          wanted.endsWith(":preferred")
+              || SimulatedPeer.capabilitiesOf(winner.peer()).contains(wanted.split(":", 2)[0]),
+          () -> task + " runs without " + wanted + " at " + winner);
+    }
   }
 
   private void checkLimit(ModelTask task, Limit limit) {
     List<ModelTask> holders =
-        model.open.stream()
-            .filter(it -> it.isHeld && it.spec.limit().equals(task.spec.limit()))
-            .toList();
+        model.open.stream().filter(it -> it.isHeld && it.limits().contains(limit)).toList();
     assertTrue(holders.size() < limit.max(), () -> task + " starts beside " + holders);
     world.coverage.addIf(holders.size() == 1, Coverage.Situation.FULL_LIMIT);
   }
 
   /**
-   * Checks the starts under the rate limit, at the end of a seed. A run whose task was taken away
+   * Checks the starts under the rate limits, at the end of a mesh. A run whose task was taken away
    * does not count, because no ledger can know when such a run starts.
    */
-  static void checkRate(World world) {
-    if (world.scenario.has(Feature.CLOCK_JUMPS)) {
-      return; // a new leader may take a jump for time that has passed
+  static void checkRates(World world) {
+    // A new leader may take a jump for time that has passed.
+    if (!world.scenario.has(Feature.CLOCK_JUMPS)) {
+      Specs.RATES.forEach(rate -> checkRate(world, rate));
     }
+  }
+
+  private static void checkRate(World world, Limit rate) {
     long[] starts =
         world.ledgers.stream()
-            .flatMap(it -> it.checks.awards.stream())
+            .flatMap(it -> it.checks.awards.values().stream())
             .filter(it -> it.hasCounted && it.startedAt > 0)
-            .filter(it -> it.task.spec.limit().filter(Limit::isRate).isPresent())
+            .filter(it -> it.task.limits().contains(rate))
             .mapToLong(it -> it.startedAt)
             .sorted()
             .toArray();
-    for (int i = Plans.RATE.max(); i < starts.length; i++) {
-      long window = starts[i] - starts[i - Plans.RATE.max()];
-      assertTrue(window >= Plans.RATE.perMillis(), "too many starts until " + starts[i]);
-      world.coverage.addIf(window < 2 * Plans.RATE.perMillis(), Coverage.Situation.FULL_RATE);
+    for (int i = rate.max(); i < starts.length; i++) {
+      long window = starts[i] - starts[i - rate.max()];
+      assertTrue(window >= rate.perMillis(), "too many starts until " + starts[i]);
+      world.coverage.addIf(window < 2 * rate.perMillis(), Coverage.Situation.FULL_RATE);
     }
   }
 
@@ -193,12 +220,24 @@ final class TaskChecks {
     return isTimeout;
   }
 
+  /** Returns whether an attempt has failed because its report refers to a missing large value. */
+  boolean lacksValue(ModelTask task, String error) {
+    boolean lacksValue =
+        error.contains("does not have the large value")
+            && world.values.mayLackAny(Values.in(task.award.report));
+    world.coverage.addIf(lacksValue, Situation.MISSING_VALUE);
+    return lacksValue;
+  }
+
   /** Checks that an end has its cause. */
   void checkEnd(ModelTask task, boolean isByRun, End end) {
     boolean hasCause =
         switch (end.status()) {
           case COMPLETED -> isByRun && end.output().equals(takeReport(task, Outcome.SUCCESS));
-          case FAILED -> isByRun ? hasRunFailed(task, end) : hasPredecessorFailed(task);
+          case FAILED ->
+              isByRun
+                  ? hasRunFailed(task, end)
+                  : hasPredecessorFailed(task) || world.keys.hasGivenUp(task, end);
           case EXPIRED -> task.spec.deadline() <= end.at();
           case CANCELLED -> isCancelled(task);
         };
@@ -206,22 +245,24 @@ final class TaskChecks {
         hasCause, () -> task + " ends without a cause: " + end + " " + end.output().asUtf8());
   }
 
-  private boolean isCancelled(ModelTask task) {
+  boolean isCancelled(ModelTask task) {
     return model.cancelledIds.contains(task.id)
         || task.spec.group().filter(model.cancelledGroups::contains).isPresent()
-        || (task.parent != null && task.parent.isStopped() && !task.plan.isDetached);
+        || task.isOrphan
+        || task.isSuperseded
+        || (task.proxy != null && task.proxy.hasPassedCancelOn);
   }
 
   private boolean hasPredecessorFailed(ModelTask task) {
     long failed = model.countFailedPredecessors(task);
     world.coverage.addIf(failed > 1, Coverage.Situation.SECOND_FAILED_PREDECESSOR);
     return !task.spec.after().anyEnd()
-        && (failed > 0 || task.spec.after().tasks().stream().anyMatch(this::wasForgottenElsewhere));
+        && (failed > 0 || task.spec.after().tasks().stream().anyMatch(this::mayHaveGone));
   }
 
-  /** Returns whether another ledger may have forgotten a task before it was asked for its end. */
-  private boolean wasForgottenElsewhere(String id) {
-    return !ledger.id.keeps(id) && (model.withId(id).size() > 1 || !world.ledgerOf(id).knows(id));
+  /** Returns whether a task may have gone before its successor had asked for its end. */
+  private boolean mayHaveGone(String id) {
+    return model.withId(id).stream().anyMatch(it -> it.isDeleted) || !world.ledgerOf(id).knows(id);
   }
 
   private boolean hasRunFailed(ModelTask task, End end) {
@@ -236,11 +277,18 @@ final class TaskChecks {
         case WRONG_VERSION -> true;
         default -> false;
       };
+    } else if (error.contains("its large values would have")) {
+      world.coverage.add(Situation.TOO_MANY_LARGE_VALUES);
+      return world.scenario.hasFewLargeBytes()
+          && Values.in(report).stream().anyMatch(it -> world.values.largeBytes(it) > 0);
+    } else if (error.startsWith("17 tags")) {
+      world.coverage.add(Situation.TOO_MANY_TAGS);
+      return task.tags.size() + report.commands().stream().filter(StepCommand::isTag).count() > 16;
     } else if (error.contains("history is full")) {
       world.coverage.add(Coverage.Situation.FULL_HISTORY);
       return report != null && mayOverflow(task, report.commands());
     }
-    return isTimeout(task, error) ? isLastAttempt : task.losses >= 9;
+    return (isTimeout(task, error) || lacksValue(task, error)) ? isLastAttempt : task.losses >= 9;
   }
 
   /** Returns whether the commands may not fit, beside the ledger's mark and the published state. */

@@ -10,13 +10,15 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
-import dev.mesh.protocols.tasks.simulation.SimulatedLedger.CommittedEntry;
+import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * One seed of the simulation: three peers with one to three ledgers. A seed has four phases.
@@ -25,7 +27,7 @@ import java.util.function.BooleanSupplier;
  *   <li>Applications call while faults happen.
  *   <li>The faults are over. All tasks must end, beside endless loops and tasks without a worker.
  *   <li>Those get a worker or are cancelled. All calls must be answered, and the mesh must rest.
- *   <li>The retention passes. Nothing but counters may be left on the disks.
+ *   <li>The retention passes. Nothing but counters and the states of keys may be left on the disks.
  * </ol>
  */
 public final class TaskSimulation {
@@ -35,7 +37,7 @@ public final class TaskSimulation {
   private static final long QUIET_TICK_MILLIS = 900;
 
   /** The longest time for a phase without faults. */
-  private static final long MAX_PHASE_MILLIS = 300_000;
+  private static final long MAX_PHASE_MILLIS = 1_500_000;
 
   private final World world;
   private final Faults faults;
@@ -51,11 +53,36 @@ public final class TaskSimulation {
   public static List<List<Bytes>> entriesOfLevel1(SeededRandom draws) {
     Scenario scenario = Scenario.draw(draws).atLevel1WithRealBounds();
     return new TaskSimulation(scenario, draws, new Coverage())
-        .run().stream().map(log -> log.stream().map(CommittedEntry::bytes).toList()).toList();
+        .run().stream()
+            .map(log -> log.entries().stream().map(LedgerLog.Entry::bytes).toList())
+            .toList();
   }
 
-  /** Runs the seed, and returns the committed entries of each ledger. */
-  List<List<CommittedEntry>> run() {
+  /** Runs a seed, and returns the log of each ledger. */
+  public static List<LedgerLog> logsOf(long seed) {
+    SeededRandom draws = new SeededRandom(seed);
+    return new TaskSimulation(Scenario.draw(draws), draws, new Coverage()).run();
+  }
+
+  /**
+   * Runs seeds up to a feature level. Returns the logs of the first hundred, and of each later seed
+   * that meets something new.
+   */
+  public static List<LedgerLog> logsThatMeetEverything(int level, int seeds) {
+    List<LedgerLog> logs = new ArrayList<>();
+    Coverage coverage = new Coverage();
+    for (long seed = 1; seed <= seeds; seed++) {
+      Set<String> missing = coverage.missing();
+      SeededRandom draws = new SeededRandom(seed);
+      List<LedgerLog> more =
+          new TaskSimulation(Scenario.draw(draws).upTo(level), draws, coverage).run();
+      logs.addAll(seed <= 100 || !missing.equals(coverage.missing()) ? more : List.of());
+    }
+    return logs;
+  }
+
+  /** Runs the seed, and returns the log of each ledger. */
+  List<LedgerLog> run() {
     world.log(world.scenario::toString);
     world.peers.forEach(SimulatedPeer::start);
     world.ledgers.forEach(SimulatedLedger::elect);
@@ -73,10 +100,14 @@ public final class TaskSimulation {
         "submissions have no answer", () -> world.callers.unanswered().noneMatch(this::isPending));
     workload.releaseOrphans();
     await("the mesh does not rest", this::cancelLoopsAndRest);
-    TaskChecks.checkRate(world);
+    TaskChecks.checkRates(world);
+    if (world.scenario.highestLevel()
+        > 2) { // at level 2, a repeated task lets a later one overtake
+      workload.checkOrderOfSubmissions();
+    }
     WorkflowChecks.checkCleanups(world.model);
     forgetAll();
-    return world.ledgers.stream().map(SimulatedLedger::entries).toList();
+    return world.logs;
   }
 
   /** Returns whether a call submits a task without a worker that no ledger has accepted yet. */
@@ -100,6 +131,7 @@ public final class TaskSimulation {
   private boolean isAtRest() {
     return isQuiet()
         && world.model.open.isEmpty()
+        && world.keys.blockers().findAny().isEmpty()
         && world.callers.unanswered().findAny().isEmpty()
         && world.ledgers.stream().allMatch(SimulatedLedger::isIdle)
         && world.peers.stream().allMatch(SimulatedPeer::isIdle);
@@ -110,14 +142,34 @@ public final class TaskSimulation {
   }
 
   private void forgetAll() {
-    advance(4 * Scenario.LONG_RETENTION);
-    await("forgetting does not end", this::isAtRest);
+    if (world.scenario.has(Feature.RETENTIONS)) {
+      Stream.of(2_000L, 40_000L, 6_000_000L).forEach(this::checkRetentionsAfter);
+    }
+    // A key may be freed only now, which starts the time of its state.
+    for (long millis : List.of(4 * Scenario.LONG_RETENTION, Specs.TTL_MILLIS)) {
+      advance(millis);
+      await("forgetting does not end", this::isAtRest);
+    }
     for (SimulatedLedger ledger : world.ledgers) {
       NavigableMap<Key, Bytes> rows = ledger.compareReplicas();
-      for (Table table : EnumSet.complementOf(EnumSet.of(Table.COUNTERS))) {
+      for (Table table :
+          EnumSet.complementOf(EnumSet.of(Table.COUNTERS, Table.RETENTIONS, Table.KEY_STATES))) {
         assertEquals(Map.of(), rows.subMap(table.key(), table.key().end()), () -> table + " leaks");
       }
+      Key states = Table.KEY_STATES.key();
+      assertEquals(
+          world.keys.countLastingStates(ledger),
+          rows.subMap(states, states.end()).size(),
+          "the states of keys");
     }
+  }
+
+  private void checkRetentionsAfter(long millis) {
+    List<Long> steady = world.ledgers.stream().map(it -> it.checks.stamp.steady()).toList();
+    advance(millis);
+    await("forgetting does not end", this::isAtRest);
+    world.ledgers.forEach(
+        it -> it.checks.retentions.checkGone(steady.get(it.id.number()) + millis));
   }
 
   private void await(String otherwise, BooleanSupplier condition) {

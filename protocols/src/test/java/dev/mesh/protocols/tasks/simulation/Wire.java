@@ -78,7 +78,7 @@ final class Wire {
   private void receive(PeerId from, PeerId to, Message message) {
     SimulatedPeer peer = world.peer(to);
     SimulatedLedger ledger = message.ledger();
-    if (!peer.isUp()) {
+    if (!peer.isUp() || ledger.isReplaced()) {
       return;
     }
     BinaryReader in = new BinaryReader(message.body());

@@ -8,44 +8,44 @@ import static org.junit.jupiter.api.Assertions.fail;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.SharedValue;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Follows the histories, children, clean-ups and signals of one ledger in the {@link Model}. The
- * ledger chooses the ids of the tasks that it submits itself, so this class looks them up after the
- * entry, as a caller would in a list.
+ * Follows the histories, children and clean-ups of one ledger in the {@link Model}. The ledger
+ * chooses the ids of the tasks that it submits itself, so this class looks them up after the entry,
+ * as a caller would in a list.
  */
 final class WorkflowChecks {
   private static final Pattern CLEANUP = Pattern.compile("(.+):cleanup(\\.\\d+)?");
 
-  /** A continued task remembers the ids of taken signals up to this part of a history's entries. */
-  private static final int ENTRIES_PER_KEPT_ID = 25;
+  private static final int MAX_TAGS = 16;
 
   private final World world;
   private final Model model;
   private final SimulatedLedger ledger;
   private final TaskChecks tasks;
+  private final ProxyChecks proxies;
 
   /** The open and the failed tasks after the entry. */
   private final List<TaskRecord> listed = new ArrayList<>();
 
-  WorkflowChecks(World world, SimulatedLedger ledger, TaskChecks tasks) {
+  WorkflowChecks(World world, SimulatedLedger ledger, TaskChecks tasks, ProxyChecks proxies) {
+    this.proxies = proxies;
     this.world = world;
     this.model = world.model;
     this.ledger = ledger;
@@ -57,30 +57,38 @@ final class WorkflowChecks {
     ledger.forEachTask(listed::add);
   }
 
-  /** Checks that the ledger has the tasks of the model, and no others but new clean-ups. */
+  /**
+   * Checks that the ledger has the tasks of the model, and no others but those that it has started.
+   */
   void endEntry() {
+    listed.forEach(proxies::noteChildOf);
     int open = 0;
     for (TaskRecord found : listed) {
       ModelTask task =
           model
               .find(found.id())
               .filter(it -> it.isOpen() || it.isFailed())
+              .or(() -> proxies.acceptChild(found))
               .orElseGet(() -> acceptCleanup(found));
       assertTrue(
           task.isOpen() == found.isOpen() && task.isHeld == found.isHeld(),
           () -> task + " is stored as " + found);
       open += found.isOpen() ? 1 : 0;
       // The cancel of a parent marks its failed children in lots.
-      boolean isOrphan = task.parent != null && task.parent.isStopped() && !task.plan.isDetached;
+
       assertTrue(
-          found.steps().has("handled:") ? task.isHandled || isOrphan : !task.isHandled,
+          found.steps().has("handled:") ? task.isHandled || task.isOrphan : !task.isHandled,
           () -> task + " has the wrong mark");
       world.coverage.addIf(task.isHandled, Coverage.Situation.HANDLED_FAILURE);
       if (world.scenario.level2At() == 0
           && task.isOpen()
           && task.endings.isEmpty()
+          && !task.isCopy
           && task.cleansUpAfter == null) {
         checkCopies(task, found);
+      }
+      if (world.scenario.has(Feature.TAGS)) {
+        assertEquals(task.tags, found.content().readTags().all(), task::toString);
       }
     }
     assertEquals(ledger.openTasks().count(), open, "the number of open tasks");
@@ -92,14 +100,16 @@ final class WorkflowChecks {
     for (String other : task.spec.after().tasks()) {
       int bytes =
           found.steps().find(StepNames.AFTER + other).map(it -> it.result().length()).orElse(0);
-      assertTrue(bytes <= most, () -> task + " has a copy of the result of " + other);
+      boolean isReference = world.scenario.has(Feature.LARGE_VALUES) && bytes < 100;
+      assertTrue(
+          bytes <= most || isReference, () -> task + " has a copy of the result of " + other);
     }
   }
 
   private ModelTask acceptCleanup(TaskRecord found) {
     Matcher name = CLEANUP.matcher(found.id());
     assertTrue(name.matches(), () -> "nobody has submitted " + found);
-    Plan plan = world.plans.of(found.content().payload());
+    Plan plan = world.plans.of(found.content().payload()).orElseThrow();
     ModelTask stopped =
         model.withId(name.group(1)).stream()
             .filter(it -> it.isStopped() && it.plan == plan)
@@ -107,17 +117,20 @@ final class WorkflowChecks {
             .filter(it -> it.cleansUpAfter == null || !ledger.isAtLevel2())
             .reduce((earlier, later) -> later)
             .orElseGet(() -> fail(found.id() + " cleans up after no stopped task"));
-    assertFalse(stopped.hasCleanup && !tasks.mayForget(), () -> stopped + " has two clean-ups");
+    assertFalse(
+        stopped.hasCleanup && !tasks.mayBeUnknown(found.id()),
+        () -> stopped + " has two clean-ups");
     ModelTask cleanup = tasks.accept(found.id(), found.content());
     cleanup.cleansUpAfter = stopped;
+    assertEquals(stopped.tags, cleanup.tags, "the tags of a clean-up");
+    assertEquals(stopped.generation.payload, cleanup.generation.payload);
+    world.keys.handOver(stopped, cleanup);
     // The late report of a first step may come before the cancel, or lead to an empty history.
     if (!stopped.hasCleanup
         && stopped.cleansUpAfter == null
         && (stopped.hasBegunWithSteps() || found.steps().has(StepNames.BEGUN))) {
-      cleanup.generation = new ModelTask.Generation(0, stopped.generation.signalsTaken);
-      cleanup.signals.addAll(stopped.signals);
-      cleanup.generation.stored.putAll(stopped.generation.stored);
-      cleanup.generation.bytes = stopped.generation.bytes;
+      cleanup.generation = stopped.generation.copy();
+      cleanup.received.addAll(stopped.received);
       cleanup.state = stopped.state;
     }
     stopped.hasCleanup = true;
@@ -143,17 +156,22 @@ final class WorkflowChecks {
   void carryOut(ModelTask task, StepCommand command) {
     world.coverage.add(command.getClass());
     ModelTask.Generation history = task.generation;
-    Bytes value = command instanceof StepCommand.Store it ? it.value() : Bytes.EMPTY;
+    Bytes value = ModelTask.storedValueOf(command);
     if (Handler.isNote(command)) {
-      world.coverage.add(Coverage.Situation.NOTE);
+      noted(task, command.name(), value);
     } else if (command.name().equals(StepNames.STATE)) {
       task.state = value;
       task.published.add(value);
     } else if (history.stored.putIfAbsent(command.entry(), value) == null) {
       history.bytes += command.entryBytes();
+      history.hasLastReport |=
+          task.award.report != null && task.award.report.outcome() == Outcome.SUCCESS;
+      checkLargeValues(task, value);
+      followStream(task, command);
       if (ledger.isAtLevel2() && !command.name().equals(StepNames.BEGUN)) {
         task.losses = 0;
         Optional.ofNullable(history.children.get(command.name().replace("failed:", "")))
+            .filter(child -> child.parent == task && (child.isOpen() || child.isFailed()))
             .ifPresent(child -> child.isHandled = true);
       }
       if (command instanceof StepCommand.StartTimer it) {
@@ -163,37 +181,93 @@ final class WorkflowChecks {
       } else if (command instanceof StepCommand.RefuseChild it && !ledger.isAtLevel2()) {
         model
             .find(plainId(task, it))
-            .filter(earlier -> task.equals(earlier.parent))
+            .filter(earlier -> earlier.parent != null && earlier.parent.id.equals(task.id))
             .ifPresent(earlier -> history.namesakes.put(it.name(), earlier));
       }
     }
   }
 
+  /** Follows a command that adds no entry of the handler. */
+  private void noted(ModelTask task, String name, Bytes value) {
+    world.coverage.add(Coverage.Situation.NOTE);
+    String last = name.substring(name.lastIndexOf(':') + 1);
+    if (name.startsWith("note:chunk:")) {
+      world.coverage.addIf(
+          !task.stream.emit(last, task.award.token, value), Situation.REPEATED_CHUNK);
+    } else if (name.startsWith("note:tag:")) {
+      task.tags.put(last, value.asUtf8());
+      assertTrue(task.tags.size() <= MAX_TAGS, () -> task + " has too many tags");
+    } else if (name.equals("note:key")) {
+      task.award.nextKeyState = Optional.of(value);
+    }
+  }
+
+  private void checkLargeValues(ModelTask task, Bytes added) {
+    if (world.values.largeBytes(added) > 0) {
+      world.values.used(added);
+      int bytes = task.generation.stored.values().stream().mapToInt(world.values::largeBytes).sum();
+      assertTrue(
+          bytes <= world.scenario.bounds().largeBytes(), () -> task + " has too many large steps");
+    }
+  }
+
+  /** The result of a step ends its text, and a retry withdraws that text. */
+  private static void followStream(ModelTask task, StepCommand command) {
+    String name = command.name();
+    if (name.startsWith("retry:")) {
+      task.stream.keepOnly(name.split(":", 3)[1], 0);
+    } else if (name.startsWith("reply:")) {
+      ModelTask.Signal request = task.generation.signalEntries().get(name.split(":", 2)[1]);
+      task.stream.replies.add(
+          new ModelStream.Reply(request, ((StepCommand.Store) command).value()));
+    } else {
+      task.stream.keepOnly(name, task.award.token);
+    }
+  }
+
   private void start(ModelTask parent, StepCommand.StartChild command) {
-    Optional<TaskRecord> found = findNew(command.content());
+    Optional<TaskRecord> found = findNew(parent, command.content());
+    TaskSpec asked = command.content().readSpec();
+    Map<String, String> tags = new TreeMap<>(parent.tags);
+    tags.putAll(asked.tags().all());
+    boolean isImpossible = tags.size() > MAX_TAGS || proxies.isImpossible(parent, command);
+    world.coverage.addIf(tags.size() > MAX_TAGS, Situation.CHILD_WITH_TOO_MANY_TAGS);
     if (found.isEmpty()) {
       world.coverage.add(Coverage.Situation.CHILD_REFUSED_BY_LEDGER);
       assertTrue(
-          command.content().readSpec().after().tasks().stream()
-              .anyMatch(it -> tasks.mayBeUnknown(it) || isRefusedSibling(parent, it)),
+          isImpossible
+              || asked.after().tasks().stream()
+                  .anyMatch(it -> tasks.mayBeUnknown(it) || isRefusedSibling(parent, it)),
           () -> parent + " lacks its child " + command.name());
       return;
     }
-    ModelTask child = tasks.accept(found.get().id(), withSiblings(parent, command, found.get()));
-    child.askedFor = command.content().readSpec().after().tasks();
+    assertFalse(isImpossible, () -> parent + " has the impossible child " + command.name());
+    ModelTask child = tasks.accept(found.get().id(), found.get().content());
+    TaskSpec spec = child.spec.queueing().called().orElse(child.spec);
+    assertEquals(asked.serial().isPresent(), child.isProxy(), child::toString);
+    assertEquals(tags, spec.tags().all(), "the tags of a child");
+    assertEquals(asked.tenant().or(parent.spec::tenant), spec.tenant(), "the tenant of a child");
+    child.askedFor = asked.after().tasks();
+    checkSiblings(parent, child);
+    adopt(parent, command, child);
+    if (!child.isProxy()) {
+      tasks.checkDiskShare(child);
+    }
+    if (command.notification().isPresent()) {
+      String id = child.id + ":" + Plan.NOTIFY;
+      Optional<TaskRecord> notification = findNew(parent, command.notification().get());
+      notification.ifPresent(it -> tasks.accept(id, it.content()));
+      assertTrue(model.find(id).isPresent(), () -> child + " has no notification");
+    }
+  }
+
+  private void adopt(ModelTask parent, StepCommand command, ModelTask child) {
     String wanted = plainId(parent, command);
     assertTrue(child.id.startsWith(wanted), () -> child + " is no child of " + parent);
     world.coverage.addIf(!child.id.equals(wanted), Coverage.Situation.CHILD_WITH_SUFFIX);
     child.parent = parent;
     parent.children.add(child);
     parent.generation.children.put(command.name(), child);
-    tasks.checkDiskShare(child);
-    if (command.notification().isPresent()) {
-      String id = child.id + ":" + Plan.NOTIFY;
-      Optional<TaskRecord> notification = findNew(command.notification().get());
-      notification.ifPresent(it -> tasks.accept(id, it.content()));
-      assertTrue(model.find(id).isPresent(), () -> child + " has no notification");
-    }
   }
 
   /** Returns the id that a child has if no other task has that id. */
@@ -207,30 +281,31 @@ final class WorkflowChecks {
         && !parent.generation.children.containsKey(name);
   }
 
-  /** Returns the content of a child, which must wait for the siblings of its own generation. */
-  private TaskContent withSiblings(
-      ModelTask parent, StepCommand.StartChild command, TaskRecord found) {
-    List<String> asked = command.content().readSpec().after().tasks();
-    List<String> after = found.content().readSpec().after().tasks();
-    for (int i = 0; i < asked.size(); i++) {
-      String name = asked.get(i).replace(parent.id + ":", "child:");
-      ModelTask sibling = parent.generation.children.get(name);
-      if (sibling != null && ledger.isAtLevel2()) {
-        assertEquals(sibling.id, after.get(i), "the sibling of " + found.id());
-        world.coverage.addIf(
-            !sibling.id.equals(asked.get(i)), Coverage.Situation.SIBLING_WITH_SUFFIX);
+  /** Checks that a child waits for the siblings of its own generation. */
+  private void checkSiblings(ModelTask parent, ModelTask child) {
+    for (int i = 0; i < child.askedFor.size(); i++) {
+      String asked = child.askedFor.get(i);
+      ModelTask sibling = parent.generation.children.get(asked.replace(parent.id + ":", "child:"));
+      boolean isSibling = sibling != null && ledger.isAtLevel2();
+      if (isSibling || !asked.startsWith(parent.id + ":")) {
+        assertEquals(
+            isSibling ? sibling.id : asked, child.spec.after().tasks().get(i), child::toString);
       }
+      world.coverage.addIf(isSibling && !sibling.id.equals(asked), Situation.SIBLING_WITH_SUFFIX);
     }
-    return asked.equals(after) ? command.content() : found.content();
   }
 
-  private Optional<TaskRecord> findNew(TaskContent content) {
-    int plan = Plan.numberIn(content.payload());
-    return listed.stream().filter(it -> Plan.numberIn(it.content().payload()) == plan).findFirst();
+  private Optional<TaskRecord> findNew(ModelTask parent, TaskContent content) {
+    return listed.stream()
+        .filter(
+            it ->
+                it.id().startsWith(parent.id + ":")
+                    && it.content().payload().equals(content.payload()))
+        .findFirst();
   }
 
   void suspended(ModelTask task, Wait wait) {
-    task.hasWaited = true;
+    task.generation.hasWaited = true;
     task.awaits = wait.entries();
     if (wait.step().equals("room:")) {
       world.coverage.add(Coverage.Situation.CHILD_WITHOUT_ROOM);
@@ -253,6 +328,9 @@ final class WorkflowChecks {
     if (task.isStopped()) {
       List<ModelTask> open = task.children.stream().filter(ModelTask::isOpen).toList();
       open.forEach(child -> child.isAbandoned = !child.plan.isDetached);
+      model.all.stream()
+          .filter(it -> it.parent == task)
+          .forEach(it -> it.isOrphan |= !it.plan.isDetached);
       world.coverage.addIf(
           open.stream().anyMatch(it -> it.plan.isDetached),
           Coverage.Situation.DETACHED_CHILD_OF_STOPPED_PARENT);
@@ -268,58 +346,23 @@ final class WorkflowChecks {
   }
 
   void continued(ModelTask task, Continuation next) {
-    Map<String, Integer> taken = new HashMap<>(task.generation.signalsTaken);
+    ModelTask.Generation old = task.generation;
+    task.generation = new ModelTask.Generation(old.number + 1, next.payload());
+    task.generation.signals.addAll(old.signals);
     for (String entry : next.lastTaken()) {
       String[] parts = entry.split(":", -1);
-      taken.merge(parts[1], parts.length == 2 ? 1 : Integer.parseInt(parts[2]), Integer::sum);
+      int count = parts.length == 2 ? 1 : Integer.parseInt(parts[2]);
+      old.signalsNamed(parts[1]).subList(0, count).forEach(task.generation.signals::remove);
     }
-    task.generation = new ModelTask.Generation(task.generation.number + 1, taken);
+    world.coverage.addIf(
+        !next.lastTaken().isEmpty() && !task.generation.signals.isEmpty(),
+        Situation.SIGNAL_OVER_CONTINUATION);
+    world.values.used(next.payload());
+    task.stream.startAfresh(task.award.token);
+    task.hasStartedAfresh = true;
     task.children.removeIf(child -> !child.isOpen());
     task.failures = 0;
     task.losses = 0;
     task.retryAt = 0;
-  }
-
-  // ---- signals
-
-  void signalled(ModelTask task, Step signal, Optional<String> id, Verdict verdict) {
-    String name = signal.name().substring(StepNames.SIGNAL.length());
-    Optional<ModelTask.Signal> same =
-        task.signals.stream()
-            .filter(it -> it.name().equals(name))
-            .filter(
-                it ->
-                    id.isPresent()
-                        ? it.id().equals(id)
-                        : it.number() == task.signalsTaken(name) + 1)
-            .reduce((earlier, later) -> later);
-    if (verdict == Verdict.EXISTS || verdict == Verdict.CONFLICT) {
-      world.coverage.add(Coverage.Situation.REPEATED_SIGNAL);
-      assertEquals(verdict == Verdict.EXISTS, same.orElseThrow().value().equals(signal.result()));
-      return;
-    }
-    assertTrue(
-        same.isEmpty() || mayBeForgotten(task, same.get()),
-        () -> task + " gets " + same + " twice");
-    if (verdict == Verdict.DONE) {
-      task.signals.add(
-          new ModelTask.Signal(name, id, task.countSignals(name) + 1, signal.result()));
-    } else {
-      world.coverage.add(Coverage.Situation.FULL_SIGNALS);
-      assertEquals(Verdict.TOO_MANY, verdict);
-      LedgerBounds bounds = world.scenario.bounds();
-      int bytes = task.signals.stream().mapToInt(it -> 50 + it.value().length()).sum();
-      assertTrue(
-          2 * task.signals.size() + 2 > bounds.historyEntries()
-              || bytes + 50 + signal.bytes() > bounds.historyBytes(),
-          () -> task + " has room for a signal that is refused");
-    }
-  }
-
-  /** Returns whether an earlier generation has taken a signal, and too many others since. */
-  private boolean mayBeForgotten(ModelTask task, ModelTask.Signal signal) {
-    int later = task.signals.size() - 1 - task.signals.indexOf(signal);
-    return signal.number() <= task.signalsTaken(signal.name())
-        && later >= world.scenario.bounds().historyEntries() / ENTRIES_PER_KEPT_ID;
   }
 }

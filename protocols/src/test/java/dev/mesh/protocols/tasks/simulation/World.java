@@ -8,10 +8,13 @@ import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The parts of one simulated mesh, and its clocks. */
@@ -32,8 +35,15 @@ final class World {
   final Callers callers;
   final Programs programs;
   final StaleReports staleReports;
-  final List<SimulatedLedger> ledgers;
+  final Values values;
+  final KeyChecks keys;
   final List<SimulatedPeer> peers;
+
+  /** The present ledgers, which a restore replaces. */
+  final List<SimulatedLedger> ledgers = new ArrayList<>();
+
+  /** The logs of all ledgers so far. */
+  final List<LedgerLog> logs = new ArrayList<>();
 
   /** The error of the wall clock, which all peers share. */
   long clockErrorMillis;
@@ -47,10 +57,11 @@ final class World {
     callers = new Callers(this);
     programs = new Programs(this);
     staleReports = new StaleReports(this);
-    ledgers =
-        IntStream.range(0, scenario.ledgers())
-            .mapToObj(number -> new SimulatedLedger(this, new LedgerId(number, scenario.ledgers())))
-            .toList();
+    values = new Values(this);
+    keys = new KeyChecks(this);
+    for (int number = 0; number < scenario.ledgers(); number++) {
+      ledgers.add(new SimulatedLedger(this, new LedgerId(number, scenario.ledgers()), Map.of()));
+    }
     peers = PEERS.stream().map(id -> new SimulatedPeer(this, id)).toList();
   }
 
@@ -71,9 +82,33 @@ final class World {
     return now() < scenario.faultMillis();
   }
 
-  /** Returns true with this probability if the seed has the feature, and otherwise false. */
+  /** Returns whether the seed has a feature, and the mesh has the level for it. */
+  boolean offers(Feature feature) {
+    return scenario.has(feature) && (feature.level == 1 || isAtLevel2());
+  }
+
+  boolean isAtLevel2() {
+    return scenario.level2At() == 0 || ledgers.stream().allMatch(SimulatedLedger::isAtLevel2);
+  }
+
+  /** Returns true with this probability if the mesh offers the feature, and otherwise false. */
   boolean chance(Feature feature, int percent) {
-    return scenario.has(feature) && draws.chance(percent);
+    return offers(feature) && draws.chance(percent);
+  }
+
+  /** Draws the id of a task of the wanted sort; now and then that of any task, or of none. */
+  String anyId(Predicate<ModelTask> isWanted) {
+    List<ModelTask> wanted =
+        draws.chance(85) ? model.all.stream().filter(isWanted).toList() : model.all;
+    return wanted.isEmpty() ? "unknown" : draws.pick(wanted).id;
+  }
+
+  SimulatedPeer anyPeer() {
+    return draws.pick(livePeers());
+  }
+
+  <T> Optional<T> maybe(int percent, T value) {
+    return draws.chance(percent) ? Optional.of(value) : Optional.empty();
   }
 
   SimulatedLedger ledgerOf(String id) {

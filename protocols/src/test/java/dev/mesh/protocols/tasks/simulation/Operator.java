@@ -1,0 +1,200 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.simulation.SeededRandom;
+import dev.mesh.protocols.tasks.Answer;
+import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.data.KindRetention;
+import dev.mesh.protocols.tasks.data.KindRetention.Source;
+import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.data.Repair.Action;
+import dev.mesh.protocols.tasks.data.RepairPlan;
+import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The operator, who cancels, retries, pauses and repairs tasks. */
+final class Operator {
+  private static final List<String> KINDS = List.of(Plan.WORK, Plan.OTHER, Plan.OUTSIDE);
+
+  private final World world;
+  private final SeededRandom draws;
+  private final Model model;
+  private final Callers callers;
+  private int repairs;
+
+  Operator(World world) {
+    this.world = world;
+    this.draws = world.draws;
+    this.model = world.model;
+    this.callers = world.callers;
+  }
+
+  // ---- cancels
+
+  /**
+   * Cancels a task or a group.
+   *
+   * @param signal sends a signal under the id of a task
+   */
+  void cancelAny(Consumer<String> signal) {
+    if (world.chance(Feature.GROUPS, 25)) {
+      cancelGroup(draws.pick(Specs.GROUPS));
+      return;
+    }
+    String id = world.anyId(it -> (it.isOpen() || it.isFailed()) && !Workload.outlastsOthers(it));
+    if (world.chance(Feature.SIGNALS, 30)) {
+      cancel(id, () -> signal.accept(id));
+    } else {
+      cancel(id);
+    }
+  }
+
+  void cancel(String id) {
+    cancel(id, draws.chance(50) ? () -> awaitCleanup(id) : () -> {});
+  }
+
+  private void cancel(String id, Runnable then) {
+    model.cancelledIds.add(id);
+    if (world.isAtLevel2() && world.scenario.highestLevel() > 2 && draws.chance(25)) {
+      callers.call(id, number -> new Call.CancelIfOpen(number, id), answer -> then.run());
+    } else {
+      model.undoneIds.add(id);
+      callers.call(id, number -> new Call.Cancel(number, id), answer -> then.run());
+    }
+  }
+
+  private void awaitCleanup(String id) {
+    boolean keepsIds =
+        Stream.of(Feature.SHORT_RETENTION, Feature.RETENTIONS, Feature.REPAIRS, Feature.REQUESTS)
+            .noneMatch(world.scenario::has);
+    boolean hasCleanupId =
+        world.scenario.level2At() == 0
+            && keepsIds
+            && model.find(id).filter(ModelTask::isStopped).isPresent();
+    callers.call(
+        id,
+        number -> new Call.Get(number, id + ":cleanup", Call.Get.UNTIL_END),
+        answer ->
+            assertTrue(
+                !hasCleanupId
+                    || (answer instanceof Answer.Found it && !it.task().record().isOpen()),
+                () -> "the wait for the clean-up of %s ends with %s".formatted(id, answer)));
+  }
+
+  void cancelGroup(String group) {
+    model.cancelledGroups.add(group);
+    world.ledgers.forEach(
+        it -> callers.call(it, number -> new Call.CancelGroup(number, group), answer -> {}));
+  }
+
+  // ---- failed and waiting tasks
+
+  void retry(String id) {
+    callers.call(id, number -> new Call.Retry(number, id), answer -> {});
+  }
+
+  void unblockAny() {
+    unblock(world.anyId(world.keys::isBlockedBy));
+  }
+
+  void unblock(String id) {
+    if (draws.chance(50)) {
+      retry(id);
+    } else {
+      callers.call(id, number -> new Call.Skip(number, id), answer -> {});
+    }
+  }
+
+  void assign() {
+    String id = world.anyId(it -> it.isOpen() && !it.isHeld);
+    model.assignedIds.add(id);
+    callers.call(
+        id, number -> new Call.Assign(number, id, draws.pick(world.peers).id), answer -> {});
+  }
+
+  // ---- kinds
+
+  void pauseAny() {
+    pause(draws.pick(world.ledgers), draws.pick(KINDS), draws.chance(60));
+  }
+
+  void resumeAll() {
+    if (callers.unanswered().noneMatch(it -> it instanceof Call.SetPaused)) {
+      world.ledgers.forEach(
+          it -> it.checks.paused.keySet().forEach(kind -> pause(it, kind, false)));
+    }
+  }
+
+  private void pause(SimulatedLedger ledger, String kind, boolean isPaused) {
+    callers.call(ledger, number -> new Call.SetPaused(number, kind, isPaused), answer -> {});
+  }
+
+  void setRetention() {
+    KindRetention retention =
+        new KindRetention(
+            draws.pick(KINDS),
+            draws.pick(List.of(Source.values())),
+            draws.pick(List.of(0L, 1_000L, 1_000L, 30_000L, 5_000_000L)));
+    for (SimulatedLedger ledger : world.ledgers) {
+      callers.call(
+          ledger,
+          number -> new Call.SetRetention(number, retention),
+          answer -> assertInstanceOf(Answer.Taken.class, answer));
+    }
+  }
+
+  // ---- repairs
+
+  void repairAny() {
+    Action action = draws.chance(30) ? Action.RERUN : draws.pick(List.of(Action.values()));
+    Predicate<ModelTask> fits =
+        switch (action) {
+          case DELETE -> it -> !it.isOpen();
+          case DROP_SIGNAL ->
+              it -> !it.generation.signals.isEmpty() && (it.isOpen() || it.isFailed());
+          case RERUN, COPY -> ModelTask::hasBegunWithSteps;
+        };
+    String id = world.anyId(fits);
+    Optional<ModelTask> task = model.find(id);
+    if (task.filter(Workload::outlastsOthers).isEmpty()) {
+      repair(id, action, task.map(it -> entryFor(action, it)).orElse(""));
+    }
+  }
+
+  private String entryFor(Action action, ModelTask task) {
+    List<String> entries =
+        switch (action) {
+          case DELETE -> List.of();
+          case DROP_SIGNAL -> List.copyOf(task.generation.signalEntries().keySet());
+          case RERUN, COPY ->
+              draws.chance(25)
+                  ? List.of()
+                  : task.generation.stored.keySet().stream().map(RepairChecks::callOf).toList();
+        };
+    return entries.isEmpty() ? "" : draws.pick(entries);
+  }
+
+  /** Asks for a preview, and then for the repair, mostly only if nothing has changed since. */
+  private void repair(String id, Action action, String entry) {
+    String by = "operator" + repairs++;
+    callers.call(
+        id,
+        number -> new Call.PlanRepair(number, id, new Repair(action, entry, "", by, 0)),
+        preview -> {
+          if (preview instanceof Answer.Planned planned) {
+            RepairPlan plan = planned.plan();
+            model.previews.put(by, plan);
+            String copy = action == Action.COPY ? plan.task() : "";
+            Repair repair =
+                new Repair(action, entry, copy, by, draws.chance(20) ? 0 : plan.check());
+            callers.call(id, number -> new Call.RepairTask(number, id, repair), answer -> {});
+          }
+        });
+  }
+}

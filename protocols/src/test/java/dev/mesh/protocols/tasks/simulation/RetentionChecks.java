@@ -1,0 +1,110 @@
+package dev.mesh.protocols.tasks.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.tasks.data.KindRetention;
+import dev.mesh.protocols.tasks.data.KindRetention.Source;
+import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** How long one ledger must keep its ended tasks, and when they must be gone. */
+final class RetentionChecks {
+  private final World world;
+  private final SimulatedLedger ledger;
+
+  /** The retentions of kinds that still count: at most one of the code and one of an operator. */
+  private final List<KindRetention> chosen = new ArrayList<>();
+
+  RetentionChecks(World world, SimulatedLedger ledger) {
+    this.world = world;
+    this.ledger = ledger;
+  }
+
+  private long now() {
+    return ledger.checks.stamp.steady();
+  }
+
+  void set(KindRetention next) {
+    chosen.removeIf(it -> it.kind().equals(next.kind()) && isOfOperator(it) == isOfOperator(next));
+    if (next.millis() > 0) {
+      chosen.add(next);
+    }
+    ledger
+        .tasks()
+        .filter(it -> it.hasOwnRetention)
+        .forEach(it -> it.retention = Math.min(it.retention, retentionOf(it.kind)));
+  }
+
+  private static boolean isOfOperator(KindRetention retention) {
+    return retention.source() == Source.OPERATOR;
+  }
+
+  void takeOver(RetentionChecks old) {
+    old.chosen.forEach(this::set);
+  }
+
+  /** Returns the retention that counts for each kind that has one, in alphabetical order. */
+  Map<String, KindRetention> byKind() {
+    Map<String, KindRetention> all = new TreeMap<>();
+    chosen.forEach(it -> all.merge(it.kind(), it, (one, other) -> isOfOperator(one) ? one : other));
+    return all;
+  }
+
+  private long retentionOf(String kind) {
+    KindRetention own = byKind().get(kind);
+    long usual = world.scenario.settings().retentionMillis();
+    return own == null ? usual : Math.max(own.millis(), own.source() == Source.TYPED ? usual : 0);
+  }
+
+  void ended(ModelTask task) {
+    task.endedAt = now();
+    task.hasEndedAtLevel2 = ledger.isAtLevel2();
+    task.hasOwnRetention = !task.isFailed() && byKind().containsKey(task.kind);
+    task.retention =
+        task.isFailed()
+            ? world.scenario.settings().failedRetentionMillis()
+            : retentionOf(task.kind);
+  }
+
+  /** Returns whether the ledger need not have a task any more. */
+  boolean mayBeGone(ModelTask task) {
+    return task.isDeleted || task.isDropped || (!task.isOpen() && !task.isFailed() && mayGo(task));
+  }
+
+  private boolean mayGo(ModelTask task) {
+    return now() >= task.endedAt + task.retention || world.scenario.hasLittleRoomForEnded();
+  }
+
+  /** Notes that the ledger has dropped a failed task, or the whole record of another one. */
+  void dropped(ModelTask task) {
+    assertFalse(task.isOpen() || world.keys.isBlockedBy(task), () -> task + " is dropped");
+    assertTrue(mayGo(task), () -> task + " goes before its retention is over");
+    if (task.hasOwnRetention) {
+      boolean isEarly = now() < task.endedAt + task.retention;
+      world.coverage.add(isEarly ? Situation.KEPT_TASK_GIVES_WAY : Situation.OWN_RETENTION_IS_OVER);
+    }
+    task.isDropped = true;
+    task.stream = new ModelStream();
+  }
+
+  /** Checks that the ledger has all tasks whose retention lasts. */
+  void checkKept() {
+    ledger
+        .tasks()
+        .filter(it -> !it.isOpen() && !mayBeGone(it))
+        .forEach(it -> assertTrue(ledger.find(it.id).isPresent(), () -> it + " is lost"));
+  }
+
+  /** Checks that no task outlives the retention of its kind. The leader must have nothing to do. */
+  void checkGone(long steadyNow) {
+    ledger
+        .tasks()
+        .filter(it -> it.hasOwnRetention && it.endedAt + retentionOf(it.kind) < steadyNow)
+        .forEach(
+            it -> assertTrue(ledger.find(it.id).isEmpty(), () -> it + " outlives its retention"));
+  }
+}
