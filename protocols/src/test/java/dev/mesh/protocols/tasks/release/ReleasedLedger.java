@@ -1,9 +1,11 @@
 package dev.mesh.protocols.tasks.release;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.rows.Rows;
+import dev.mesh.protocols.tasks.simulation.LedgerLog;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -12,6 +14,7 @@ import java.lang.reflect.Proxy;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -52,20 +55,45 @@ final class ReleasedLedger implements AutoCloseable {
 
   /** Opens the state on a disk, applies entries, and writes a checkpoint. Returns the verdicts. */
   List<Bytes> apply(MemoryRows disk, List<Bytes> entries) {
-    Object state = open(disk);
-    List<Bytes> verdicts =
-        entries.stream().map(it -> toBytes(invoke(apply, state, toReleased(it)))).toList();
+    Object state = create(stateType, List.of(rowsType), List.of(rowsOn(disk)));
+    return store(
+        disk, state, entries.stream().map(it -> invoke(apply, state, toReleased(it))).toList());
+  }
+
+  /** Does the same with bounds, levels and discards, which a release has from 0.4 on. */
+  List<Bytes> apply(MemoryRows disk, LedgerBounds bounds, List<LedgerLog.Entry> entries) {
+    try {
+      Class<?> boundsType = released(LedgerBounds.class);
+      List<Integer> numbers = Recording.numbersOf(bounds);
+      Object theirs = create(boundsType, Collections.nCopies(numbers.size(), int.class), numbers);
+      Object state =
+          create(stateType, List.of(rowsType, boundsType), List.of(rowsOn(disk), theirs));
+      Method atLevel = stateType.getMethod("apply", released(Bytes.class), int.class, List.class);
+      return store(
+          disk,
+          state,
+          entries.stream()
+              .map(it -> invoke(atLevel, state, toReleased(it.bytes()), it.level(), it.discarded()))
+              .toList());
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("the release has no feature levels", e);
+    }
+  }
+
+  /** Writes a checkpoint, and returns the release's verdicts. */
+  private List<Bytes> store(MemoryRows disk, Object state, List<Object> verdicts) {
     BiConsumer<Object, Optional<?>> writer =
         (key, value) -> disk.write(toKey(key), value.map(this::toBytes));
     invoke(checkpoint, state, writer);
-    return verdicts;
+    return verdicts.stream().map(this::toBytes).toList();
   }
 
-  private Object open(MemoryRows disk) {
+  private static Object create(Class<?> type, List<Class<?>> parameters, List<?> arguments) {
     try {
-      return stateType.getConstructor(rowsType).newInstance(rowsOn(disk));
+      return type.getConstructor(parameters.toArray(Class<?>[]::new))
+          .newInstance(arguments.toArray());
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("the release cannot open the disk", e);
+      throw new IllegalStateException("the release cannot create its " + type.getSimpleName(), e);
     }
   }
 

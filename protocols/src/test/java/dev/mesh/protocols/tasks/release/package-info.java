@@ -1,2 +1,5 @@
-/** Compares this build's ledger with that of a release. Begin with {@code Level1Test}. */
+/**
+ * Compares this build's ledger with those of the releases, and with itself in other JVMs. Begin
+ * with {@code Level2Test}.
+ */
 package dev.mesh.protocols.tasks.release;
