@@ -269,6 +269,18 @@ public final class EndedTasks {
     }
   }
 
+  /** Visits the ids whose latest end is on a kept page, with their completion. */
+  public void forEachIdOn(int page, BiConsumer<IdHash, Boolean> visitor) {
+    OpenPage.forEachId(
+        page == current.number() ? current.hashes() : hashesOf(page),
+        (id, completed) -> {
+          if (index.get(id) == page) {
+            visitor.accept(id, completed);
+          }
+        },
+        freed -> {});
+  }
+
   private Bytes hashesOf(int page) {
     return new BinaryReader(rows.get(infoKey(page)).orElseThrow()).bytes();
   }

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ledger.IdHash;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -9,7 +10,9 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.state.TaskRow.Waits;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
@@ -72,14 +75,15 @@ public final class Redistribution {
     EndedTasks ended = state.ended;
     for (LedgerState source : sources) {
       long droppedAt = source.ended.bounds().droppedUpTo() + source.stamp().offset();
-      source.ended.forEachDroppedId(
-          (id, completed) -> {
-            ended.addId(id, completed, droppedAt);
-            ended.endPageIfFull();
-          });
+      source.ended.forEachDroppedId((id, completed) -> addId(id, completed, droppedAt));
     }
     ended.endPage(ended.number());
     ended.forget(ended.number(), ended.bounds().firstKnown());
+  }
+
+  private void addId(IdHash id, boolean completed, long endedAt) {
+    state.ended.addId(id, completed, endedAt);
+    state.ended.endPageIfFull();
   }
 
   private void copyPages() {
@@ -92,8 +96,13 @@ public final class Redistribution {
           .forEach((n, it) -> pages.add(new OldPage(source, n, it.lastEnd() + offset)));
     }
     pages.sort(Comparator.comparingLong(OldPage::lastEnd));
+    Set<IdHash> archived = new LinkedHashSet<>();
+    sources.forEach(
+        it -> it.ended.archive().forEach(task -> archived.add(IdHash.of(task.record().id()))));
     for (OldPage page : pages) {
-      for (TaskRecord task : page.ledger().ended.page(page.number()).tasks()) {
+      List<TaskRecord> records = page.ledger().ended.page(page.number()).tasks();
+      copyIdsWithoutRecords(page, records, archived);
+      for (TaskRecord task : records) {
         if (ledger.keeps(task.id())) {
           target.addEnded(task, page.lastEnd());
           state.ended.endPageIfFull();
@@ -102,6 +111,21 @@ public final class Redistribution {
       }
       target.storeIfDue();
     }
+  }
+
+  /** A page also has the ids of tasks that have failed, or whose own retention is over. */
+  private void copyIdsWithoutRecords(OldPage page, List<TaskRecord> records, Set<IdHash> archived) {
+    Set<IdHash> recorded = new LinkedHashSet<>();
+    records.forEach(task -> recorded.add(IdHash.of(task.id())));
+    page.ledger()
+        .ended
+        .forEachIdOn(
+            page.number(),
+            (id, completed) -> {
+              if (!recorded.contains(id) && !archived.contains(id)) {
+                addId(id, completed, page.lastEnd());
+              }
+            });
   }
 
   private void copyTasks(LedgerState source) {

@@ -223,6 +223,9 @@ public final class StandIns {
     entry.charge(letter.bytes());
     Serial serial = letter.content().readSpec().serial().orElseThrow();
     String caller = serial.caller().orElseThrow().task();
+    if (entry.isAtLevel3() && isOwed(letter.task())) {
+      return; // a restore has repeated the letter, and the child's id may be forgotten by now
+    }
     if (state.isKnown(letter.task())) {
       answerAgain(letter.task(), caller);
     } else if (state.keyRows.waiting(serial.key()) >= state.bounds.keyQueue()) {
@@ -259,21 +262,20 @@ public final class StandIns {
   private void answerAgain(String id, String caller) {
     Optional<TaskRecord> task = state.find(id).map(TaskRow::record).or(() -> state.ended.find(id));
     entry.charge(state.bounds.pageWeight() / 8 + task.map(TaskRecord::bytes).orElse(0));
-    boolean isOwed =
-        state
-            .keyRows
-            .read(Serial.keyOf(id).orElseThrow())
-            .owed()
-            .filter(it -> it.task().equals(id))
-            .isPresent();
     if (task.isEmpty()) {
       fail(
           id,
           caller,
           "task '%s' has ended and is no longer kept (mesh.tasks.retention)".formatted(id));
-    } else if (!isOwed) {
+    } else if (!isOwed(id)) {
       task.get().end().flatMap(end -> answerOf(task.get(), end)).ifPresent(this::send);
     }
+  }
+
+  /** Returns whether the answer for a stopped child waits until nothing of that child works. */
+  private boolean isOwed(String id) {
+    KeyQueue key = state.keyRows.read(Serial.keyOf(id).orElseThrow());
+    return key.owed().filter(it -> it.task().equals(id)).isPresent();
   }
 
   private void fail(String id, String caller, String error) {

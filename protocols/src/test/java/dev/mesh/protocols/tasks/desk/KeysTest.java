@@ -1,15 +1,22 @@
 package dev.mesh.protocols.tasks.desk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.List;
@@ -95,5 +102,27 @@ class KeysTest {
     long reads = desk.disk.reads;
     desk.pass(1_000);
     assertTrue(desk.disk.reads - reads < 10);
+  }
+
+  @Test
+  void aRestoreDoesNotStartAForgottenChildAgainThatStillCleansUp() {
+    desk.level = Build.LEVEL_3;
+    desk.offer(A, 1);
+    TaskSpec spec = DeskFixture.spec().key("k").build();
+    Serial called =
+        spec.serial().orElseThrow().calledBy(new Serial.Caller("p:child", true, List.of()));
+    Letter start =
+        new Letter.Start(
+            "k~child", TaskContent.of(spec.with(spec.queueing().with(called)), Bytes.EMPTY));
+    desk.call(new Call.Deliver(desk.nextCall(), new Letter.Batch(1, 1, List.of(start))));
+    desk.end(A, desk.award(A), Outcome.SUSPENDED, Steps.Wait.forSignal("go").toBytes());
+    desk.call(new Call.Cancel(desk.nextCall(), "k~child"));
+    desk.end(A, desk.award(A), Outcome.SUSPENDED, Steps.Wait.forSignal("undo").toBytes());
+    desk.pass(10_000_000);
+    assertFalse(desk.state.isKnown("k~child"));
+
+    desk.call(new Call.Deliver(desk.nextCall(), new Letter.Batch(1, 2, List.of(start))));
+
+    assertFalse(desk.state.isKnown("k~child"), "the child is started again");
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
@@ -174,5 +175,17 @@ class RedistributionTest {
 
     assertTrue(
         first.ended().currentBeganBefore(NOW.wall() + 1), "the page with the group never gets old");
+  }
+
+  @Test
+  void anIdStaysKnownAfterTheRetentionOfItsKind() {
+    apply(it -> it.setRetention(new KindRetention("work", KindRetention.Source.CODE, 1_000)));
+    submitAndEnd("t", Status.COMPLETED);
+    apply(it -> it.dropArchived("t", 0));
+
+    LedgerState restored = copy(List.of(old), 1).get(0);
+
+    assertEquals(Optional.empty(), restored.ended().find("t"));
+    assertTrue(restored.ended().hasCompleted("t"));
   }
 }
