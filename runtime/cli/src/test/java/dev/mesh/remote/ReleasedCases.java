@@ -46,7 +46,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -168,18 +168,18 @@ abstract class ReleasedCases extends RemoteFixture {
     Kind<Void, Void> kind = Kind.of("shipment", Void.class, Void.class);
     TestAgent agent = new TestAgent(mesh.client(), "");
     try (Workflows remote = RemoteWorkflows.at(url())) {
-      List<BiConsumer<String, Integer>> doors =
+      List<Consumer<String>> doors =
           List.of(
-              (id, exitCode) -> node.mesh().tasks().cancelIfOpen(id).toCompletableFuture().join(),
-              (id, exitCode) -> node.mesh().workflows().task(kind, id).cancelIfOpen(),
-              (id, exitCode) -> remote.task(kind, id).cancelIfOpen(),
-              (id, exitCode) -> mesh.cancelIfOpen(id),
-              (id, exitCode) -> agent.call("task_cancel", "ifOpen: true, id: \"%s\"".formatted(id)),
-              (id, exitCode) -> node.run(exitCode, "cancel --if-open " + id));
-      for (BiConsumer<String, Integer> door : doors) {
+              id -> node.mesh().tasks().cancelIfOpen(id).toCompletableFuture().join(),
+              id -> node.mesh().workflows().task(kind, id).cancelIfOpen(),
+              id -> remote.task(kind, id).cancelIfOpen(),
+              id -> mesh.cancelIfOpen(id),
+              id -> agent.call("task_cancel", "ifOpen: true, id: \"%s\"".formatted(id)),
+              id -> node.run(0, "cancel --if-open " + id));
+      for (Consumer<String> door : doors) {
         String open = store(new byte[0]);
-        door.accept(open, 0);
-        door.accept(failed, 1);
+        door.accept(open);
+        door.accept(failed);
         assertEquals(TaskStatus.CANCELLED, mesh.await(open, LONG).status());
         assertEquals(TaskStatus.FAILED, mesh.await(failed, LONG).status());
       }

@@ -21,7 +21,10 @@ public final class CancelCommand implements Callable<Integer> {
   @Parameters(paramLabel = "ID", description = "The task's id.")
   private String id;
 
-  @Option(names = "--if-open", description = "Leave a failed workflow as it is, for a later retry.")
+  @Option(
+      names = "--if-open",
+      description =
+          "Leave an ended task as it is, and exit with 0. A failed workflow can then be retried.")
   private boolean ifOpen;
 
   @Override
@@ -35,6 +38,6 @@ public final class CancelCommand implements Callable<Integer> {
     if (!cancelled) {
       mesh.console().report("mesh: task %s has already ended: %s".formatted(id, status.text()));
     }
-    return cancelled ? ExitCode.DONE : ExitCode.FAILED;
+    return (cancelled || ifOpen) ? ExitCode.DONE : ExitCode.FAILED;
   }
 }
