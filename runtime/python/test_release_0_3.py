@@ -33,6 +33,10 @@ def charge() -> Receipt:
     return Receipt(17)
 
 
+def receipts() -> list[Receipt]:
+    return [Receipt(17)]
+
+
 def price() -> Decimal:
     return Decimal("9.5")
 
@@ -65,7 +69,8 @@ class Annotations(unittest.TestCase):
     def test_a_decorator_that_returns_json_hides_the_annotation(self) -> None:
         cases: list[tuple[Callable[[], Any], Callable[[Any], Any], Any]] = [
             (charge, dataclasses.asdict, {"number": 17}), (charge, lambda it: it.number, 17),
-            (price, float, 9.5), (photo, lambda it: base64.b64encode(it).decode(), "YWJj")]
+            (receipts, lambda it: list(map(dataclasses.asdict, it)), [{"number": 17}]),
+            (photo, lambda it: base64.b64encode(it).decode(), "YWJj")]
         for work, convert, expected in cases:
             with self.subTest(expected):
                 self.assertEqual(repr([expected] * 2), repr(seen_by_each_run(decorated(work, convert))))
@@ -76,6 +81,21 @@ class Annotations(unittest.TestCase):
 
         for work in (charge, decorated(charge, lambda it: it), parsed):
             self.assertEqual([Receipt(17)] * 2, seen_by_each_run(work))
+
+    def test_a_decorated_step_keeps_the_decimal_that_release_0_4_gave_it(self) -> None:
+        self.assertEqual(repr([Decimal("9.5")] * 2), repr(seen_by_each_run(decorated(price, lambda it: "9.5"))))
+
+    def test_text_stays_text_under_the_annotation_bytes(self) -> None:
+        def iban() -> bytes:
+            return json.loads('"DE02"')  # type: ignore[no-any-return]
+
+        self.assertEqual(["DE02"] * 2, seen_by_each_run(iban))
+
+    def test_an_open_task_gets_the_none_that_release_0_3_has_stored(self) -> None:
+        peer, seen = Mesh(), []
+        peer.history["charge"] = "null"
+        self.assertNotIn("error", peer.finish(lambda task: seen.append(task.step("charge", charge))))
+        self.assertEqual([None], seen)
 
     def test_json_that_does_not_fit_its_annotation_stays_json_with_a_warning(self) -> None:
         def mislabelled() -> Receipt:

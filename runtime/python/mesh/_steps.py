@@ -62,30 +62,38 @@ class _Step(Pending[Any]):
         return super()._read(stored) if fresh is None else self._convert(fresh)
 
     def _convert(self, data: bytes) -> Any:
-        hint = Any if self.function is not None and data.endswith(_AS_JSON) else self._hint
+        # Release 0.3 stored None without the mark, whatever the annotation was.
+        is_plain = data.endswith(_AS_JSON) or (data == b"null" and self._hint is not bytes)
+        hint = Any if self.function is not None and is_plain else self._hint
         return self._flow.decode(f"the result of step '{self.name}'", data, hint, is_own=True)
 
     def _is_misannotated(self, result: Any) -> bool:
         """Returns whether the work has returned plain JSON that its annotation does not describe.
 
-        Release 0.3 ignored annotations. One that a decorator has copied describes only the inner function.
+        Release 0.3 ignored annotations. Warns, because the handler then does not get the annotated type.
         """
         try:
             data = _dump(result)
         except (TypeError, ValueError, RecursionError):
             return False
+        misfit = self._misfit(result, data)
+        if misfit:
+            _log.warning("step '%s' gives its handler plain JSON, because %s; correct the annotation, or name the"
+                         " type with returns=", self.name, misfit)
+        return bool(misfit)
+
+    def _misfit(self, result: Any, data: bytes) -> str:
+        """Says why the annotation does not describe a result of plain JSON; empty if it does."""
+        if self._hint is bytes:
+            return "its result is no bytes"
         try:
             converted = _read_as(data, self._hint, True)
         except ValueError as error:
-            if not _is_decorated(self.function):
-                _log.warning("step '%s' gives its handler plain JSON, because its result does not fit its"
-                             " annotation: %s; correct the annotation", self.name, error)
-            return True
-        try:
-            _dump(converted)
-        except TypeError:
-            return _is_decorated(self.function)
-        return False
+            return f"its result does not fit its annotation: {error}"
+        # An annotation that a decorator has copied describes only the inner function.
+        if _is_decorated(self.function) and _has_objects_for_dicts(converted, result):
+            return "its decorator returns a dict in place of the annotated class"
+        return ""
 
     def write(self, result: Any) -> bytes:
         if self.function is not None and self._hint is not Any and self._is_misannotated(result):
@@ -108,6 +116,14 @@ class _Step(Pending[Any]):
 
 def _is_decorated(work: Any) -> bool:
     return hasattr(work, "__wrapped__") or hasattr(_function_in(work), "__wrapped__")
+
+
+def _has_objects_for_dicts(converted: Any, plain: Any) -> bool:
+    """Returns whether reading plain JSON as a type has turned one of its dicts into an object."""
+    if isinstance(plain, dict):
+        return not isinstance(converted, dict) or any(map(_has_objects_for_dicts, converted.values(), plain.values()))
+    is_list = isinstance(plain, (list, tuple)) and isinstance(converted, (list, tuple, set, frozenset))
+    return is_list and any(map(_has_objects_for_dicts, converted, plain))
 
 
 def _result_hint(work: Callable[..., Any], is_typed: bool) -> Any:
