@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import dataclasses
+import enum
 import functools
 import json
 import threading
@@ -21,6 +22,11 @@ from mesh.testing import WorkflowKit
 @dataclasses.dataclass
 class Receipt:
     number: int
+
+
+class Consent(enum.Enum):
+    YES = True
+    UNKNOWN = None
 
 
 class Declined(Exception):
@@ -96,6 +102,12 @@ class Annotations(unittest.TestCase):
         peer.history["charge"] = "null"
         self.assertNotIn("error", peer.finish(lambda task: seen.append(task.step("charge", charge))))
         self.assertEqual([None], seen)
+
+    def test_a_value_whose_json_is_null_keeps_its_type(self) -> None:
+        def ask() -> Consent:
+            return Consent.UNKNOWN
+
+        self.assertEqual([Consent.UNKNOWN] * 2, seen_by_each_run(ask))
 
     def test_json_that_does_not_fit_its_annotation_stays_json_with_a_warning(self) -> None:
         def mislabelled() -> Receipt:

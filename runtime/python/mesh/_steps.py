@@ -62,10 +62,14 @@ class _Step(Pending[Any]):
         return super()._read(stored) if fresh is None else self._convert(fresh)
 
     def _convert(self, data: bytes) -> Any:
-        # Release 0.3 stored None without the mark, whatever the annotation was.
-        is_plain = data.endswith(_AS_JSON) or (data == b"null" and self._hint is not bytes)
-        hint = Any if self.function is not None and is_plain else self._hint
+        hint = Any if self.function is not None and self._is_plain(data) else self._hint
         return self._flow.decode(f"the result of step '{self.name}'", data, hint, is_own=True)
+
+    def _is_plain(self, data: bytes) -> bool:
+        """Returns whether the annotation does not describe a stored result."""
+        if data == b"null" and self._hint is not bytes:  # release 0.3 stored None without the mark
+            return bool(self._misfit(None, data))
+        return data.endswith(_AS_JSON)
 
     def _is_misannotated(self, result: Any) -> bool:
         """Returns whether the work has returned plain JSON that its annotation does not describe.
