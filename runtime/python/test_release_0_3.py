@@ -180,6 +180,24 @@ class Options(unittest.TestCase):
         kit.client.start("race").result(1000)
         self.assertEqual(["try"], tries)
 
+    def test_a_replayed_race_takes_back_that_a_step_was_given_up(self) -> None:
+        kit, tries = WorkflowKit(), []
+
+        def fail() -> None:
+            tries.append("try")
+            raise OSError("down")
+
+        @kit.worker.handle("race")
+        def race(task: mesh.Task) -> None:
+            loser = task.start("loser", fail, retries=1, backoff=(10, 10))
+            task.first("one", [loser, task.timer("late", 1)])
+            task.give_up(loser)
+            task.first("two", [loser, task.timer("later", 1)])
+            task.sleep(100)
+
+        kit.client.start("race").result(1000)
+        self.assertEqual(["try"] * 2, tries)
+
     def test_a_loser_that_is_given_up_while_it_works_is_not_retried(self) -> None:
         has_lost = threading.Event()
 

@@ -468,6 +468,8 @@ class _Flow:
         winner._take()
         for step in awaited:
             if isinstance(step, _Step):
+                if step.is_given_up:
+                    self.steps.want(step)  # as the run did that has waited here
                 step.is_wanted = step is winner
         self.cancels.known.add(winner)
         return winner

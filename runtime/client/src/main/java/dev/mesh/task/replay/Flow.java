@@ -313,6 +313,9 @@ final class Flow {
     }
     for (int i = 0; i < awaitables.size(); i++) {
       if (i != first && awaitables.get(i) instanceof StepWork loser) {
+        if (loser.isGivenUp) {
+          steps.want(loser); // as the run did that has waited here
+        }
         loser.isWanted = false;
       } else if (i == first && awaitables.get(i) instanceof Awaitable.Signal signal) {
         take(signal);

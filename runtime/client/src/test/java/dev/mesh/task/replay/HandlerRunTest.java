@@ -245,6 +245,22 @@ class HandlerRunTest {
   }
 
   @Test
+  void aReplayedRaceTakesBackThatAStepWasGivenUp() {
+    history.add(new Steps.Step("winner", 0, Bytes.utf8("\"won\"")));
+    history.add(new Steps.Step("first:race", 0, Bytes.utf8("winner")));
+    List<String> ran = new CopyOnWriteArrayList<>();
+    runOf("")
+        .run(
+            steps -> {
+              Pending<String> loser = steps.start(step("loser", () -> "" + ran.add("loser")));
+              steps.giveUp(loser);
+              steps.first("race", List.of(loser, steps.start(step("winner", () -> "won"))));
+              return CompletableFuture.completedStage(steps.signal("go"));
+            });
+    assertEquals(List.of("loser"), ran);
+  }
+
+  @Test
   void parallelStepsOverlap() throws Exception {
     CyclicBarrier meeting = new CyclicBarrier(3);
     Script script =
