@@ -237,7 +237,9 @@ final class WorkflowChecks {
       assertTrue(
           isImpossible
               || asked.after().tasks().stream()
-                  .anyMatch(it -> tasks.mayBeUnknown(it) || isRefusedSibling(parent, it)),
+                  .anyMatch(
+                      it ->
+                          tasks.mayBeUnknown(meantBy(parent, it)) || isRefusedSibling(parent, it)),
           () -> parent + " lacks its child " + command.name());
       return;
     }
@@ -273,6 +275,12 @@ final class WorkflowChecks {
   /** Returns the id that a child has if no other task has that id. */
   private static String plainId(ModelTask parent, StepCommand command) {
     return parent.id + command.name().substring(command.name().indexOf(':'));
+  }
+
+  /** Returns the true id of a child's predecessor, which may be a sibling with a suffix. */
+  private String meantBy(ModelTask parent, String asked) {
+    ModelTask sibling = parent.generation.children.get(asked.replace(parent.id + ":", "child:"));
+    return sibling != null && ledger.isAtLevel2() ? sibling.id : asked;
   }
 
   private static boolean isRefusedSibling(ModelTask parent, String id) {
