@@ -78,7 +78,7 @@ sealed interface Api {
   }
 
   /**
-   * What the typed kinds of a play say, and what their tasks say instead.
+   * The settings of a play's typed kinds, and those that their tasks set instead.
    *
    * @param ofTasks the retries of each task, which then also has its own time-out
    */

@@ -88,7 +88,7 @@ final class Interpreter {
   private final List<String> seen = new ArrayList<>();
   private final Map<String, Item> started = new HashMap<>();
 
-  /** What the handler has got from each call, by its id. */
+  /** The outcome that the handler has got from each call, by the call's id. */
   private final Map<String, Object> results = new HashMap<>();
 
   private List<Op> program = List.of();

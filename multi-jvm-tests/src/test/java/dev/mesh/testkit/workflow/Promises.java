@@ -2,7 +2,7 @@ package dev.mesh.testkit.workflow;
 
 import dev.mesh.testkit.workflow.Op.Flag;
 
-/** What the manual promises to the handlers of a play, with or without a typed kind. */
+/** The manual's promises to the handlers of a play, with or without a typed kind. */
 record Promises(Play.Plan plan) {
   boolean isCancelSticky() {
     return plan.typed().isPresent() || plan.isSticky();

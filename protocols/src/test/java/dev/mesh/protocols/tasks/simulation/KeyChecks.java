@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What the manual promises of keys: their tasks run one at a time and in order, and each sees the
+ * The manual's promises of keys: their tasks run one at a time and in order, and each sees the
  * state that the one before has left. Knows nothing of how a ledger keeps its queues.
  */
 final class KeyChecks {

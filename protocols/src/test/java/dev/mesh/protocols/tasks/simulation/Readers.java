@@ -32,7 +32,7 @@ final class Readers {
     new Position(task.id, task.stream, 0, List.of(), false).read();
   }
 
-  /** What a reader shows after the events up to the number {@code last}. */
+  /** The text that a reader shows after the events up to the number {@code last}. */
   private final class Position implements Callers.Witness {
     private final String id;
     private final ModelStream stream;

@@ -21,7 +21,7 @@ final class Senders {
   private final Operator operator;
   private final Readers readers;
 
-  // What has been sent, and may be sent again.
+  // The calls that have been sent, and may be sent again.
   private final List<Call.Signal> signals = new ArrayList<>();
   private final List<Runnable> starts = new ArrayList<>();
 

@@ -84,7 +84,7 @@ public final class ForeignFields {
 
   private static final String UPGRADE = "finish the upgrade first, so that all peers have 0.4";
 
-  /** What becomes of tags and of a tenant, which a client of 0.3 may send as its own fields. */
+  /** The outcome for tags and a tenant, which a client of 0.3 may send as its own fields. */
   public enum TagUse {
     /** The task is refused if it cannot have them. */
     REQUIRED,
