@@ -126,14 +126,14 @@ class _Flow:
 
     def sleep(self, span: Seconds) -> None:
         timer = self.next("sleep:")
-        is_late = self.history.is_late_timer(timer)
+        is_late = self.history.is_late_timer(timer, bool(self.marks))
         self.get(self.start_timer(timer, span))
         self._check_place(timer, is_late)
 
     def comes_in_time(self, pending: _Signal, span: Seconds) -> bool:
         """Waits for a signal, and returns False if the time is over first."""
         timer, first = self.next(f"timer:{pending._name}:"), self.next(f"first:{pending._name}:")
-        is_late = self.history.is_late_timer(timer)
+        is_late = self.history.is_late_timer(timer, bool(self.marks))
         both: list[Pending[Any]] = [pending, self.start_timer(timer, span)]
         if is_late and timer in self.history and first not in self.history:
             self.history.meet_wait(both)  # the decision would cross the border, and a wrong version stores nothing

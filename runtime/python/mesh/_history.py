@@ -141,10 +141,11 @@ class _History:
         """Returns whether the handler has seen something that happened after an entry was stored."""
         return name in self and self.position(name) < self._reached
 
-    def is_late_timer(self, timer: str) -> bool:
+    def is_late_timer(self, timer: str, is_after_new_signal: bool) -> bool:
         """Returns whether an earlier run has started this timer, or the like one just before, at an earlier point."""
         start, series = "start:" + timer, timer.rpartition(":")[0]
-        is_late = self._is_behind(start) or (start in self and self._late.get(series) == self._reached)
+        is_late = start in self and (self._is_behind(start) or (is_after_new_signal and "upgraded:" not in self)
+                                     or self._late.get(series) == self._reached)
         if is_late:
             self._late[series] = self._reached
         return is_late

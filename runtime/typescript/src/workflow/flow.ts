@@ -64,7 +64,8 @@ export class Flow {
 
   startUnnamedTimer(prefix: string, timerMillis: number): Source {
     const name = this.next(prefix);
-    const isLate = this.history.isLateTimer(name);
+    const isAfterNewSignal = [...this.marks.keys()].some((it) => it.startsWith("taken:"));
+    const isLate = this.history.isLateTimer(name, isAfterNewSignal);
     return Object.assign(this.startTimer(name, timerMillis), { isLate });
   }
 

@@ -164,10 +164,12 @@ export class History {
   }
 
   /** Returns whether an earlier run has started this timer, or the like one just before, at an earlier point. */
-  isLateTimer(timer: string): boolean {
+  isLateTimer(timer: string, isAfterNewSignal: boolean): boolean {
     const start = `start:${timer}`;
     const series = timer.slice(0, timer.lastIndexOf(":"));
-    const isLate = this.isBehind(start) || (this.has(start) && this.late.get(series) === this.reached);
+    const isLate =
+      this.has(start) &&
+      (this.isBehind(start) || (isAfterNewSignal && !this.has("upgraded:")) || this.late.get(series) === this.reached);
     if (isLate) this.late.set(series, this.reached);
     return isLate;
   }

@@ -227,12 +227,17 @@ final class RunHistory {
   /**
    * Notes that the handler asks for a timer without a name, and returns whether an earlier run has
    * started it at an earlier point. If so, the same holds for a like timer that follows at once.
+   *
+   * @param isAfterNewSignal whether the handler has taken a signal that no earlier run went on from
    */
-  boolean isLateTimer(String timer) {
+  boolean isLateTimer(String timer, boolean isAfterNewSignal) {
     String series = timer.substring(0, timer.lastIndexOf(':'));
     String start = StepNames.START + timer;
     boolean isLate =
-        isBehind(start) || (has(start) && Objects.equals(lateTimers.get(series), reached));
+        has(start)
+            && (isBehind(start)
+                || (isAfterNewSignal && !has(StepNames.UPGRADED))
+                || Objects.equals(lateTimers.get(series), reached));
     if (isLate) {
       lateTimers.put(series, reached);
     }

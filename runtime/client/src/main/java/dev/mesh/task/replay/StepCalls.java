@@ -256,7 +256,7 @@ abstract class StepCalls implements KindHandler.Run {
     quietCall(
         () -> {
           String timer = next(StepNames.SLEEP);
-          boolean isLate = history.isLateTimer(timer);
+          boolean isLate = history.isLateTimer(timer, flow.hasUnmarkedSignal());
           flow.get(startTimer(timer, duration));
           flow.checkPlace(timer, isLate);
           return timer;
@@ -330,7 +330,7 @@ abstract class StepCalls implements KindHandler.Run {
     return quietCall(
         () -> {
           String timer = next(StepNames.TIMER + name + ":");
-          boolean isLate = history.isLateTimer(timer);
+          boolean isLate = history.isLateTimer(timer, flow.hasUnmarkedSignal());
           List<Awaitable> both = List.of(signal, startTimer(timer, timeout));
           String first = next(StepNames.FIRST + name + ":");
           if (isLate && history.has(timer) && !history.has(first)) {
