@@ -78,7 +78,19 @@ final class KitRun implements RunHost {
     Result result =
         commands.resultOf(
             task.id(), task.token(), KitVotes.withStandIns(check.withChunksOfOneRun(output)));
-    return ledger.call(number -> new Call.Finish(number, result));
+    Answer answer = ledger.call(number -> new Call.Finish(number, result));
+    if (answer instanceof Answer.Refused refused && refused.reason() == Answer.Reason.INVALID) {
+      failAttempt(refused.message());
+    }
+    return answer;
+  }
+
+  /** Ends the attempt as a worker does whose report is invalid. Nothing else would end it. */
+  private void failAttempt(String why) {
+    RunOutput failed = new RunOutput(Outcome.FAILURE, Bytes.utf8(why), List.of());
+    Result result = commands.resultOf(task.id(), task.token(), failed);
+    ledger.call(number -> new Call.Finish(number, result));
+    run.stop();
   }
 
   private Optional<TaskRecord> held() {
