@@ -95,6 +95,7 @@ final class Oracle {
         "a child was started twice",
         part);
     Map<String, String> known = new LinkedHashMap<>();
+    Set<String> timedOut = new HashSet<>();
     for (Run run : runs) {
       if (run.hasEnded(End.WRONG_VERSION)) {
         checkWrongVersion(run);
@@ -113,7 +114,8 @@ final class Oracle {
                   : signalsTakenBefore(part));
       events.forEach(process::follow);
       if (hasNotes && (hasFailed || run.hasEnded(End.COMPLETED)) && events.equals(run.events)) {
-        process.checkNoSignalIsDropped(known.keySet());
+        process.checkNoSignalIsDropped(it -> known.containsKey(it) || timedOut.contains(it));
+        process.lastTimeOut().ifPresent(timedOut::add);
       }
       checkAgreement(run, known);
       checkEnd(run, process);
@@ -266,7 +268,7 @@ final class Oracle {
             .takeWhile(it -> !it.equals(work.run))
             .filter(
                 it ->
-                    it.isStopped
+                    it.isStopped()
                         || it.hasEnded(End.FAILED_FOR_GOOD)
                         || (!isForGood && it.hasEnded(End.FAILED)))
             .count();
@@ -308,7 +310,7 @@ final class Oracle {
                         .noneMatch(
                             it -> run.confirmed.orElseThrow().isBefore(it) && it.isBefore(end)))
             .count();
-    long atMost = earlier.stream().filter(it -> it.isStopped || it.hasEnded(End.FAILED)).count();
+    long atMost = earlier.stream().filter(it -> it.isStopped() || it.hasEnded(End.FAILED)).count();
     int retries = promises.retriesOfTasks();
     require(
         !failed.isLast || atMost >= retries, "a task has failed with retries left", failed.id());
@@ -337,8 +339,9 @@ final class Oracle {
             !cleanups.isEmpty() || !work.run.task.equals(Play.TASK) || isOwnFirst,
             "a cancelled task has had no clean-up",
             work);
+        // The mesh has given up on a run that was stopped earlier, as it does for a retry.
         cleanups.stream()
-            .filter(any -> hasNotes)
+            .filter(any -> hasNotes && work.run.stopped.filter(it -> it.isBefore(cancel)).isEmpty())
             .flatMap(it -> it.all(Work.class))
             .forEach(
                 it ->

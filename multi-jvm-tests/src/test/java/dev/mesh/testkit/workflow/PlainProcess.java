@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -320,7 +321,7 @@ final class PlainProcess {
     }
     boolean hasFailed =
         !runs.isEmpty()
-            && (runs.get(runs.size() - 1).isStopped
+            && (runs.get(runs.size() - 1).isStopped()
                 || runs.get(runs.size() - 1).hasEnded(End.FAILED, End.FAILED_FOR_GOOD));
     return Optional.of(new Outcome(NOT_COMPLETED, 0, true))
         .filter(any -> hasFailed || story.cancel.isPresent());
@@ -346,11 +347,20 @@ final class PlainProcess {
 
   // ---- the end of the run
 
-  /** Checks that the run has not ended on a time-out, unless something was done on that. */
-  void checkNoSignalIsDropped(Set<String> actedOn) {
+  /** Returns the latest call, if it has waited for a signal and timed out. */
+  Optional<String> lastTimeOut() {
+    return timeOut.map(Saw::call);
+  }
+
+  /**
+   * Checks that the run has not ended on a time-out although the signal was there.
+   *
+   * @param isSettled whether an earlier run has acted on a call, or has ended with its time-out
+   */
+  void checkNoSignalIsDropped(Predicate<String> isSettled) {
     When end = run.confirmed.orElseThrow();
     for (Op awaited :
-        timeOut.filter(it -> !actedOn.contains(it.call())).map(Saw::awaited).orElse(List.of())) {
+        timeOut.filter(it -> !isSettled.test(it.call())).map(Saw::awaited).orElse(List.of())) {
       require(
           awaited.name() == null || nextSignal(awaited.name(), end).isEmpty(),
           "a task has ended past a signal that it has looked for",

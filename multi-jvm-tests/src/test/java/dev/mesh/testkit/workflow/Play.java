@@ -343,7 +343,7 @@ final class Play extends KitLedger {
       Work work = new Work(run, step, now(), number <= step.fails() ? number : 0);
       story.works.add(work);
       run.events.add(work);
-      if (!run.isStopped) {
+      if (!run.isStopped()) {
         audience.list(run);
       }
       IntStream.range(0, step.emits())
@@ -408,7 +408,10 @@ final class Play extends KitLedger {
               .findAny()
               .map(any -> audience.replies(run.id()));
       Answer answer = super.answer(call);
-      if (counts) {
+      if (answer instanceof Answer.Refused refused && refused.reason() == Answer.Reason.INVALID) {
+        Oracle.require(refused.message().contains("large value"), "a report is invalid", refused);
+        noteStop(run, false); // a jump of the clock has outlasted an upload
+      } else if (counts && !run.isStopped()) {
         confirm(run, result);
         watch(run, replies);
       }
@@ -446,8 +449,8 @@ final class Play extends KitLedger {
                 it ->
                     it.isChunk()
                         || it.equals(StepCommand.Store.WORKING)
-                        || it.name().equals(StepNames.POLICY))) {
-      return; // text outside steps, and the policy of a kind, leave no trace of the run
+                        || Set.of(StepNames.POLICY, StepNames.TYPES).contains(it.name()))) {
+      return; // text outside steps, and notes about the code, leave no trace of the run
     }
     run.confirmed = Optional.of(now());
     if (result.outcome() == Outcome.STEP) {
@@ -568,16 +571,19 @@ final class Play extends KitLedger {
             .toList();
     for (Run run : List.copyOf(active)) {
       if (!held.contains(run)) {
-        run.isStopped = true;
-        active.remove(run);
-        run.all(Work.class)
-            .forEach(
-                it ->
-                    it.isInDoubt =
-                        it.end.isEmpty()
-                            || (!hasHadTime
-                                && run.confirmed.filter(it.end.get()::isBefore).isEmpty()));
+        noteStop(run, hasHadTime);
       }
     }
+  }
+
+  private void noteStop(Run run, boolean hasHadTime) {
+    run.stopped = Optional.of(now());
+    active.remove(run);
+    run.all(Work.class)
+        .forEach(
+            it ->
+                it.isInDoubt =
+                    it.end.isEmpty()
+                        || (!hasHadTime && run.confirmed.filter(it.end.get()::isBefore).isEmpty()));
   }
 }

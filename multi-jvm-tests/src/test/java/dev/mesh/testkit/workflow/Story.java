@@ -115,8 +115,8 @@ final class Story {
     /** Whether the task has ended with this run. */
     boolean isLast;
 
-    /** Whether its worker was lost or stopped, or its time was over. */
-    boolean isStopped;
+    /** When its worker was lost or stopped, or its time was over. */
+    Optional<When> stopped = Optional.empty();
 
     Run(String task, String part, boolean isCleanup, boolean isDeployed) {
       this.task = task;
@@ -133,6 +133,10 @@ final class Story {
     /** Returns the id under which the mesh has this run. */
     String id() {
       return isCleanup ? task + ":cleanup" : task;
+    }
+
+    boolean isStopped() {
+      return stopped.isPresent();
     }
 
     boolean hasEnded(End... ends) {

@@ -15,6 +15,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Plays each random program undisturbed, and then with disturbances and deploys at random points.
@@ -57,6 +59,13 @@ class WorkflowSimulationTest {
               "repeated name"),
           drawn);
     }
+  }
+
+  /** Each of these seeds draws what fewer than one in a thousand do. */
+  @ParameterizedTest
+  @ValueSource(longs = {12_709, 13_574, 13_592, 14_423, 15_480, 17_949})
+  void rareSeedsPass(long seed) {
+    assertEquals(1 + PLAYS, plays(seed, true).size());
   }
 
   private static void noteRareEvents(Play play, Set<String> drawn) {
