@@ -105,6 +105,9 @@ final class Play extends KitLedger {
   /** The runs whose end has not reached the ledger. */
   private final Set<Run> active = new HashSet<>();
 
+  /** The runs whose worker has failed the attempt for an invalid report. */
+  private final Set<Run> invalid = new HashSet<>();
+
   private final Set<Run> crashed = new HashSet<>();
   private boolean isDeployed;
   private boolean isRolledBack;
@@ -411,7 +414,8 @@ final class Play extends KitLedger {
       if (answer instanceof Answer.Refused refused && refused.reason() == Answer.Reason.INVALID) {
         Oracle.require(refused.message().contains("large value"), "a report is invalid", refused);
         noteStop(run, false); // a jump of the clock has outlasted an upload
-      } else if (counts && !run.isStopped()) {
+        invalid.add(run);
+      } else if (counts && !invalid.contains(run)) {
         confirm(run, result);
         watch(run, replies);
       }
