@@ -6,7 +6,7 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.ListKey;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.task.KeyStatus;
@@ -149,7 +149,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
 
   private TaskHistory.Entry entryOf(Steps.Step step) {
     TaskView.Step shown = TaskViews.step(step);
-    boolean isAlwaysSmall = StepNames.isReplacing(step.name()) || step.name().equals(StepNames.KEY);
+    boolean isAlwaysSmall = !EntryKind.of(step.name()).mayBeLarge();
     return new TaskHistory.Entry(
         shown.name(),
         shown.time(),

@@ -15,9 +15,9 @@ import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.Attempts;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Position;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.task.actor.LedgerClient;
@@ -76,7 +76,7 @@ class KitLedger {
 
   /** Returns the feature level of the mesh. Tests of the kit also choose that of release 0.3. */
   int level() {
-    return Build.LEVEL_3;
+    return Build.LATEST_LEVEL;
   }
 
   final long nowMillis() {
@@ -182,7 +182,7 @@ class KitLedger {
     Attempts own = held.content().readSpec().attempts();
     long timeout =
         held.steps()
-            .find(StepNames.POLICY)
+            .find(EntryKind.POLICY)
             .flatMap(it -> Attempts.ofNote(it.result()))
             .map(own::orElse)
             .orElse(own)

@@ -1,11 +1,11 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
@@ -46,7 +46,7 @@ final class KitWorker {
 
   KitWorker(KitLedger ledger, boolean replaysEveryStep) {
     this.ledger = ledger;
-    this.commands = new StepCommands(this::admit, () -> ledger.level() >= LedgerBounds.LOTS_LEVEL);
+    this.commands = new StepCommands(this::admit, () -> Behaviour.NOTES.isAt(ledger.level()));
     this.replaysEveryStep = replaysEveryStep;
     handlers.put(KitVotes.KIND, KitVotes::hold);
   }

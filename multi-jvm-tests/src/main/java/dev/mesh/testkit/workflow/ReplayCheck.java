@@ -3,8 +3,10 @@ package dev.mesh.testkit.workflow;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
@@ -25,7 +27,7 @@ final class ReplayCheck {
 
   /** The entries for the failures of a step. The step's name follows the prefix. */
   private static final List<String> STEP_PREFIXES =
-      List.of(StepNames.FAILED, StepNames.UNSEEN, StepNames.RETRY);
+      List.of(EntryKind.FAILED.entry(), EntryKind.UNSEEN.entry(), EntryKind.RETRY.entry());
 
   /** A move in words, with the bytes that the words may show only in part. */
   private record Move(String text, Bytes output) {}
@@ -73,7 +75,8 @@ final class ReplayCheck {
   }
 
   private static boolean isEvent(String entry) {
-    return StepNames.authorOf(entry) != StepNames.Author.HANDLER && !StepNames.isReplacing(entry);
+    return EntryKind.of(entry).author() != EntryKind.Author.HANDLER
+        && !EntryKind.of(entry).has(Trait.REPLACING);
   }
 
   /**
@@ -92,7 +95,7 @@ final class ReplayCheck {
           outsideChunks += step.isEmpty() ? 1 : 0;
           requests.add(
               new StepRequest.Plain(
-                  new StepCommand.Store(StepNames.chunk(++chunks, step), it.value())));
+                  new StepCommand.Store(EntryNames.chunk(++chunks, step), it.value())));
         }
       } else {
         requests.add(request);
@@ -107,7 +110,7 @@ final class ReplayCheck {
           request instanceof StepRequest.Child child
               ? child.name()
               : ((StepRequest.Plain) request).command().name();
-      if (!StepNames.isReplacing(entry) && !entry.equals(StepNames.BEGUN)) {
+      if (!EntryKind.of(entry).has(Trait.REPLACING) && !EntryKind.BEGUN.matches(entry)) {
         compare(new Move("went on to '%s'".formatted(entry), Bytes.EMPTY));
       }
       boolean hasPrefix = STEP_PREFIXES.stream().anyMatch(entry::startsWith);

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.testkit.workflow.Story.Run;
 import dev.mesh.testkit.workflow.Story.Work;
 import java.io.IOException;
@@ -114,7 +114,7 @@ class HistorySuiteTest {
       List<String> history =
           play.histories.get(run).finished().stream()
               .filter(
-                  it -> !it.name().equals(StepNames.TYPES) && !it.name().startsWith(StepNames.SENT))
+                  it -> !EntryKind.TYPES.matches(it.name()) && !EntryKind.SENT.matches(it.name()))
               .map(it -> SuiteRun.textOf(it.name(), it.result()))
               .toList();
       String program = play.programOf(run).equals(play.plan.program()) ? "old" : "new";

@@ -3,6 +3,7 @@ package dev.mesh.testkit.workflow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
@@ -39,19 +40,20 @@ class OldHistoriesTest extends KitFixture {
   }
 
   private void submitOld(Task task) {
-    applyOld(entry -> entry.submit(task.id(), TaskContents.of(task), Optional.empty()));
+    applyOld(
+        entry -> entry.add(new Change.Submit(task.id(), TaskContents.of(task), Optional.empty())));
   }
 
   /** Leaves {@link #ORDER} asleep with these finished steps, as the release did, and upgrades. */
   private void leaveAsleep(Wait wait, String... finished) {
     submitOld(ORDER);
-    applyOld(entry -> entry.award("t", new WorkerId(KitLedger.PEER, 0)));
+    applyOld(entry -> entry.add(new Change.Award("t", new WorkerId(KitLedger.PEER, 0))));
     for (String step : finished) {
       StepCommand store = new StepCommand.Store(step, Bytes.utf8('"' + step + '"'));
-      applyOld(entry -> entry.record("t", 1, List.of(store)));
+      applyOld(entry -> entry.add(new Change.CarryOut("t", 1, List.of(store))));
     }
     long until = wait.equals(SLEEP) ? ledger.nowMillis() + wait.millis() : Long.MAX_VALUE;
-    applyOld(entry -> entry.suspend("t", 1, wait, until));
+    applyOld(entry -> entry.add(new Change.Suspend("t", 1, wait, until)));
     ledger.changeLeader();
     ledger.state().checkInvariants();
   }
@@ -124,7 +126,9 @@ class OldHistoriesTest extends KitFixture {
   @Test
   void aCaughtChildFailsAgainAfterASignal() {
     submitOld(MAIL.id("t:1"));
-    applyOld(entry -> entry.end("t:1", 0, new End(Status.FAILED, Bytes.utf8("down"), 0, 0)));
+    applyOld(
+        entry ->
+            entry.add(new Change.End("t:1", 0, new End(Status.FAILED, Bytes.utf8("down"), 0, 0))));
     leaveAsleep(Wait.forSignal("go"), "note");
     deploy(
         steps -> {

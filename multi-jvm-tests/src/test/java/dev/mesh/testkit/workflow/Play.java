@@ -8,8 +8,8 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.data.KindRetention;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.task.HandlerRegistry;
@@ -453,7 +453,8 @@ final class Play extends KitLedger {
                 it ->
                     it.isChunk()
                         || it.equals(StepCommand.Store.WORKING)
-                        || Set.of(StepNames.POLICY, StepNames.TYPES).contains(it.name()))) {
+                        || Set.of(EntryKind.POLICY.entry(), EntryKind.TYPES.entry())
+                            .contains(it.name()))) {
       return; // text outside steps, and notes about the code, leave no trace of the run
     }
     run.confirmed = Optional.of(now());

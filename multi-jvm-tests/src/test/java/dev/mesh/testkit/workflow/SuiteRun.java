@@ -5,8 +5,8 @@ import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
@@ -164,7 +164,7 @@ record SuiteRun(
     @Override
     public void store(List<StepRequest> requests) {
       requests.stream()
-          .filter(it -> !it.entry().equals(StepNames.TYPES))
+          .filter(it -> !EntryKind.TYPES.matches(it.entry()))
           .map(this::describeRequest)
           .forEach(trace::add);
     }

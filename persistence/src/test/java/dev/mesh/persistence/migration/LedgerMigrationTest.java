@@ -8,6 +8,8 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.IdHash;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
@@ -15,7 +17,6 @@ import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -66,7 +67,7 @@ class LedgerMigrationTest {
     TaskSpec spec =
         new TaskSpec(requirement, 0, 0, 0, Long.MAX_VALUE, others, limit, Optional.of("g"));
     TaskContent content = TaskContent.of(spec, Bytes.wrap(new byte[payloadBytes]));
-    apply(entry -> entry.submit(id, content, Optional.empty()));
+    apply(entry -> entry.add(new Change.Submit(id, content, Optional.empty())));
   }
 
   private void end(String id, Status how) {
@@ -74,24 +75,29 @@ class LedgerMigrationTest {
     TaskRecord ended = asReleased(replayed.openTask(id).orElseThrow()).ended(end);
     records.bytes((how == Status.FAILED ? ended : ended.withoutPayload()).toBytes());
     hashes.i64(IdHash.of(id).high()).i64(IdHash.of(id).low()).flag(how == Status.COMPLETED);
-    apply(entry -> entry.end(id, 0, end));
+    apply(entry -> entry.add(new Change.End(id, 0, end)));
   }
 
   private static TaskRecord asReleased(TaskRecord task) {
     Steps steps = task.steps();
     List<Steps.Step> entries =
-        steps.finished().stream().filter(it -> !it.name().equals(StepNames.UPGRADED)).toList();
+        steps.finished().stream().filter(it -> !EntryKind.UPGRADED.matches(it.name())).toList();
     return task.withData(
         task.content().payload(), new Steps(entries, steps.awaits(), steps.until()));
   }
 
   /** Lets a task finish a step, fall asleep, and get a signal. */
   private void runSteps(String id, long token) {
-    apply(entry -> entry.award(id, WORKER));
-    apply(entry -> entry.record(id, token, List.of(new StepCommand.Store("pay", Bytes.EMPTY))));
-    apply(entry -> entry.suspend(id, token, Steps.Wait.forSignal("go"), Long.MAX_VALUE));
+    apply(entry -> entry.add(new Change.Award(id, WORKER)));
     apply(
-        entry -> entry.signal(id, Steps.Step.signal("other", NOW, Bytes.EMPTY), Optional.empty()));
+        entry ->
+            entry.add(
+                new Change.CarryOut(
+                    id, token, List.of(new StepCommand.Store("pay", Bytes.EMPTY)))));
+    apply(
+        entry ->
+            entry.add(new Change.Suspend(id, token, Steps.Wait.forSignal("go"), Long.MAX_VALUE)));
+    apply(entry -> entry.add(new Change.Signal(id, Steps.Step.signal("other", NOW, Bytes.EMPTY))));
   }
 
   private void put(int table, Bytes name, BinaryWriter value) {
@@ -114,12 +120,12 @@ class LedgerMigrationTest {
     submit("forgotten", 1);
     submit("blocked", 1, "forgotten");
     end("forgotten", Status.COMPLETED);
-    apply(entry -> entry.forget(2, 2));
+    apply(entry -> entry.add(new Change.Forget(2, 2)));
     records = new BinaryWriter(64);
     hashes = new BinaryWriter(64);
     submit("dropped", 1);
     end("dropped", Status.FAILED);
-    apply(entry -> entry.forget(3, 2));
+    apply(entry -> entry.add(new Change.Forget(3, 2)));
     storePage(2, false);
     List.of("done", "failed", "retried", "held").forEach(id -> submit(id, 2_000));
     submit("waits", 1, "done", "held");
@@ -133,8 +139,8 @@ class LedgerMigrationTest {
     // The old change for a retry has the code 6, and carries the whole record.
     Bytes failed = asReleased(replayed.find("retried").orElseThrow().record()).toBytes();
     replayed.apply(new BinaryWriter(64).i64(NOW).u8(6).text("retried").bytes(failed).done());
-    apply(entry -> entry.award("held", WORKER));
-    apply(entry -> entry.pause("mail", true));
+    apply(entry -> entry.add(new Change.Award("held", WORKER)));
+    apply(entry -> entry.add(new Change.Pause("mail", true)));
     IntStream.range(0, largeTasks).forEach(i -> submit("large" + i, 128 << 10));
     replayed.forEachTask(
         task -> {
@@ -180,7 +186,7 @@ class LedgerMigrationTest {
   private LedgerState assertReplicasAgree() {
     LedgerState migrated = new LedgerState(oldDisk);
     LedgerEntry first = new LedgerEntry(0);
-    first.sweep();
+    first.add(new Change.Sweep());
     for (LedgerState replica : List.of(migrated, replayed)) {
       replica.apply(first.toBytes(new Stamp(NOW + 1, NOW + 1), LedgerId.ONLY));
       replica.checkInvariants();
@@ -210,9 +216,9 @@ class LedgerMigrationTest {
     assertEquals(List.of(), state.find("blocked").orElseThrow().waits().tasks());
     assertEquals(List.of("held"), state.find("waits").orElseThrow().waits().tasks());
     assertEquals(2_000, state.find("failed").orElseThrow().record().content().payload().length());
-    assertTrue(state.openTask("retried").orElseThrow().steps().has(StepNames.UPGRADED));
-    assertTrue(state.find("failed").orElseThrow().record().steps().has(StepNames.UPGRADED));
-    assertFalse(state.openTask("held").orElseThrow().steps().has(StepNames.UPGRADED));
+    assertTrue(state.openTask("retried").orElseThrow().steps().has(EntryKind.UPGRADED));
+    assertTrue(state.find("failed").orElseThrow().record().steps().has(EntryKind.UPGRADED));
+    assertFalse(state.openTask("held").orElseThrow().steps().has(EntryKind.UPGRADED));
     assertTrue(state.isKnown("dropped"));
     assertFalse(state.hasPermitFor(state.find("retried").orElseThrow(), NOW));
     assertEquals(List.of("mail"), state.paused());

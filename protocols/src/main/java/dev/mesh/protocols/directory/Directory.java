@@ -332,7 +332,7 @@ public record Directory(
    * the balancer of an older build would move them back.
    */
   public boolean isDrainedOfLeaders(PeerId peer) {
-    return isDrained(peer) && levels.current() >= Build.LEVEL_2;
+    return isDrained(peer) && levels.has(Behaviour.LEADER_POLICY);
   }
 
   private static Predicate<PeerId> drainedIn(Map<PeerId, PeerEntry> peers) {

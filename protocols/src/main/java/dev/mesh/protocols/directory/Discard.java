@@ -15,8 +15,6 @@ import java.util.Optional;
  * @param index the entry of the ledger's log before which every replica takes the task out
  */
 public record Discard(GroupId ledger, long index, String task) {
-  /** The feature level from which a directory may have discards. */
-  public static final int LEVEL = Build.LEVEL_2;
 
   /** The most discards in a directory, which must fit into one message. */
   public static final int MAX = 200;

@@ -99,6 +99,10 @@ public record FeatureLevels(
     return raise.target() > current;
   }
 
+  public boolean has(Behaviour behaviour) {
+    return behaviour.isAt(current);
+  }
+
   /**
    * Returns the state after a report. Ignores a build that does not support the current level: such
    * a report is a late one, from an earlier run of the peer.

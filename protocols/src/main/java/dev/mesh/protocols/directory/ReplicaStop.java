@@ -108,9 +108,9 @@ public record ReplicaStop(Cause cause, String reason, long index, Optional<Strin
       return "restart %s, with a corrected build if the rule fails again".formatted(names);
     }
     String before =
-        mesh.levels().current() < Discard.LEVEL
+        !mesh.levels().has(Behaviour.DISCARDS)
             ? "bring the mesh to feature level %d (see 'mesh upgrade'), and then "
-                .formatted(Discard.LEVEL)
+                .formatted(Behaviour.DISCARDS.level())
             : "";
     return "restart with a corrected build, or %slet that task fail so that all others go on: mesh discard %s"
         .formatted(before, ShellWords.operand(task.get()));

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.discovery;
 
+import dev.mesh.protocols.directory.Behaviour;
 import java.util.List;
 
 /**
@@ -47,6 +48,6 @@ public record Hello(
   }
 
   static int versionOfMeshFoundedAt(int level) {
-    return level < 2 ? PROTOCOL_VERSION : LEVEL_2_VERSION;
+    return Behaviour.HASHED_NAMESPACES.isAt(level) ? LEVEL_2_VERSION : PROTOCOL_VERSION;
   }
 }

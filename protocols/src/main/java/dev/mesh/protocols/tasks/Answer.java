@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.data.StreamEvent;
+import dev.mesh.protocols.tasks.forms.Code;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.Steps;
@@ -27,9 +28,11 @@ public sealed interface Answer {
   long call();
 
   /** The ledger has accepted the task or the steps: they are on disk at a majority. */
+  @Code(1)
   record Taken(long call) implements Answer {}
 
   /** The {@link Call.Seal} is committed, so no copy of the call takes effect from now on. */
+  @Code(12)
   record Sealed(long call) implements Answer {}
 
   /**
@@ -37,6 +40,7 @@ public sealed interface Answer {
    *
    * @param isCut whether more entries follow
    */
+  @Code(11)
   record History(long call, List<Steps.Step> steps, boolean isCut) implements Answer {}
 
   /**
@@ -46,6 +50,7 @@ public sealed interface Answer {
    * @param awaitedBy the first tasks that still wait for this one; only if the call asks for the
    *     payload
    */
+  @Code(2)
   record Found(long call, TaskView task, boolean existing, List<String> awaitedBy)
       implements Answer {
     public Found(long call, TaskView task, boolean existing) {
@@ -59,6 +64,7 @@ public sealed interface Answer {
    * @param cutAfter the place at which the list was cut, to fit into a message or to bound the work
    *     for it. To get the rest, ask for the tasks that follow this place
    */
+  @Code(3)
   record Listed(long call, List<TaskView> tasks, Optional<ListKey> cutAfter) implements Answer {
     /** The size after which a list is cut, so that it fits into a message. */
     private static final int MAX_BYTES = 256 * 1024;
@@ -109,6 +115,7 @@ public sealed interface Answer {
    *
    * @param isCut whether there are kinds after the last one
    */
+  @Code(9)
   record Counted(long call, List<KindCounts> kinds, boolean isCut, Retention retention)
       implements Answer {
     /** Merges the answers of several ledgers. The list ends where the first cut answer ends. */
@@ -165,32 +172,39 @@ public sealed interface Answer {
   }
 
   /** The activity of the kinds of a {@link Call.GetActivity}, in the order of the call. */
+  @Code(31)
   record Activity(long call, List<KindActivity> kinds) implements Answer {}
 
   /** The ledger has applied all letters of the calling ledger up to this number. */
+  @Code(10)
   record Delivered(long call, long lastLetter) implements Answer {}
 
   /** The kinds of tasks that are paused now. */
+  @Code(5)
   record Paused(long call, List<String> kinds) implements Answer {}
 
   /**
    * The tasks that a program outside the mesh receives for its {@link Call.Claim}; empty if none
    * came in time.
    */
+  @Code(7)
   record Claimed(long call, List<AwardedTask> tasks) implements Answer {}
 
   /**
    * The tasks that can be claimed now, highest priority first, and the tasks that the caller's
    * session holds.
    */
+  @Code(8)
   record Ready(long call, List<Preview> ready, List<Preview> held) implements Answer {}
 
   /** A task with the beginning of its payload. */
   record Preview(String id, String kind, int priority, Bytes payload) {}
 
+  @Code(32)
   record FoundKey(long call, KeyView key) implements Answer {}
 
   /** A reply, or a piece of a large value. */
+  @Code(34)
   record Value(long call, Bytes bytes) implements Answer {}
 
   /**
@@ -200,13 +214,16 @@ public sealed interface Answer {
    * @param hasGap whether events in front of these are no longer kept
    * @param end how the task has ended, if no further event follows
    */
+  @Code(35)
   record Streamed(
       long call, List<StreamEvent> events, long last, boolean hasGap, Optional<Phase> end)
       implements Answer {}
 
   /** The retention that counts for each kind with one of its own, in alphabetical order. */
+  @Code(36)
   record Retentions(long call, List<KindRetention> kinds) implements Answer {}
 
+  @Code(37)
   record Planned(long call, RepairPlan plan) implements Answer {}
 
   /**
@@ -214,20 +231,24 @@ public sealed interface Answer {
    *
    * @param blockers the ids of the failed heads of the first blocked keys
    */
+  @Code(33)
   record Backlogs(long call, long blockedKeys, List<String> blockers, List<TenantUse> tenants)
       implements Answer {
     /** The most entries in each list. */
     public static final int MAX = 100;
   }
 
+  @Code(6)
   record FoundGroup(long call, TaskGroup group) implements Answer {}
 
   /**
    * Task groups by name. A group without tasks is forgotten, and only holds a place in the page.
    */
+  @Code(30)
   record Groups(long call, Map<String, TaskGroup> groups) implements Answer {}
 
   /** The ledger has refused the call, and nothing has changed. */
+  @Code(4)
   record Refused(long call, Reason reason, String message) implements Answer {}
 
   /** The reasons for refusing a call. The order is part of the binary form. */

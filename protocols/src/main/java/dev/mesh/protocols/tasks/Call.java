@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.forms.Code;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -82,6 +83,7 @@ public sealed interface Call {
    *
    * @param untilEnd whether the ledger answers a second time, when the task has ended
    */
+  @Code(1)
   record Submit(long number, String id, TaskContent content, boolean untilEnd) implements Change {
     /** Returns the refusal of this task because its id is in use. */
     public Answer conflict() {
@@ -94,6 +96,7 @@ public sealed interface Call {
    * Submits a task with a key, unless it has overtaken the caller's previous task for that key.
    * This call, {@link GetKey}, {@link Skip} and {@link GetBacklogs} need level 2.
    */
+  @Code(33)
   record SubmitAfter(Submit submit, String previous) implements Change {
     @Override
     public long number() {
@@ -106,6 +109,7 @@ public sealed interface Call {
    * repeat a task that the ledger has, so the id does not show that earlier calls have arrived. It
    * needs level 3.
    */
+  @Code(49)
   record SubmitAfterCall(SubmitAfter submit, long previousCall) implements Change {
     @Override
     public long number() {
@@ -114,12 +118,15 @@ public sealed interface Call {
   }
 
   /** Asks for the state and the queue of a key. */
+  @Code(34)
   record GetKey(long number, String key) implements Read {}
 
   /** Lets the key of a failed task go on without that task. */
+  @Code(35)
   record Skip(long number, String id) implements SealedChange {}
 
   /** Asks for the blocked keys and the largest tenants. */
+  @Code(36)
   record GetBacklogs(long number) implements Read {}
 
   /**
@@ -128,6 +135,7 @@ public sealed interface Call {
    *
    * @param withPayload whether the answer has the task's payload. No other answer has it
    */
+  @Code(2)
   record Get(long number, String id, long waitMillis, boolean withPayload) implements Read {
     /** A wait without a limit: about 300 years. */
     public static final long UNTIL_END = Long.MAX_VALUE / 1_000_000;
@@ -139,12 +147,15 @@ public sealed interface Call {
   }
 
   /** Cancels an open task, or lets a failed workflow clean up. */
+  @Code(3)
   record Cancel(long number, String id) implements SealedChange {}
 
   /** Cancels a task unless it has ended. Needs level 3. */
+  @Code(48)
   record CancelIfOpen(long number, String id) implements SealedChange {}
 
   /** Runs a failed task again. */
+  @Code(4)
   record Retry(long number, String id) implements SealedChange {}
 
   /**
@@ -153,10 +164,12 @@ public sealed interface Call {
    *
    * @param signalId queues the signal behind the others of its name; empty for the first signal
    */
+  @Code(10)
   record Signal(long number, String id, String name, Optional<String> signalId, Bytes value)
       implements SealedChange {}
 
   /** Asks for the history of a task from a position on, for the run with this fencing token. */
+  @Code(19)
   record ReadSteps(long number, String id, long token, int from) implements Read {}
 
   /**
@@ -168,6 +181,7 @@ public sealed interface Call {
    * @param ownsSession whether the worker's session was opened for this claim alone
    * @param repeated whether an earlier answer may have been lost
    */
+  @Code(11)
   record Claim(
       long number,
       WorkerId worker,
@@ -183,6 +197,7 @@ public sealed interface Call {
    * @param worker the worker of the claim
    * @param tasks the tasks that the claim got, and the program never saw; they wait again
    */
+  @Code(16)
   record Withdraw(long number, WorkerId worker, List<String> tasks) implements Change {}
 
   /**
@@ -215,6 +230,7 @@ public sealed interface Call {
    *     claim without an id gets, in the order of such claims
    * @param limit the maximum number of tasks in each of the two lists
    */
+  @Code(15)
   record ListReady(
       long number,
       Set<String> kinds,
@@ -224,9 +240,11 @@ public sealed interface Call {
       implements Read {}
 
   /** Assigns a waiting task to a specific peer. */
+  @Code(14)
   record Assign(long number, String id, PeerId peer) implements SealedChange {}
 
   /** Asks whether a program still holds a claimed task. The call can also carry a progress note. */
+  @Code(12)
   record Progress(long number, String id, long token, Optional<String> progress)
       implements Change {}
 
@@ -234,9 +252,11 @@ public sealed interface Call {
    * Says that a program no longer works on a claimed task. An open task waits again, and a stopped
    * one may clean up. From level 2 on.
    */
+  @Code(32)
   record GiveBack(long number, String id, long token) implements Change {}
 
   /** Reports the result of a claimed task, or of its latest steps. */
+  @Code(13)
   record Finish(long number, Result result) implements Change {}
 
   /**
@@ -244,18 +264,22 @@ public sealed interface Call {
    *
    * @param paused whether the kind is paused from now on
    */
+  @Code(6)
   record SetPaused(long number, String kind, boolean paused) implements SealedChange {}
 
   /** Makes this leader and all later ones drop the copies of the caller's call with this number. */
+  @Code(20)
   record Seal(long number) implements Change {}
 
   /** Asks for the paused kinds. */
+  @Code(7)
   record GetPaused(long number) implements Read {}
 
   /**
    * Asks how many tasks of a task group are open, and how the others have ended. The ledger answers
    * when all of them have ended, or after {@code waitMillis}.
    */
+  @Code(8)
   record GetGroup(long number, String group, long waitMillis) implements Read {}
 
   /**
@@ -263,15 +287,19 @@ public sealed interface Call {
    *
    * @param after the list begins after this name; empty to begin with the first
    */
+  @Code(30)
   record ListGroups(long number, String prefix, String after, int limit) implements Read {}
 
   /** Lists the tasks that programs outside the mesh hold under these sessions. */
+  @Code(29)
   record ListHeld(long number, Set<String> sessions, int limit) implements Read {}
 
   /** Cancels the open tasks of a task group. The ledger answers when all of them have ended. */
+  @Code(9)
   record CancelGroup(long number, String group) implements SealedChange {}
 
   /** Lists tasks. */
+  @Code(5)
   record ListTasks(long number, Filter filter) implements Read {}
 
   /**
@@ -280,13 +308,16 @@ public sealed interface Call {
    * @param filter must be by time, unless there are no tags
    * @param withState whether each task has its entry {@code state:}
    */
+  @Code(47)
   record FindTasks(long number, Filter filter, Map<String, String> tags, boolean withState)
       implements Read {}
 
   /** Asks for the counts of the kinds whose names are greater than {@code after}. */
+  @Code(17)
   record GetCounts(long number, String after) implements Read {}
 
   /** Asks for the last hour and the workers of some kinds. */
+  @Code(31)
   record GetActivity(long number, List<String> kinds) implements Read {}
 
   /**
@@ -296,6 +327,7 @@ public sealed interface Call {
    *
    * @param signal must have an id
    */
+  @Code(37)
   record SignalOrStart(Signal signal, TaskContent content) implements SealedChange {
     @Override
     public long number() {
@@ -308,6 +340,7 @@ public sealed interface Call {
    * Answer.Found} if the task has ended without a reply or the wait is over. If no reply can come
    * from an open task, the call is refused as {@code GONE}.
    */
+  @Code(38)
   record GetReply(long number, String id, String name, String signalId, long waitMillis)
       implements Read {}
 
@@ -315,6 +348,7 @@ public sealed interface Call {
    * Asks for the events after a number. The ledger answers when there are any, when the task has
    * ended, or after the wait.
    */
+  @Code(39)
   record ReadStream(long number, String id, long after, long waitMillis) implements Read {}
 
   /**
@@ -324,33 +358,41 @@ public sealed interface Call {
    * @param kind the kind whose share of the disk the value takes until then, unless that task is
    *     open
    */
+  @Code(40)
   record PutPiece(long number, String id, String kind, LargeValue.Piece piece) implements Change {}
 
   /**
    * Asks the ledger of a task for a piece of one of its values. The answer is {@link Answer.Value}.
    */
+  @Code(41)
   record GetPiece(long number, LargeValue value, int index) implements Read {}
 
   /** Sets the retention of a kind in one ledger. The answer is {@link Answer.Taken}. */
+  @Code(42)
   record SetRetention(long number, KindRetention retention) implements SealedChange {}
 
+  @Code(43)
   record GetRetentions(long number) implements Read {}
 
   /**
    * Asks for all entries of any kept task from a position on. The answer is {@link Answer.History}.
    */
+  @Code(44)
   record ReadHistory(long number, String id, int from) implements Read {}
 
   /** Asks what a repair would do. The answer is {@link Answer.Planned}. */
+  @Code(45)
   record PlanRepair(long number, String id, Repair repair) implements Read {}
 
   /**
    * Repairs a task, once for each call. Give it the check and the copy's id from a plan. The answer
    * is {@link Answer.Taken}.
    */
+  @Code(46)
   record RepairTask(long number, String id, Repair repair) implements SealedChange {}
 
   /** Brings letters from another ledger. */
+  @Code(18)
   record Deliver(long number, Letter.Batch letters) implements Change {}
 
   /**

@@ -44,11 +44,11 @@ public final class CallQueues {
     }
     if (queued >= MAX_QUEUED) {
       return Optional.of(
-          "%d calls of this peer wait already; submit many tasks with enqueueAll"
+          "%s calls of this peer wait already; submit many tasks with enqueueAll"
               .formatted(queued));
     } else if (bytes > (LedgerCalls.isUrgent(call) ? maxBytes + maxBytes / 2 : maxBytes)) {
       return Optional.of(
-          "the calls that wait at this peer would take %d bytes, more than its limit of %d; submit many tasks with enqueueAll, or give the peer more heap"
+          "the calls that wait at this peer would take %s bytes, more than its limit of %s; submit many tasks with enqueueAll, or give the peer more heap"
               .formatted(bytes, maxBytes));
     } else if (ledgers.size() > 1 && call instanceof Call.Submit submit) {
       checks.add(ledger, submit);

@@ -1,6 +1,6 @@
 package dev.mesh.protocols.tasks;
 
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -33,6 +33,6 @@ public final class HandledFailures {
 
   /** Returns whether the shown steps of a failed task say that its parent has gone on. */
   public static boolean isMarked(List<String> stepNames) {
-    return stepNames.contains(StepNames.HANDLED);
+    return stepNames.contains(EntryKind.HANDLED.entry());
   }
 }

@@ -1,6 +1,6 @@
 package dev.mesh.protocols.tasks;
 
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -62,7 +62,7 @@ final class KeyOrder {
     }
     Call.SubmitAfter afterTask = new Call.SubmitAfter(link.call, link.previousId);
     // A call that was given up is not repeated to the next leader, which knows only its task.
-    return level >= Build.LEVEL_3 && link.previous != null
+    return Behaviour.KEY_ORDER_BY_CALL.isAt(level) && link.previous != null
         ? new Call.SubmitAfterCall(afterTask, link.previous.call.number())
         : afterTask;
   }

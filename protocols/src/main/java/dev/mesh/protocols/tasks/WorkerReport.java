@@ -182,7 +182,7 @@ public record WorkerReport(
         return this;
       }
       String error =
-          "the end of the run has %d bytes, more than %d; continue as new with a smaller payload, or take signals of fewer names"
+          "the end of the run has %s bytes, more than %s; continue as new with a smaller payload, or take signals of fewer names"
               .formatted(output.length(), MAX_OUTPUT_BYTES);
       return new Result(
           id, token, startedAt, Outcome.PERMANENT_FAILURE, Bytes.utf8(error), commands);

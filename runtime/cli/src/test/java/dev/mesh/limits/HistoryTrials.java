@@ -17,7 +17,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TasksException;
@@ -215,8 +215,8 @@ final class HistoryTrials {
 
   /** Fails a fresh start by one byte, and retries the task with a payload that fits. */
   static void continuation(TrialPeer peer, Row row) {
-    int count = (row.number(0) - LARGE) / StepNames.signal(name("s", 0, 100), 1).length();
-    List<String> taken = list(count, i -> StepNames.signal(name("s", i, 100), 1));
+    int count = (row.number(0) - LARGE) / EntryNames.signal(name("s", 0, 100), 1).length();
+    List<String> taken = list(count, i -> EntryNames.signal(name("s", i, 100), 1));
     int room = row.number(0) - new Continuation(Bytes.EMPTY, taken).toBytes().length();
     AtomicInteger payloadBytes = new AtomicInteger(room + 1);
     peer.handle(

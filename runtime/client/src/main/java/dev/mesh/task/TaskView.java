@@ -2,7 +2,7 @@ package dev.mesh.task;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
@@ -184,12 +184,12 @@ public record TaskView(
    * {@linkplain TaskSearch#withState on request}.
    */
   public Optional<Bytes> state() {
-    return entry(StepNames.STATE);
+    return entry(EntryKind.STATE.entry());
   }
 
   /** Returns the id of the task that this debounced one has replaced; empty in listings. */
   public Optional<String> replaces() {
-    return entry(StepNames.REPLACES).map(Bytes::asUtf8);
+    return entry(EntryKind.REPLACES.entry()).map(Bytes::asUtf8);
   }
 
   /**
@@ -197,7 +197,7 @@ public record TaskView(
    * listings.
    */
   public Optional<String> supersededBy() {
-    return entry(StepNames.SUPERSEDED).map(Bytes::asUtf8);
+    return entry(EntryKind.SUPERSEDED.entry()).map(Bytes::asUtf8);
   }
 
   private Optional<Bytes> entry(String name) {

@@ -15,7 +15,7 @@ import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -94,7 +94,7 @@ public record Backups(
       return CompletableFuture.completedStage(Optional.empty());
     }
     List<GroupOverview> groups = overview.subList(1, overview.size());
-    if (directory.levels().current() < Build.LEVEL_2) {
+    if (!directory.levels().has(Behaviour.BACKUP_AT_ONE_INSTANT)) {
       return copyApart(groups, "the mesh is at feature level 1", "finish the upgrade");
     }
     Checkpoints checkpoints = new Checkpoints("", groups);

@@ -22,6 +22,7 @@ import dev.mesh.protocols.discovery.FoundedMesh;
 import dev.mesh.protocols.discovery.FoundingSet;
 import dev.mesh.protocols.locks.LockCommand;
 import dev.mesh.protocols.raft.log.Membership;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -154,7 +155,7 @@ public final class Restore {
     }
     if (tasks.isEmpty()) {
       LedgerEntry entry = new LedgerEntry(0);
-      entry.raiseTokens(tokenFloor);
+      entry.add(new Change.RaiseTokens(tokenFloor));
       raises.put(directory.ledger(), CommandBatch.join(List.of(entry.toUnstampedBytes(nowMillis))));
     }
     BackupFolder.forEachGroup(

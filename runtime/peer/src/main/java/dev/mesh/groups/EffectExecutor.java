@@ -6,7 +6,7 @@ import dev.mesh.groups.calls.GroupSettings;
 import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.persistence.raftlog.SegmentFiles;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.raft.Effect;
 import dev.mesh.protocols.raft.Input;
@@ -143,7 +143,7 @@ final class EffectExecutor {
   }
 
   private void readChunk(Effect.ReadChunk wanted) {
-    if (gate.level() >= Build.LEVEL_2) {
+    if (Behaviour.PIPELINED_SNAPSHOTS.isAt(gate.level())) {
       core.accept(new Input.PipelineSnapshots());
     }
     snapshots.read(wanted);

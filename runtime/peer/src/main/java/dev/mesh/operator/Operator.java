@@ -28,7 +28,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.ShellWords;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Discard;
@@ -313,12 +313,13 @@ public class Operator {
 
   private CompletionStage<Void> choose(DirectoryCommand.ForLeaders choice) {
     int level = directory().levels().current();
-    if (level < Build.LEVEL_2) { // the replicas of an older build would stop at the command
+    // The replicas of an older build would stop at the command.
+    if (!Behaviour.LEADER_POLICY.isAt(level)) {
       return CompletableFuture.failedStage(
           new GroupChangeException(
               CONFLICT,
               "a lasting choice of leaders needs feature level %d, and the mesh is at level %d; see 'mesh upgrade'"
-                  .formatted(Build.LEVEL_2, level)));
+                  .formatted(Behaviour.LEADER_POLICY.level(), level)));
     }
     return propose(choice);
   }

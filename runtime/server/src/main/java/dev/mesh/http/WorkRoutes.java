@@ -17,8 +17,8 @@ import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.TaskView;
@@ -219,7 +219,7 @@ final class WorkRoutes {
       for (StepRequest request : output.requests()) {
         if (request instanceof StepRequest.Plain plain
             && plain.command() instanceof StepCommand.Store entry
-            && entry.name().equals(StepNames.STATE)
+            && EntryKind.STATE.matches(entry.name())
             && TaskJson.parseState(entry.value()).isEmpty()) {
           throw Problem.invalid(
               "the value of 'state:' is not JSON: \"%.60s\"; put a text in quotes"

@@ -30,7 +30,7 @@ import dev.mesh.persistence.machine.memory.MemoryQuery;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.task.TaskCounts;
@@ -231,7 +231,8 @@ public class ServedPeer {
   /** Returns whether the mesh may have peers of 0.3, and so has neither tags nor references. */
   public boolean isBelowLevel2() {
     return tasksIfStarted()
-        .filter(it -> it instanceof StoredValues values && values.level() < Build.LEVEL_2)
+        .filter(
+            it -> it instanceof StoredValues values && !Behaviour.LARGE_VALUES.isAt(values.level()))
         .isPresent();
   }
 

@@ -204,7 +204,7 @@ public sealed interface DirectoryCommand {
     }
   }
 
-  /** Records a {@link Discard}. Refused below {@link Discard#LEVEL}. */
+  /** Records a {@link Discard}. Needs {@link Behaviour#DISCARDS}. */
   record DiscardTask(Discard discard) implements DirectoryCommand {
     static final int KIND = 12;
 
@@ -214,7 +214,7 @@ public sealed interface DirectoryCommand {
     }
   }
 
-  /** A change of the {@link LeaderPolicy}. Refused below {@link Build#LEVEL_2}. */
+  /** A change of the {@link LeaderPolicy}. Needs {@link Behaviour#LEADER_POLICY}. */
   sealed interface ForLeaders extends DirectoryCommand {}
 
   /** Pins a group's leadership to a registered peer; without a peer, removes the pin. */

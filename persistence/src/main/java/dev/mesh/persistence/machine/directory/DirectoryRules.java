@@ -2,6 +2,7 @@ package dev.mesh.persistence.machine.directory;
 
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.GroupEntry;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
@@ -247,10 +248,11 @@ final class DirectoryRules {
   }
 
   private static Outcome discard(Discard discard, Directory now) {
-    if (now.levels().current() < Discard.LEVEL) {
+    if (!now.levels().has(Behaviour.DISCARDS)) {
       return refused(
           now,
-          "a discard needs feature level %s; finish the upgrade first".formatted(Discard.LEVEL));
+          "a discard needs feature level %s; finish the upgrade first"
+              .formatted(Behaviour.DISCARDS.level()));
     } else if (!now.ledgers().contains(discard.ledger())) {
       return refused(now, discard.ledger().describe() + " is not a ledger");
     } else if (now.discards().contains(discard)) {

@@ -31,7 +31,7 @@ public final class FeatureGate implements Extension {
   private static final int MIN_LEVEL = Build.BASE_LEVEL;
 
   /** The highest level that this program supports. */
-  private static final int MAX_LEVEL = Build.LEVEL_3;
+  private static final int MAX_LEVEL = Build.LATEST_LEVEL;
 
   /** The build of this program. */
   public static final Build THIS_BUILD = new Build(version(), MIN_LEVEL, MAX_LEVEL);

@@ -6,7 +6,7 @@ import static dev.mesh.persistence.machine.directory.DirectoryRules.unknownPeer;
 
 import dev.mesh.persistence.machine.directory.DirectoryRules.Outcome;
 import dev.mesh.protocols.GroupId;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.leaders.LeaderPolicy;
 import java.util.Optional;
@@ -18,11 +18,11 @@ final class LeaderRules {
   private LeaderRules() {}
 
   static Outcome apply(DirectoryCommand.ForLeaders command, Directory now) {
-    if (now.levels().current() < Build.LEVEL_2) {
+    if (!now.levels().has(Behaviour.LEADER_POLICY)) {
       return refused(
           now,
           "a choice of leaders needs feature level "
-              + Build.LEVEL_2
+              + Behaviour.LEADER_POLICY.level()
               + "; finish the upgrade first");
     } else if (command instanceof DirectoryCommand.PinLeader it) {
       return pin(it, now);

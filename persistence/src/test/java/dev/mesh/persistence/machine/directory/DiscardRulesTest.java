@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.InitialDirectory;
@@ -18,7 +19,9 @@ class DiscardRulesTest {
   private static final Discard FIRST = new Discard(LEDGER, 7, "t");
 
   private Directory mesh =
-      InitialDirectory.directory(List.of(A), 1).startingAt(Discard.LEVEL).next(List.of());
+      InitialDirectory.directory(List.of(A), 1)
+          .startingAt(Behaviour.DISCARDS.level())
+          .next(List.of());
 
   private boolean apply(DirectoryCommand command) {
     DirectoryRules.Outcome outcome =

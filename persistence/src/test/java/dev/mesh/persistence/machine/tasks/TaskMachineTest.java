@@ -31,6 +31,7 @@ import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.TaskCodec;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
@@ -161,7 +162,7 @@ class TaskMachineTest {
   @Test
   void storesNothingOfAnEntryThatItCanReadOnlyInPart() {
     LedgerEntry entry = new LedgerEntry(64);
-    entry.pause("work", true);
+    entry.add(new Change.Pause("work", true));
     Bytes longer =
         new BinaryWriter(64)
             .append(entry.toBytes(Stamp.ZERO, LedgerId.ONLY))
@@ -254,7 +255,7 @@ class TaskMachineTest {
       for (int index = 2; index <= 6; index++) {
         LedgerEntry entry = new LedgerEntry(0);
         for (int i = 0; i < 1_000; i++) {
-          entry.submit("t" + index + "-" + (1_000 + i), content, Optional.empty());
+          entry.add(new Change.Submit("t" + index + "-" + (1_000 + i), content, Optional.empty()));
         }
         machine.apply(
             index, List.of(entry.toBytes(new Stamp(1_000 + index, 1_000), LedgerId.ONLY)));

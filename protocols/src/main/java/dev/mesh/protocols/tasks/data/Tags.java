@@ -52,7 +52,7 @@ public record Tags(Map<String, String> given, Map<String, String> added) {
   public static Optional<String> refusal(Map<String, String> tags) {
     if (tags.size() > MAX) {
       return Optional.of(
-          "%d tags are more than the %d that a task can have; leave some out"
+          "%s tags are more than the %s that a task can have; leave some out"
               .formatted(tags.size(), MAX));
     }
     return tags.entrySet().stream()
@@ -68,7 +68,7 @@ public record Tags(Map<String, String> given, Map<String, String> added) {
               .formatted(name));
     } else if (length == 0 || length > MAX_VALUE) {
       return Optional.of(
-          "the value of tag '%s' has %d characters; give it 1 to %d"
+          "the value of tag '%s' has %s characters; give it 1 to %s"
               .formatted(name, length, MAX_VALUE));
     } else if (!Bytes.utf8(value).asUtf8().equals(value)) {
       return Optional.of(

@@ -55,7 +55,7 @@ final class AttemptTimeouts {
     Optional<TaskRow> task = state.heldTask(id).filter(it -> it.record().accepts(run.token()));
     if (task.isPresent() && run.end() <= now) {
       String error =
-          "the attempt has not ended within its time-out of %d ms; raise the task's timeout if it needs longer"
+          "the attempt has not ended within its time-out of %s ms; raise the task's timeout if it needs longer"
               .formatted(Results.attemptsOf(task.get(), List.of()).timeoutMillis());
       WorkerId holder = task.get().record().award().orElseThrow().worker();
       results.write(

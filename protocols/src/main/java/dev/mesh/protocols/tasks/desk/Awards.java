@@ -5,6 +5,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer.TaskView;
 import dev.mesh.protocols.tasks.WorkerReport.Running;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
@@ -119,7 +120,7 @@ final class Awards {
   private void recordStart(String id, long token, long startedAt) {
     if (state.heldTask(id).filter(TaskRow::awaitsStart).isPresent()) {
       Drafts.Draft draft = draftFor(id);
-      draft.entry.started(id, token, startedAt);
+      draft.entry.add(new Change.Started(id, token, startedAt));
       draft.then(verdict -> {});
     }
   }
@@ -299,7 +300,7 @@ final class Awards {
   void giveBack(String id, long token, boolean lost, String why, Runnable then) {
     queue.withhold(id);
     Drafts.Draft draft = draftFor(id);
-    draft.entry.giveBack(id, token, lost, why);
+    draft.entry.add(new Change.GiveBack(id, token, lost, why));
     draft.then(
         verdict -> {
           if (verdict == Verdict.DONE) {

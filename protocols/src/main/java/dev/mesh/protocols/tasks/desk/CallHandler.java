@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
@@ -13,9 +14,12 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 
 /** Handles the calls that applications send to the ledger's leader. */
 final class CallHandler {
@@ -36,6 +40,7 @@ final class CallHandler {
   private final WorkflowCalls workflows;
   private final KeyCalls keys;
   private final OperatorCalls operators;
+  private final Map<Class<?>, BiConsumer<PeerId, Call>> rules = new HashMap<>();
 
   /** The calls whose seals are not committed yet. */
   private final Set<String> sealing = new HashSet<>();
@@ -54,6 +59,68 @@ final class CallHandler {
     this.keys = new KeyCalls(desk, state, replies);
     this.cleanupWaiters = new CleanupWaiters(state, this::get);
     this.groupWaiters = new TaskGroupWaiters(state, replies::answer);
+    addRules();
+  }
+
+  private void addRules() {
+    on(Call.Submit.class, submissions::submit);
+    on(Call.SubmitAfter.class, submissions::submit);
+    on(Call.SubmitAfterCall.class, submissions::submit);
+    on(Call.GetKey.class, keys::get);
+    on(Call.GetBacklogs.class, keys::getBacklogs);
+    on(Call.Skip.class, keys::skip);
+    on(Call.Get.class, this::get);
+    on(Call.Cancel.class, (caller, it) -> cancel(caller, it, it.id()));
+    on(Call.CancelIfOpen.class, (caller, it) -> cancel(caller, it, it.id()));
+    on(Call.Retry.class, this::retry);
+    on(Call.Signal.class, workflows::signal);
+    on(Call.ReadSteps.class, workflows::read);
+    on(Call.Claim.class, (caller, it) -> claims.add(caller, it, timeAfter(it.waitMillis())));
+    on(Call.Withdraw.class, (caller, it) -> claims.withdraw(caller, it, awards));
+    on(Call.ListReady.class, (caller, it) -> replies.answer(caller, claims.listReady(it)));
+    on(Call.Assign.class, this::assign);
+    on(Call.Progress.class, this::progress);
+    on(Call.GiveBack.class, workflows::giveBack);
+    on(Call.Finish.class, workflows::finish);
+    on(Call.ListTasks.class, replies::list);
+    on(Call.SetPaused.class, this::pause);
+    on(
+        Call.GetPaused.class,
+        (caller, it) -> replies.answer(caller, new Answer.Paused(it.number(), state.paused())));
+    on(Call.GetGroup.class, (caller, it) -> getGroup(caller, it, it.group(), it.waitMillis()));
+    on(
+        Call.ListGroups.class,
+        (caller, it) ->
+            replies.answer(
+                caller,
+                new Answer.Groups(it.number(), state.groups(it.prefix(), it.after(), it.limit()))));
+    on(Call.ListHeld.class, (caller, it) -> replies.answer(caller, listHeld(it)));
+    on(
+        Call.CancelGroup.class,
+        (caller, it) ->
+            parts
+                .chores()
+                .cancelGroup(
+                    it.group(), () -> getGroup(caller, it, it.group(), CANCEL_ANSWER_MILLIS)));
+    on(Call.SignalOrStart.class, workflows::signalOrStart);
+    on(Call.GetReply.class, (caller, it) -> desk.readers().receive(caller, it, it.id()));
+    on(Call.ReadStream.class, (caller, it) -> desk.readers().receive(caller, it, it.id()));
+    on(Call.PutPiece.class, (caller, it) -> desk.uploads().put(caller, it));
+    on(Call.GetPiece.class, (caller, it) -> desk.uploads().get(caller, it));
+    on(Call.FindTasks.class, replies::list);
+    on(Call.SetRetention.class, operators::setRetention);
+    on(
+        Call.GetRetentions.class,
+        (caller, it) ->
+            replies.answer(
+                caller, new Answer.Retentions(it.number(), state.kept().retentions().all())));
+    on(Call.ReadHistory.class, operators::readHistory);
+    on(Call.PlanRepair.class, operators::plan);
+    on(Call.RepairTask.class, operators::repair);
+  }
+
+  private <C extends Call> void on(Class<C> type, BiConsumer<PeerId, C> rule) {
+    rules.put(type, (caller, call) -> rule.accept(caller, type.cast(call)));
   }
 
   /**
@@ -112,8 +179,12 @@ final class CallHandler {
     if (call instanceof Call.Seal it) {
       seal(caller, it);
     } else if (!call.needsSeal() || !isSealed(nameOf(caller, call))) {
-      handle(caller, call);
+      rules.getOrDefault(call.getClass(), CallHandler::lacksRule).accept(caller, call);
     }
+  }
+
+  private static void lacksRule(PeerId caller, Call call) {
+    throw new IllegalArgumentException("no rule for " + call.getClass().getSimpleName());
   }
 
   private static String nameOf(PeerId caller, Call call) {
@@ -129,102 +200,12 @@ final class CallHandler {
     String name = nameOf(caller, call);
     sealing.add(name);
     Draft draft = desk.draft();
-    draft.entry.seal(name);
+    draft.entry.add(new Change.Seal(name));
     draft.then(
         verdict -> {
           sealing.remove(name);
           replies.answer(caller, new Answer.Sealed(call.number()));
         });
-  }
-
-  private void handle(PeerId caller, Call call) {
-    if (call instanceof Call.Submit it) {
-      submissions.submit(caller, it);
-    } else if (call instanceof Call.SubmitAfter it) {
-      submissions.submit(caller, it);
-    } else if (call instanceof Call.SubmitAfterCall it) {
-      submissions.submit(caller, it);
-    } else if (call instanceof Call.GetKey it) {
-      keys.get(caller, it);
-    } else if (call instanceof Call.GetBacklogs it) {
-      keys.getBacklogs(caller, it);
-    } else if (call instanceof Call.Skip it) {
-      keys.skip(caller, it);
-    } else if (call instanceof Call.Get it) {
-      get(caller, it);
-    } else if (call instanceof Call.Cancel it) {
-      cancel(caller, it, it.id());
-    } else if (call instanceof Call.CancelIfOpen it) {
-      cancel(caller, it, it.id());
-    } else if (call instanceof Call.Retry it) {
-      retry(caller, it);
-    } else if (call instanceof Call.Signal it) {
-      workflows.signal(caller, it);
-    } else if (call instanceof Call.ReadSteps it) {
-      workflows.read(caller, it);
-    } else if (call instanceof Call.Claim it) {
-      claims.add(caller, it, timeAfter(it.waitMillis()));
-    } else if (call instanceof Call.Withdraw it) {
-      claims.withdraw(caller, it, awards);
-    } else if (call instanceof Call.ListReady it) {
-      replies.answer(caller, claims.listReady(it));
-    } else if (call instanceof Call.Assign it) {
-      assign(caller, it);
-    } else if (call instanceof Call.Progress it) {
-      progress(caller, it);
-    } else if (call instanceof Call.GiveBack it) {
-      workflows.giveBack(caller, it);
-    } else if (call instanceof Call.Finish it) {
-      workflows.finish(caller, it);
-    } else if (call instanceof Call.ListTasks it) {
-      replies.list(caller, it);
-    } else if (call instanceof Call.SetPaused it) {
-      pause(caller, it);
-    } else if (call instanceof Call.GetPaused it) {
-      replies.answer(caller, new Answer.Paused(it.number(), state.paused()));
-    } else if (call instanceof Call.GetGroup it) {
-      getGroup(caller, it, it.group(), it.waitMillis());
-    } else if (call instanceof Call.ListGroups it) {
-      replies.answer(
-          caller,
-          new Answer.Groups(it.number(), state.groups(it.prefix(), it.after(), it.limit())));
-    } else if (call instanceof Call.ListHeld it) {
-      replies.answer(caller, listHeld(it));
-    } else if (call instanceof Call.CancelGroup it) {
-      parts
-          .chores()
-          .cancelGroup(it.group(), () -> getGroup(caller, it, it.group(), CANCEL_ANSWER_MILLIS));
-    } else {
-      handleOfWorkflows(caller, call);
-    }
-  }
-
-  private void handleOfWorkflows(PeerId caller, Call call) {
-    if (call instanceof Call.SignalOrStart it) {
-      workflows.signalOrStart(caller, it);
-    } else if (call instanceof Call.GetReply it) {
-      desk.readers().receive(caller, it, it.id());
-    } else if (call instanceof Call.ReadStream it) {
-      desk.readers().receive(caller, it, it.id());
-    } else if (call instanceof Call.PutPiece it) {
-      desk.uploads().put(caller, it);
-    } else if (call instanceof Call.GetPiece it) {
-      desk.uploads().get(caller, it);
-    } else if (call instanceof Call.FindTasks it) {
-      replies.list(caller, it);
-    } else if (call instanceof Call.SetRetention it) {
-      operators.setRetention(caller, it);
-    } else if (call instanceof Call.GetRetentions it) {
-      replies.answer(caller, new Answer.Retentions(it.number(), state.kept().retentions().all()));
-    } else if (call instanceof Call.ReadHistory it) {
-      operators.readHistory(caller, it);
-    } else if (call instanceof Call.PlanRepair it) {
-      operators.plan(caller, it);
-    } else if (call instanceof Call.RepairTask it) {
-      operators.repair(caller, it);
-    } else {
-      throw new IllegalArgumentException("no rule for " + call.getClass().getSimpleName());
-    }
   }
 
   private Answer.Listed listHeld(Call.ListHeld call) {
@@ -289,7 +270,7 @@ final class CallHandler {
       return;
     }
     Draft draft = desk.drafts().latestWithParent(failed, 0);
-    draft.entry.cancelFailed(call.id());
+    draft.entry.add(new Change.CancelFailed(call.id()));
     draft.then(
         verdict -> {
           if (open(call.id()).isPresent()) {
@@ -328,7 +309,7 @@ final class CallHandler {
     } else {
       long watches = (long) failed.get().waits().tasks().size() * LedgerBounds.TOUCH_BYTES;
       Draft draft = desk.drafts().latestWithParent(failed.get(), watches);
-      draft.entry.reopen(call.id());
+      draft.entry.add(new Change.Reopen(call.id()));
       draft.then(verdict -> replies.find(caller, call, call.id()));
     }
   }
@@ -363,7 +344,7 @@ final class CallHandler {
 
   private void pause(PeerId caller, Call.SetPaused call) {
     Draft draft = desk.draft();
-    draft.entry.pause(call.kind(), call.paused());
+    draft.entry.add(new Change.Pause(call.kind(), call.paused()));
     draft.then(
         verdict -> {
           desk.updateWaiting();
@@ -371,7 +352,7 @@ final class CallHandler {
             replies.answer(caller, new Answer.Paused(call.number(), state.paused()));
           } else {
             String message =
-                "%d kinds are paused, and kind '%s' cannot be: resume another one first"
+                "%s kinds are paused, and kind '%s' cannot be: resume another one first"
                     .formatted(state.bounds().pausedKinds(), call.kind());
             replies.refuse(caller, call, Reason.INVALID, message);
           }

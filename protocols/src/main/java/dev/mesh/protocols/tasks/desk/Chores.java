@@ -1,11 +1,13 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.heads.Queues;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
@@ -86,10 +88,13 @@ final class Chores {
   void boundResults(long space) {
     long bound = Math.max(space, state.bounds().historyBytes());
     boolean hasMoved = Math.abs(bound - state.shared().bound()) > bound / 16;
-    if (hasMoved && state.worksInLots() && !isBounding && !desk.drafts().isEmpty()) {
+    if (hasMoved
+        && state.has(Behaviour.SHARED_RESULTS)
+        && !isBounding
+        && !desk.drafts().isEmpty()) {
       isBounding = true;
       Draft draft = desk.draft();
-      draft.entry.boundResults(bound);
+      draft.entry.add(new Change.BoundResults(bound));
       draft.then(verdict -> isBounding = false);
     }
   }
@@ -131,7 +136,7 @@ final class Chores {
             heldBack.add(id);
           } else {
             Draft draft = desk.draft();
-            draft.entry.grant(id);
+            draft.entry.add(new Change.Grant(id));
             draft.then(take(tickets, id, LedgerBounds.TOUCH_BYTES));
           }
           return true;
@@ -156,7 +161,7 @@ final class Chores {
 
   /** Gives a permit back at once if no worker can run the task that has just got it. */
   void granted(String id) {
-    if (state.worksInLots() && !timers.isWithheld(id)) {
+    if (state.has(Behaviour.SHELVED_PERMITS) && !timers.isWithheld(id)) {
       state
           .findBrief(id)
           .filter(it -> it.record().isOpen() && !it.record().isHeld())
@@ -168,10 +173,10 @@ final class Chores {
 
   private void yieldPermit(TaskRow task, AfterCommit then) {
     Draft draft = desk.drafts().latest(task, 0);
-    if (state.worksInLots() && !desk.hasAnyWorkerFor(task.requirement())) {
-      draft.entry.shelve(task.id());
+    if (state.has(Behaviour.SHELVED_PERMITS) && !desk.hasAnyWorkerFor(task.requirement())) {
+      draft.entry.add(new Change.Shelve(task.id()));
     } else {
-      draft.entry.yieldPermit(task.id());
+      draft.entry.add(new Change.YieldPermit(task.id()));
     }
     draft.then(then);
   }
@@ -206,7 +211,7 @@ final class Chores {
       int stateBytes =
           task.spec().serial().map(it -> state.keys().state(it.key()).length()).orElse(0);
       Draft draft = desk.drafts().latest(task, stateBytes);
-      draft.entry.revisit(task.id());
+      draft.entry.add(new Change.Revisit(task.id()));
       draft.then(plus((long) task.bytes() + stateBytes, then));
     } else {
       moveOn(task, plus(task.bytes(), then));
@@ -230,7 +235,7 @@ final class Chores {
       yieldPermit(task, then);
     } else {
       Draft draft = desk.drafts().latest(task, 0);
-      draft.entry.offerAgain(task.id());
+      draft.entry.add(new Change.OfferAgain(task.id()));
       draft.then(then);
     }
   }
@@ -253,9 +258,9 @@ final class Chores {
    * next leader goes on with it.
    */
   void cancelGroup(String name, Runnable then) {
-    if (state.worksInLots() && state.group(name).isPresent()) {
+    if (state.has(Behaviour.WORK_IN_LOTS) && state.group(name).isPresent()) {
       Draft draft = desk.draft();
-      draft.entry.cancelGroup(name);
+      draft.entry.add(new Change.CancelGroup(name));
       draft.then(
           verdict -> {
             beginPass(name);
@@ -297,7 +302,7 @@ final class Chores {
   private void endPass(String group, Pass pass) {
     if (state.taskGroups().cancelOf(group).isPresent() && pass.order() != Long.MAX_VALUE) {
       Draft draft = desk.draft();
-      draft.entry.groupCancelled(group, pass.order());
+      draft.entry.add(new Change.GroupCancelled(group, pass.order()));
       draft.then(verdict -> beginPass(group)); // a later call may have added tasks
     } else {
       beginPass(group);

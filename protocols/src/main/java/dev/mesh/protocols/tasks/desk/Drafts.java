@@ -162,7 +162,7 @@ final class Drafts {
     proposed.add(next);
     if (next.actions.size() != next.entry.size()) {
       throw new IllegalStateException(
-          "%d changes have %d actions".formatted(next.entry.size(), next.actions.size()));
+          "%s changes have %s actions".formatted(next.entry.size(), next.actions.size()));
     }
     Bytes entry = next.entry.toBytes(now, ledger);
     usualBytes = entry.length() + entry.length() / 4;

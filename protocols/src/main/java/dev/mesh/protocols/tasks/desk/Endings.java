@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.MeshException;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskFaultException;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -67,7 +68,7 @@ final class Endings {
         desk.drafts()
             .latestWithParent(
                 row, end.output().length() + copied + KeyCalls.workOfPassingOn(row, state));
-    draft.entry.end(task.id(), token, end);
+    draft.entry.add(new Change.End(task.id(), token, end));
     long signalsBefore = signals;
     draft.then(
         verdict -> {
@@ -112,7 +113,7 @@ final class Endings {
   private void fail(String id, long token, String error, AfterCommit then) {
     End end = new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall());
     Draft draft = desk.drafts().latest(state.bounds().lotBytes());
-    draft.entry.end(id, token, end);
+    draft.entry.add(new Change.End(id, token, end));
     draft.then(
         verdict -> {
           then.run(verdict);

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.state.Failures;
@@ -71,7 +72,7 @@ final class Forgetting {
     long retention = settings.retentionMillis();
     if (!isClosing && ended.currentBeganBefore(desk.now() - retention / PAGES_PER_RETENTION)) {
       Draft draft = desk.draft();
-      draft.entry.endPage(ended.number());
+      draft.entry.add(new Change.EndPage(ended.number()));
       isClosing = true;
       draft.then(
           verdict -> {
@@ -98,7 +99,7 @@ final class Forgetting {
     if (!isForgetting && (kept > now.firstKept() || known > now.firstKnown())) {
       int pages = Math.max(kept - now.firstKept(), known - now.firstKnown());
       Draft draft = desk.drafts().latest((long) pages * LedgerBounds.TOUCH_BYTES);
-      draft.entry.forget(kept, known);
+      draft.entry.add(new Change.Forget(kept, known));
       isForgetting = true;
       draft.then(
           verdict -> {
@@ -124,7 +125,7 @@ final class Forgetting {
     if (hasDropped || state.needsSweep(desk.now())) {
       isDropping = true;
       Draft draft = desk.drafts().latest(state.bounds().lotBytes());
-      draft.entry.sweep();
+      draft.entry.add(new Change.Sweep());
       draft.then(
           verdict -> {
             isDropping = false;
@@ -180,9 +181,9 @@ final class Forgetting {
               excessBytes -= it.bytes() + it.largeBytes();
               Draft draft = desk.drafts().latest(work);
               if (shelf == Space.Shelf.FAILED) {
-                draft.entry.dropFailed(it.id(), it.order());
+                draft.entry.add(new Change.DropFailed(it.id(), it.order()));
               } else {
-                draft.entry.dropArchived(it.id(), it.order());
+                draft.entry.add(new Change.DropArchived(it.id(), it.order()));
               }
               draft.then(verdict -> {});
               return true;
@@ -204,7 +205,7 @@ final class Forgetting {
         excess -= it.bytes();
         hasDropped = true;
         Draft draft = desk.drafts().latest(own);
-        draft.entry.dropFailed(it.id(), it.order());
+        draft.entry.add(new Change.DropFailed(it.id(), it.order()));
         draft.then(verdict -> {});
       }
     }

@@ -4,6 +4,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.state.KeyRows;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -34,7 +35,7 @@ record KeyCalls(Desk desk, LedgerState state, Replies replies) {
     Optional<TaskRow> task = state.findBrief(call.id());
     if (task.filter(it -> it.isHead() && it.record().hasFailed()).isPresent()) {
       Draft draft = desk.drafts().latest(task.get(), workOfPassingOn(task.get(), state));
-      draft.entry.skip(call.id());
+      draft.entry.add(new Change.Skip(call.id()));
       draft.then(verdict -> skip(caller, call));
     } else if (task.isPresent() ? task.get().hasPassed() : !state.isKnown(call.id())) {
       replies.find(caller, call, call.id());

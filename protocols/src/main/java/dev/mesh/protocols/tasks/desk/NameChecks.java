@@ -3,7 +3,8 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import java.util.List;
@@ -15,15 +16,15 @@ final class NameChecks {
 
   /** Returns why a report would lose signals or a state, or would let its task wait for ever. */
   static Optional<String> refusal(Steps history, Result result) {
-    if (!history.has(StepNames.KEY)
-        && result.commands().stream().anyMatch(it -> it.name().equals(StepNames.NEXT_KEY_STATE))) {
+    if (!history.has(EntryKind.KEY)
+        && result.commands().stream().anyMatch(it -> EntryKind.NEXT_KEY_STATE.matches(it.name()))) {
       return Optional.of(
           "'%s' sets the state of a key, but task '%s' has no key; submit it with 'serialKey'"
-              .formatted(StepNames.NEXT_KEY_STATE, result.id()));
+              .formatted(EntryKind.NEXT_KEY_STATE.entry(), result.id()));
     } else if (result.outcome() == Outcome.CONTINUED) {
       return Continuation.fromBytes(result.output()).lastTaken().stream()
           .filter(it -> !history.has(it))
-          .filter(it -> history.has(StepNames.signal(StepNames.signalOf(it), 1)))
+          .filter(it -> history.has(EntryNames.signal(EntryNames.signalOf(it), 1)))
           .findFirst()
           .map(
               "'taken' names '%s', which the history does not have; name the last signal that the handler has taken"
@@ -42,8 +43,8 @@ final class NameChecks {
   }
 
   private static boolean mayCome(String entry, Steps history, Result result) {
-    String start = StepNames.START + entry;
-    return entry.startsWith(StepNames.SIGNAL)
+    String start = EntryKind.START.entry(entry);
+    return EntryKind.SIGNAL.matches(entry)
         || history.has(start)
         || history.hasOutcome(entry)
         || result.commands().stream().anyMatch(it -> it.entry().equals(start));

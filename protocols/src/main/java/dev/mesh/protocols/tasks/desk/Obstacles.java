@@ -1,11 +1,12 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.Started;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.Tries;
@@ -89,7 +90,7 @@ final class Obstacles {
   /** Returns the error of a child that has not got its key in time. */
   static String gaveUp(TaskRow task, LedgerState state) {
     Serial serial = task.spec().serial().orElseThrow();
-    return "it did not run: it has waited %d ms for the key '%s'%s, while its ancestors hold '%s', which may be a deadlock; call both keys from a task without a key, or allow a longer wait"
+    return "it did not run: it has waited %s ms for the key '%s'%s, while its ancestors hold '%s', which may be a deadlock; call both keys from a task without a key, or allow a longer wait"
         .formatted(
             serial.waitMillis(),
             serial.key(),
@@ -143,10 +144,10 @@ final class Obstacles {
 
   /** Describes an awaited entry; empty for a plain timer. In a list, a history may be missing. */
   private static Optional<String> event(String entry, Steps steps) {
-    Optional<Steps.Step> start = steps.find(StepNames.START + entry);
-    if (entry.startsWith(StepNames.SIGNAL)) {
-      return Optional.of("the signal '%s'".formatted(StepNames.signalOf(entry)));
-    } else if (StepNames.isChild(entry)) {
+    Optional<Steps.Step> start = steps.find(EntryKind.START.entry(entry));
+    if (EntryKind.SIGNAL.matches(entry)) {
+      return Optional.of("the signal '%s'".formatted(EntryNames.signalOf(entry)));
+    } else if (EntryKind.of(entry).isChild()) {
       return start
           .map(it -> "task '%s' to end".formatted(Started.Child.of(it).id()))
           .or(() -> Optional.of("a child to end"));
@@ -159,6 +160,6 @@ final class Obstacles {
 
   private static String limit(Limit limit) {
     String what = limit.isRate() ? "starts in " + limit.perMillis() + " ms" : "at the same time";
-    return "limit '%s' is reached: at most %d %s".formatted(limit.key(), limit.max(), what);
+    return "limit '%s' is reached: at most %s %s".formatted(limit.key(), limit.max(), what);
   }
 }

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -75,7 +76,7 @@ final class OperatorCalls {
     Optional<TaskRow> stopped = state.heldTask(call.id()).filter(any -> plan.stopsRun());
     Runnable release = submissions.reserve(plan.task());
     Draft draft = desk.drafts().latest(state.bounds().lotBytes());
-    draft.entry.repair(call.id(), call.repair(), name);
+    draft.entry.add(new Change.RepairTask(call.id(), name, call.repair()));
     draft.then(
         verdict -> {
           release.run();
@@ -102,12 +103,12 @@ final class OperatorCalls {
           caller,
           call,
           Reason.INVALID,
-          "the retention of kind '%s' is %d ms; choose 1 s to 3,650 days"
+          "the retention of kind '%s' is %s ms; choose 1 s to 3,650 days"
               .formatted(it.kind(), it.millis()));
       return;
     }
     Draft draft = desk.draft();
-    draft.entry.setRetention(it);
+    draft.entry.add(new Change.SetRetention(it));
     draft.then(
         verdict -> {
           if (verdict == Verdict.DONE) {
@@ -117,7 +118,7 @@ final class OperatorCalls {
                 caller,
                 call,
                 Reason.INVALID,
-                "%d kinds have a retention of their own, and kind '%s' cannot get one; remove another first"
+                "%s kinds have a retention of their own, and kind '%s' cannot get one; remove another first"
                     .formatted(KindRetention.MAX_KINDS, it.kind()));
           }
         });

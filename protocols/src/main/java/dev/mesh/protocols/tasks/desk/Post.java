@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -60,7 +61,7 @@ final class Post {
     if (lastLetter > routes.getOrDefault(ledger, new Route(0, 0)).confirmed()) {
       routes.put(ledger, new Route(lastLetter, 0));
       Draft draft = desk.draft();
-      draft.entry.delivered(ledger, lastLetter);
+      draft.entry.add(new Change.Delivered(ledger, lastLetter));
       draft.then(verdict -> {});
     }
   }
@@ -69,7 +70,7 @@ final class Post {
   void receive(Call.Deliver call, Consumer<Answer> reply) {
     List<Letter> letters = call.letters().letters();
     Draft draft = desk.drafts().latest((long) letters.size() * LedgerBounds.TOUCH_BYTES);
-    draft.entry.deliver(call.letters());
+    draft.entry.add(new Change.Deliver(call.letters()));
     draft.then(
         verdict -> {
           reply.accept(

@@ -7,7 +7,7 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.ended.Archive;
 import dev.mesh.protocols.tasks.history.Requests;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskRow;
@@ -110,7 +110,7 @@ final class Readers {
   }
 
   private boolean answerReply(PeerId caller, Call.GetReply call, boolean isOver) {
-    String sent = StepNames.sent(call.name(), call.signalId());
+    String sent = EntryNames.sent(call.name(), call.signalId());
     Optional<TaskRecord> open = state.openTask(call.id());
     if (open.filter(it -> Requests.isUnanswered(it.steps(), sent)).isPresent()) {
       if (isOver) {

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
@@ -11,12 +12,14 @@ import dev.mesh.protocols.tasks.desk.Desk.RunCounts;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.Attempts;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Author;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
-import dev.mesh.protocols.tasks.ledger.StepNames.Author;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
@@ -42,8 +45,8 @@ import java.util.stream.Stream;
  * worker when the log has committed that decision.
  */
 final class Results {
-  private static final Set<String> BESIDE_PLAIN_NOTES =
-      Set.of(StepNames.FAILURE, StepNames.WORKING);
+  private static final Set<EntryKind> BESIDE_PLAIN_NOTES =
+      Set.of(EntryKind.FAILURE, EntryKind.WORKING);
 
   private static final long ROOM_PAUSE_MILLIS = 1_000;
 
@@ -169,14 +172,14 @@ final class Results {
    */
   private static boolean showsSteps(List<StepCommand> commands) {
     Predicate<StepCommand> isPlain =
-        it -> it.isChunk() || it.isTag() || it.name().equals(StepNames.POLICY);
+        it -> it.isChunk() || it.isTag() || EntryKind.POLICY.matches(it.name());
     boolean hasPlain = commands.stream().anyMatch(isPlain);
     return !commands.stream()
         .allMatch(
             it ->
                 isState(it)
                     || isPlain.test(it)
-                    || (hasPlain && BESIDE_PLAIN_NOTES.contains(it.name())));
+                    || (hasPlain && BESIDE_PLAIN_NOTES.contains(it.kind())));
   }
 
   /** Returns the retries and the time-out of a task, with the policy of its handler's kind. */
@@ -185,11 +188,11 @@ final class Results {
     return unstored.stream()
         .flatMap(
             it ->
-                it instanceof StepCommand.Store note && note.name().equals(StepNames.POLICY)
+                it instanceof StepCommand.Store note && EntryKind.POLICY.matches(note.name())
                     ? Stream.of(note.value())
                     : Stream.of())
         .findFirst()
-        .or(() -> task.record().steps().find(StepNames.POLICY).map(Step::result))
+        .or(() -> task.record().steps().find(EntryKind.POLICY).map(Step::result))
         .flatMap(Attempts::ofNote)
         .map(own::orElse)
         .orElse(own);
@@ -210,13 +213,14 @@ final class Results {
     boolean goesOn =
         result.outcome() == Outcome.STEP
             && result.commands().stream().anyMatch(StepCommand::isNote);
-    draft.entry.record(result.id(), result.token(), goesOn ? noEntries() : List.of());
+    draft.entry.add(
+        new Change.CarryOut(result.id(), result.token(), goesOn ? noEntries() : List.of()));
     draft.then(any -> then.run(Verdict.STALE));
   }
 
   /** Returns commands that add nothing, and do not pass for the last report of a stopped run. */
   List<StepCommand> noEntries() {
-    return state.worksInLots() ? List.of(StepCommand.Store.WORKING) : List.of();
+    return state.has(Behaviour.NOTES) ? List.of(StepCommand.Store.WORKING) : List.of();
   }
 
   /** Notes that a run no longer works, if a clean-up may depend on that. Then runs the action. */
@@ -228,7 +232,7 @@ final class Results {
     }
     long ofCleanup = state.findBrief(Cleanups.idFor(waiter.get())).map(TaskRow::bytes).orElse(0);
     Draft draft = desk.drafts().latest(LedgerBounds.TOUCH_BYTES + ofCleanup);
-    draft.entry.runEnded(id, token);
+    draft.entry.add(new Change.RunEnded(id, token));
     draft.then(verdict -> then.run());
   }
 
@@ -236,7 +240,7 @@ final class Results {
     Steps steps = task.record().steps();
     List<StepCommand> commands =
         result.commands().stream()
-            .filter(it -> StepNames.isReplacing(it.name()) || !steps.has(it.entry()))
+            .filter(it -> EntryKind.of(it.name()).has(Trait.REPLACING) || !steps.has(it.entry()))
             .toList();
     List<StepCommand> counted =
         commands.stream()
@@ -244,7 +248,7 @@ final class Results {
             .toList();
     if (result.outcome() != Outcome.SUCCESS && !fit(steps, counted)) {
       String error =
-          "the history is full at '%s': a task can have %d steps with %d bytes; store large results elsewhere, or continue the task as new"
+          "the history is full at '%s': a task can have %s steps with %s bytes; store large results elsewhere, or continue the task as new"
               .formatted(
                   counted.get(0).name(),
                   state.bounds().historyEntries(),
@@ -276,19 +280,19 @@ final class Results {
   }
 
   private static boolean isState(StepCommand command) {
-    return command.name().equals(StepNames.STATE);
+    return EntryKind.STATE.matches(command.name());
   }
 
   /** A published state takes the place of the previous one, and {@code begun:} takes no room. */
   private boolean fit(Steps steps, List<StepCommand> commands) {
     Optional<Step> replaced =
-        steps.find(StepNames.STATE).filter(any -> commands.stream().anyMatch(Results::isState));
-    int marks = steps.has(StepNames.BEGUN) ? 1 : 0;
+        steps.find(EntryKind.STATE).filter(any -> commands.stream().anyMatch(Results::isState));
+    int marks = steps.has(EntryKind.BEGUN) ? 1 : 0;
     int entries = commands.size() - (replaced.isPresent() ? 1 : 0) - marks;
     int bytes =
         commands.stream().mapToInt(StepCommand::entryBytes).sum()
             - replaced.map(Step::bytes).orElse(0)
-            - marks * StepNames.BEGUN.length();
+            - marks * EntryKind.BEGUN.entry().length();
     return commands.isEmpty() || steps.hasRoom(Author.HANDLER, entries, bytes, state.bounds());
   }
 
@@ -305,7 +309,7 @@ final class Results {
       boolean isLast = i == parts.size() - 1;
       Draft draft =
           desk.drafts().latest(task, part.stream().mapToLong(it -> workOf(task, it)).sum());
-      draft.entry.record(result.id(), result.token(), part);
+      draft.entry.add(new Change.CarryOut(result.id(), result.token(), part));
       draft.then(
           verdict -> {
             room.committed(result.id(), part);
@@ -338,7 +342,8 @@ final class Results {
         && failures < attemptsOf(task, result.commands()).retries()) {
       long notBefore = desk.now() + backoff(attemptsOf(task, result.commands()), failures + 1);
       Draft draft = desk.drafts().latest(task, 0);
-      draft.entry.retry(result.id(), result.token(), result.output().asUtf8(), notBefore);
+      draft.entry.add(
+          new Change.Retry(result.id(), result.token(), result.output().asUtf8(), notBefore));
       draft.then(then);
     } else if (outcome == Outcome.CONTINUED) {
       Continuation next = Continuation.fromBytes(result.output());
@@ -348,7 +353,7 @@ final class Results {
       Draft draft =
           desk.drafts()
               .latest(task, result.output().length() + KeyCalls.workOfPassingOn(task, state));
-      draft.entry.continueAsNew(result.id(), result.token(), next);
+      draft.entry.add(new Change.ContinueAsNew(result.id(), result.token(), next));
       draft.then(
           verdict -> {
             desk.readers().changed(result.id());
@@ -356,7 +361,7 @@ final class Results {
           });
     } else if (outcome == Outcome.WRONG_VERSION && mayFitElsewhere(task)) {
       Draft draft = desk.drafts().latest(task, 0);
-      draft.entry.passOn(result.id(), result.token(), result.output().asUtf8());
+      draft.entry.add(new Change.PassOn(result.id(), result.token(), result.output().asUtf8()));
       draft.then(then);
     } else {
       end(task, result, Status.FAILED, result.output(), then);
@@ -375,7 +380,7 @@ final class Results {
   private void suspend(TaskRow task, Result result, Wait wait, AfterCommit then) {
     long until = desk.now() + Math.min(wait.millis(), Long.MAX_VALUE - desk.now());
     Draft draft = desk.drafts().latest(task, 0);
-    draft.entry.suspend(result.id(), result.token(), wait, until);
+    draft.entry.add(new Change.Suspend(result.id(), result.token(), wait, until));
     draft.then(then);
   }
 

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
@@ -170,7 +171,7 @@ final class Submissions {
       return Optional.of(new Answer.Refused(call.number(), Reason.FULL, message));
     } else if (!parts.queues().hasLineFor(spec.requirement())) {
       String message =
-          "tasks wait with %d combinations of kind, capabilities and priority; use fewer, or submit again when some tasks have ended"
+          "tasks wait with %s combinations of kind, capabilities and priority; use fewer, or submit again when some tasks have ended"
               .formatted(state.bounds().lines());
       return Optional.of(new Answer.Refused(call.number(), Reason.FULL, message));
     }
@@ -179,12 +180,12 @@ final class Submissions {
 
   String whyFull(String kind) {
     int ledgers = desk.ledger().count();
-    String where = ledgers == 1 ? "" : " in one of the %d ledgers".formatted(ledgers);
+    String where = ledgers == 1 ? "" : " in one of the %s ledgers".formatted(ledgers);
     if (parts.shares().used(kind) == 0) {
       return "the task is larger than what the other kinds leave as the share of the disk for kind '%s'%s; 'mesh status' names the kinds that take most; submit again when some of their tasks have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
           .formatted(kind, where);
     }
-    return "%d tasks of kind '%s' are open%s, and their %d bytes fill the kind's share of the disk; submit again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
+    return "%s tasks of kind '%s' are open%s, and their %s bytes fill the kind's share of the disk; submit again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
         .formatted(state.kinds().of(kind).open(), kind, where, parts.shares().used(kind));
   }
 
@@ -229,7 +230,7 @@ final class Submissions {
     if (worker.isEmpty() && mayStart) {
       unplaced.merge(kind, 1, Integer::sum);
     }
-    draft.entry.submit(call.id(), call.content(), worker, isNew);
+    draft.entry.add(new Change.Submit(call.id(), call.content(), worker, isNew));
     draft.then(
         verdict -> {
           release(call.id());

@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.Call.Claim;
 import dev.mesh.protocols.tasks.Call.Wanted;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.heads.LineHeads;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Place;
@@ -219,9 +220,9 @@ final class TaskQueue {
     awardingBytes += task.bytes();
     Draft draft = desk.drafts().latest(LedgerBounds.TOUCH_BYTES + task.bytes());
     if (isInTurn) {
-      draft.entry.award(task.id(), winner);
+      draft.entry.add(new Change.Award(task.id(), winner));
     } else {
-      draft.entry.awardOutOfTurn(task.id(), winner);
+      draft.entry.add(new Change.Award(task.id(), winner, false));
     }
     draft.then(
         verdict -> {

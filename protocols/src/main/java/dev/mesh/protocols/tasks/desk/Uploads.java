@@ -2,11 +2,13 @@ package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -80,7 +82,7 @@ final class Uploads {
           caller,
           call,
           Reason.INVALID,
-          "the value %s has no piece %d of %d bytes; a value has at most %d bytes"
+          "the value %s has no piece %s of %s bytes; a value has at most %s bytes"
               .formatted(
                   piece.value().name(),
                   piece.index(),
@@ -113,14 +115,14 @@ final class Uploads {
           caller,
           call,
           Reason.NO_ROOM,
-          "a value of %d bytes does not fit into the share of the disk for kind '%s', whose open tasks take %d bytes; send it again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
+          "a value of %s bytes does not fit into the share of the disk for kind '%s', whose open tasks take %s bytes; send it again when some have ended, or give the mesh more space (mesh.tasks.max-open-bytes)"
               .formatted(value.length(), kind, shares.used(kind)));
       return;
     }
     long begunAt = desk.now();
     uncommitted++;
     Draft draft = desk.drafts().latest(LedgerBounds.TOUCH_BYTES + call.piece().data().length());
-    draft.entry.putPiece(kind, call.piece());
+    draft.entry.add(new Change.PutPiece(kind, call.piece()));
     draft.then(
         verdict -> {
           uncommitted--;
@@ -155,11 +157,11 @@ final class Uploads {
     // At level 1 a reference is plain data. A new ledger learns its level only with its first
     // entry.
     return LargeValue.referredBy(value)
-        .filter(any -> state.worksInLots() || state.stamp().equals(Stamp.ZERO))
+        .filter(any -> state.has(Behaviour.LARGE_VALUES) || state.stamp().equals(Stamp.ZERO))
         .filter(it -> dropping.contains(it) || !values.isWhole(it))
         .map(
             it ->
-                "the mesh does not have the large value %s; upload it for this task, and use it within %d minutes"
+                "the mesh does not have the large value %s; upload it for this task, and use it within %s minutes"
                     .formatted(it.name(), LargeValues.UPLOAD_MILLIS / 60_000));
   }
 
@@ -169,7 +171,7 @@ final class Uploads {
     for (LargeValue value : unused) {
       dropping.add(value);
       Draft draft = desk.drafts().latest((long) value.pieces() * LedgerBounds.TOUCH_BYTES);
-      draft.entry.dropValue(value);
+      draft.entry.add(new Change.DropValue(value));
       draft.then(verdict -> dropping.remove(value));
     }
     return !unused.isEmpty();

@@ -55,7 +55,7 @@ final class ValueChecks {
       bytes += more;
       if (more > 0 && bytes > bounds.largeBytes()) {
         return Optional.of(
-            "the history is full at '%s': its large values would have %d bytes, more than %d; continue the task as new in time"
+            "the history is full at '%s': its large values would have %s bytes, more than %s; continue the task as new in time"
                 .formatted(command.name(), bytes, bounds.largeBytes()));
       } else if (command instanceof StepCommand.Store it && it.isTag()) {
         tags = it.addTo(tags);

@@ -1,16 +1,19 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.LedgerCalls;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.state.Cleanups;
@@ -59,11 +62,12 @@ final class WorkflowCalls {
     Runnable release = submissions.reserve(id);
     parts.shares().addUncommitted(kind, bytes);
     Draft draft = desk.drafts().latest(work + bytes);
-    draft.entry.signalOrStart(
-        id,
-        call.content(),
-        Step.signal(signal.name(), desk.wall(), signal.value()),
-        signal.signalId().orElseThrow());
+    draft.entry.add(
+        new Change.SignalOrStart(
+            id,
+            call.content(),
+            Step.signal(signal.name(), desk.wall(), signal.value()),
+            signal.signalId().orElseThrow()));
     draft.then(
         verdict -> {
           release.run();
@@ -122,12 +126,12 @@ final class WorkflowCalls {
 
   /** A signal that is repeated may have let the clean-up end already. */
   private String receiverAfterEnd(Call.Signal call) {
-    if (!state.worksInLots()) {
+    if (!state.has(Behaviour.SIGNALS_TO_CLEANUP)) {
       return call.id();
     }
     String entry =
         call.signalId()
-            .map(it -> StepNames.sent(call.name(), it))
+            .map(it -> EntryNames.sent(call.name(), it))
             .orElse(Step.signalName(call.name()));
     Cleanups cleanups = state.cleanups();
     return cleanups
@@ -159,8 +163,11 @@ final class WorkflowCalls {
     }
     parts.shares().addUncommitted(kind, bytes);
     Draft draft = task.map(it -> desk.drafts().latest(it, bytes)).orElseGet(desk::draft);
-    draft.entry.signal(
-        call.id(), Step.signal(call.name(), desk.wall(), call.value()), call.signalId());
+    Step signal = Step.signal(call.name(), desk.wall(), call.value());
+    draft.entry.add(
+        call.signalId()
+            .<Change>map(it -> new Change.QueueSignal(call.id(), signal, it))
+            .orElseGet(() -> new Change.Signal(call.id(), signal)));
     draft.then(
         verdict -> {
           parts.shares().addUncommitted(kind, -bytes);
@@ -177,8 +184,7 @@ final class WorkflowCalls {
         || task.record().steps().unfinishedWait().stream()
             .flatMap(wait -> wait.entries().stream())
             .anyMatch(
-                it ->
-                    it.startsWith(StepNames.SIGNAL) && StepNames.signalOf(it).equals(call.name()));
+                it -> EntryKind.SIGNAL.matches(it) && EntryNames.signalOf(it).equals(call.name()));
   }
 
   private void signalled(PeerId caller, Call.Signal call, Verdict verdict) {
@@ -192,7 +198,7 @@ final class WorkflowCalls {
       replies.refuse(caller, call, Reason.CONFLICT, message);
     } else if (verdict == Verdict.TOO_MANY) {
       String message =
-          "task '%s' has no room for the signal '%s': a task can have %d signals with %d bytes, and %d bytes of large values; send it again when the handler has continued as new"
+          "task '%s' has no room for the signal '%s': a task can have %s signals with %s bytes, and %s bytes of large values; send it again when the handler has continued as new"
               .formatted(
                   call.id(),
                   call.name(),
@@ -267,7 +273,7 @@ final class WorkflowCalls {
         runOf(call.id(), call.token()).filter(it -> it.record().steps().hasDueTimer(desk.now()));
     if (task.isPresent()) {
       Draft draft = desk.drafts().latest(task.get(), 0);
-      draft.entry.record(call.id(), call.token(), parts.results().noEntries());
+      draft.entry.add(new Change.CarryOut(call.id(), call.token(), parts.results().noEntries()));
       draft.then(verdict -> answerPage(caller, call));
     } else {
       answerPage(caller, call);
@@ -286,7 +292,7 @@ final class WorkflowCalls {
   }
 
   private void refuseRun(PeerId caller, Call call, String id, long token) {
-    String message = "the run of task '%s' with token %d is over; drop your work on it";
+    String message = "the run of task '%s' with token %s is over; drop your work on it";
     replies.refuse(caller, call, Reason.CONFLICT, message.formatted(id, token));
   }
 }

@@ -1,7 +1,9 @@
 package dev.mesh.protocols.tasks.history;
 
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.Started;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.ArrayList;
@@ -19,27 +21,9 @@ import java.util.Set;
  * @param orphans the attached children among them that have no outcome
  */
 public record Cut(Steps history, List<String> again, List<String> orphans) {
-  /** What a user may leave out of a call's name. */
-  private static final List<String> PREFIXES =
-      List.of("", StepNames.CHILD, StepNames.TIMER, StepNames.SIGNAL);
-
-  private static final List<String> ABOUT_A_CALL =
-      List.of(
-          StepNames.START,
-          StepNames.FAILED,
-          StepNames.TAKEN,
-          StepNames.ENDED,
-          StepNames.CAUSE,
-          StepNames.UNKEPT);
-
-  /** The entries that describe the last run or the end, wherever they stand. */
-  private static final List<String> OUTDATED =
-      List.of(
-          StepNames.NOTE,
-          StepNames.CHECKPOINTS,
-          StepNames.FAILURE,
-          StepNames.NEXT_KEY_STATE,
-          StepNames.CLEANUP);
+  /** The kinds whose prefix a user may leave out of a call's name. */
+  private static final List<EntryKind> SHORT_NAMES =
+      List.of(EntryKind.STEP, EntryKind.CHILD, EntryKind.TIMER, EntryKind.SIGNAL);
 
   /**
    * Cuts a history; empty if it has no such call.
@@ -52,10 +36,10 @@ public record Cut(Steps history, List<String> again, List<String> orphans) {
     }
     List<String> calls =
         history.finished().stream()
-            .map(it -> isOfHandler(it.name()) ? callOf(it.name()) : "")
+            .map(it -> it.kind().isActOfHandler() ? callOf(it.name()) : "")
             .toList();
-    return PREFIXES.stream()
-        .map(it -> callOf(it + entry))
+    return SHORT_NAMES.stream()
+        .map(it -> callOf(it.entry(entry)))
         .filter(it -> !it.isEmpty() && calls.contains(it))
         .findFirst()
         .map(it -> at(history, calls.indexOf(it)));
@@ -68,18 +52,17 @@ public record Cut(Steps history, List<String> again, List<String> orphans) {
     for (int i = 0; i < history.finished().size(); i++) {
       Step step = history.finished().get(i);
       String name = step.name();
-      if (i >= cut && isOfHandler(name)) {
+      if (i >= cut && step.kind().isActOfHandler()) {
         again.add(callOf(name));
         openChild(history, step)
             .filter(it -> !it.isDetached())
             .ifPresent(it -> orphans.add(it.id()));
-      } else if (!OUTDATED.contains(name)
-          && !name.startsWith(StepNames.UNTAKEN)
+      } else if (!step.kind().has(Trait.OF_LAST_RUN)
           && (i < cut || !isOutcomeFrom(history, cut, name))) {
         kept.add(step);
       }
     }
-    again.removeIf(it -> it.startsWith(StepNames.FIRST) || it.startsWith(StepNames.CANCELLED));
+    again.removeIf(it -> EntryKind.FIRST.matches(it) || EntryKind.CANCELLED.matches(it));
     return new Cut(Steps.of(kept), List.copyOf(again), orphans);
   }
 
@@ -90,34 +73,27 @@ public record Cut(Steps history, List<String> again, List<String> orphans) {
         .map(Started.Child::of);
   }
 
-  private static boolean isOfHandler(String name) {
-    return StepNames.authorOf(name) == StepNames.Author.HANDLER && StepNames.mustBeReplayed(name);
-  }
-
   /**
    * Returns whether an entry tells the end of a timer or a child that was started from a position
    * on.
    */
   private static boolean isOutcomeFrom(Steps history, int position, String name) {
     String event = subjectOf(name);
-    int start = history.positionOf(StepNames.START + event);
-    return (StepNames.isTimer(event) || StepNames.isChild(event))
+    int start = history.positionOf(EntryKind.START.entry(event));
+    return (EntryKind.of(event).isTimer() || EntryKind.of(event).isChild())
         && (start < 0 || start >= position);
   }
 
   private static String subjectOf(String name) {
-    return ABOUT_A_CALL.stream()
-        .filter(name::startsWith)
-        .findFirst()
-        .map(it -> name.substring(it.length()))
-        .orElse(name);
+    EntryKind kind = EntryKind.of(name);
+    return kind.has(Trait.ABOUT_AN_ENTRY) ? kind.subjectOf(name) : name;
   }
 
   /** Returns the step, timer, child or signal that an entry belongs to. */
   private static String callOf(String name) {
     String subject = subjectOf(name);
-    return subject.startsWith(StepNames.RETRY) || subject.startsWith(StepNames.UNSEEN)
-        ? subject.split(":", 3)[1]
+    return EntryKind.RETRY.matches(subject) || EntryKind.UNSEEN.matches(subject)
+        ? EntryNames.stepOf(subject)
         : subject;
   }
 }

@@ -1,20 +1,17 @@
 package dev.mesh.protocols.tasks.history;
 
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import java.util.List;
 
 /**
  * Says whether the page of an ended task has all that an operator needs to read its history, or to
  * run it again.
  */
 public final class Previews {
-  /** The entries beside steps that come without hidden ones. */
-  private static final List<String> PLAIN =
-      List.of(StepNames.SUPERSEDED, StepNames.REPLACES, StepNames.CALL, StepNames.HANDLED);
 
   private Previews() {}
 
@@ -26,15 +23,14 @@ public final class Previews {
     int shown = 0;
     int longest = 0;
     for (Step step : history.finished()) {
-      String name = step.name();
-      if (name.equals(StepNames.STATE) || name.equals(StepNames.CLEANUP)) {
+      EntryKind kind = step.kind();
+      if (kind.has(Trait.SHOWN_WHOLE)) {
         shown++;
-      } else if (name.indexOf(':') < 0
-          || PLAIN.contains(name)
-          || name.startsWith(StepNames.ENDED + StepNames.AFTER)) {
+      } else if (kind.has(Trait.SELF_CONTAINED)
+          || EntryKind.ENDED.kindOfSubject(step.name()) == EntryKind.AFTER) {
         shown++;
         longest = Math.max(longest, step.result().length());
-      } else if (!name.startsWith(StepNames.NOTE) && !name.equals(StepNames.BEGUN)) {
+      } else if (!kind.isNote() && kind != EntryKind.BEGUN) {
         return false;
       }
     }

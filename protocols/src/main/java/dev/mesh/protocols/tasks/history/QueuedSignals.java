@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.history;
 
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.ArrayList;
@@ -32,18 +33,18 @@ public final class QueuedSignals {
   public static List<Step> left(Steps steps, List<String> lastTaken, boolean keepsPairs) {
     List<Step> all = steps.finished();
     Set<String> unreached = new LinkedHashSet<>(lastTaken);
-    Set<String> taking = new LinkedHashSet<>(lastTaken.stream().map(StepNames::signalOf).toList());
+    Set<String> taking = new LinkedHashSet<>(lastTaken.stream().map(EntryNames::signalOf).toList());
     Map<String, Integer> numbers = new LinkedHashMap<>();
     Map<Integer, Step> left = keepsPairs ? new TreeMap<>() : new LinkedHashMap<>();
-    for (int i : positions(steps, StepNames.SIGNAL)) {
-      String name = StepNames.signalOf(all.get(i).name());
+    for (int i : positions(steps, EntryKind.SIGNAL)) {
+      String name = EntryNames.signalOf(all.get(i).name());
       if (!taking.contains(name)) {
         left.put(i, numbered(all.get(i), numbers.merge(name, 1, Integer::sum)));
       } else if (unreached.remove(all.get(i).name())) {
         taking.remove(name);
       }
     }
-    int[] ids = positions(steps, StepNames.SENT);
+    int[] ids = positions(steps, EntryKind.SENT);
     int firstKept = ids.length - left.size() - KEPT_IDS;
     for (int i = 0; i < ids.length; i++) {
       if (i >= firstKept || (keepsPairs && left.containsKey(ids[i] + 1))) {
@@ -55,7 +56,7 @@ public final class QueuedSignals {
 
   /** Returns the latest ids alone, for the next task under the same id. */
   public static List<Step> latestIds(Steps steps) {
-    int[] ids = positions(steps, StepNames.SENT);
+    int[] ids = positions(steps, EntryKind.SENT);
     return Arrays.stream(ids)
         .skip(Math.max(0, ids.length - KEPT_IDS))
         .mapToObj(steps.finished()::get)
@@ -71,24 +72,26 @@ public final class QueuedSignals {
     int number = 0;
     for (Step step : steps.finished()) {
       boolean isItsWin =
-          step.name().startsWith(StepNames.FIRST) && step.result().asUtf8().equals(signal);
+          EntryKind.FIRST.matches(step.name()) && step.result().asUtf8().equals(signal);
       if (!isItsWin && !step.name().equals(signal)) {
         boolean isInQueue =
-            step.isSignal() && StepNames.signalOf(step.name()).equals(StepNames.signalOf(signal));
+            step.isSignal() && EntryNames.signalOf(step.name()).equals(EntryNames.signalOf(signal));
         kept.add(isInQueue ? numbered(step, ++number) : step);
       }
     }
     return new Steps(kept, steps.awaits(), steps.until());
   }
 
-  private static int[] positions(Steps steps, String prefix) {
+  private static int[] positions(Steps steps, EntryKind kind) {
     return IntStream.range(0, steps.finished().size())
-        .filter(i -> steps.finished().get(i).name().startsWith(prefix))
+        .filter(i -> steps.finished().get(i).kind() == kind)
         .toArray();
   }
 
   private static Step numbered(Step signal, int number) {
     return new Step(
-        StepNames.signal(StepNames.signalOf(signal.name()), number), signal.at(), signal.result());
+        EntryNames.signal(EntryNames.signalOf(signal.name()), number),
+        signal.at(),
+        signal.result());
   }
 }

@@ -1,7 +1,8 @@
 package dev.mesh.protocols.tasks.history;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.List;
@@ -18,7 +19,7 @@ public final class Requests {
   /** Returns the entry that remembers the id of a signal. */
   public static Step sent(Step signal, String id) {
     return new Step(
-        StepNames.sent(StepNames.signalOf(signal.name()), id), signal.at(), checksum(signal));
+        EntryNames.sent(EntryNames.signalOf(signal.name()), id), signal.at(), checksum(signal));
   }
 
   private static Bytes checksum(Step signal) {
@@ -38,7 +39,7 @@ public final class Requests {
     }
     Step sent = all.get(position);
     Step signal = all.get(position + 1);
-    return sent.name().startsWith(StepNames.sent(StepNames.signalOf(signal.name()), ""))
+    return sent.name().startsWith(EntryNames.sent(EntryNames.signalOf(signal.name()), ""))
         && sent.at() == signal.at()
         && sent.result().equals(checksum(signal));
   }
@@ -57,6 +58,6 @@ public final class Requests {
   public static boolean isUnanswered(Steps history, String sent) {
     int position = history.positionOf(sent);
     return isPairAt(history, position)
-        && !history.has(StepNames.REPLY + history.finished().get(position + 1).name());
+        && !history.has(EntryKind.REPLY.entry(history.finished().get(position + 1).name()));
   }
 }

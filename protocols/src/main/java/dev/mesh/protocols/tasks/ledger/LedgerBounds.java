@@ -1,6 +1,5 @@
 package dev.mesh.protocols.tasks.ledger;
 
-import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.LargeValue;
 
 /**
@@ -42,8 +41,6 @@ public record LedgerBounds(
     int keyQueue,
     int largeBytes,
     int streamBytes) {
-  /** The feature level from which replicas do all work that grows with a fan-out in lots. */
-  public static final int LOTS_LEVEL = Build.LEVEL_2;
 
   /** Touching a task counts as much work as reading and writing this many of its bytes. */
   public static final int TOUCH_BYTES = 4 * 1024;

@@ -13,7 +13,7 @@ import dev.mesh.protocols.placement.Requirement;
  * @param shard the shard of tasks that are placed by hash; 0 for other tasks
  */
 public record Line(Purpose purpose, Bytes requirement, int priority, int shard, Timing timing) {
-  /** The priority of a ticket whose task no worker can run, see {@link Changes#shelve}. */
+  /** The priority of a ticket whose task no worker can run, see {@link Change.Shelve}. */
   public static final int SHELVED_PRIORITY = Byte.MIN_VALUE;
 
   public static final Line DEADLINES = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 0, Timing.WALL);
@@ -21,7 +21,7 @@ public record Line(Purpose purpose, Bytes requirement, int priority, int shard, 
   /** The tasks that must end because of another task, or give up a permit or a restriction. */
   public static final Line CHORES = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 0, Timing.STEADY);
 
-  /** The tasks that need {@link Changes#revisit} at a steady time. */
+  /** The tasks that need {@link Change.Revisit} at a steady time. */
   public static final Line REVISITS = new Line(Purpose.TIMER, Bytes.EMPTY, 0, 1, Timing.STEADY);
 
   /** What the leader does with the head of a line. The order is part of the binary form. */

@@ -14,12 +14,12 @@ public record SharedValue(String entry, long checksum, int length) {
   public static final int MIN_BYTES = 32;
 
   public static boolean isStoredIn(Step step) {
-    return step.name().startsWith(StepNames.SHARED);
+    return EntryKind.SHARED.matches(step.name());
   }
 
   public static SharedValue of(Step step) {
     BinaryReader in = new BinaryReader(step.result());
-    return new SharedValue(step.name().substring(StepNames.SHARED.length()), in.i64(), in.i32());
+    return new SharedValue(EntryKind.SHARED.subjectOf(step.name()), in.i64(), in.i32());
   }
 
   /** Returns how many bytes more an entry has for a handler than in the stored history. */
@@ -33,6 +33,6 @@ public record SharedValue(String entry, long checksum, int length) {
 
   public Step toStep(long at) {
     return new Step(
-        StepNames.SHARED + entry, at, new BinaryWriter(12).i64(checksum).i32(length).done());
+        EntryKind.SHARED.entry(entry), at, new BinaryWriter(12).i64(checksum).i32(length).done());
   }
 }

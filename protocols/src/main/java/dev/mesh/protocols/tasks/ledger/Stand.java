@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * Where a handler stands: the calls that have no outcome yet, and so no other entry. It is the
- * value of the entry {@link StepNames#NOTE}, as words that are separated by spaces.
+ * value of the entry {@link EntryKind#NOTE}, as words that are separated by spaces.
  *
  * @param working the steps that may have begun, each written as {@code start:NAME}
  * @param awaited the entries that the handler's latest wait was for
@@ -15,8 +15,6 @@ import java.util.Optional;
  *     ended right after it. The timer is then the first of {@code awaited}, and signals follow
  */
 public record Stand(List<String> working, List<String> awaited, Optional<String> lapsed) {
-  /** The maximum size of a note, in bytes. */
-  public static final int MAX_BYTES = 40 * 1024;
 
   public static Stand of(List<String> working, List<String> awaited) {
     return new Stand(working, awaited, Optional.empty());
@@ -28,9 +26,9 @@ public record Stand(List<String> working, List<String> awaited, Optional<String>
     List<String> awaited = new ArrayList<>();
     Optional<String> lapsed = Optional.empty();
     for (String word : value.asUtf8().split(" ", -1)) {
-      if (word.startsWith(StepNames.START)) {
-        working.add(word.substring(StepNames.START.length()));
-      } else if (word.startsWith(StepNames.FIRST)) {
+      if (EntryKind.START.matches(word)) {
+        working.add(EntryKind.START.subjectOf(word));
+      } else if (EntryKind.FIRST.matches(word)) {
         lapsed = Optional.of(word);
       } else if (!word.isEmpty()) {
         awaited.add(word);
@@ -41,7 +39,7 @@ public record Stand(List<String> working, List<String> awaited, Optional<String>
 
   public Bytes toBytes() {
     List<String> words = new ArrayList<>();
-    working.forEach(it -> words.add(StepNames.START + it));
+    working.forEach(it -> words.add(EntryKind.START.entry(it)));
     lapsed.ifPresent(words::add);
     words.addAll(awaited);
     return Bytes.utf8(String.join(" ", words));

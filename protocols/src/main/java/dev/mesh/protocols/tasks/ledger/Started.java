@@ -18,7 +18,7 @@ public final class Started {
    */
   public record Timer(long due, String note) {
     public static boolean isStoredIn(Step step) {
-      return step.name().startsWith(StepNames.START) && StepNames.isTimer(nameOf(step));
+      return EntryKind.START.kindOfSubject(step.name()).isTimer();
     }
 
     /** Reads a timer. A preview that lacks a part of its time gives a timer that never ends. */
@@ -46,7 +46,7 @@ public final class Started {
    */
   public record Child(String id, String check, boolean isDetached) {
     public static boolean isStoredIn(Step step) {
-      return step.name().startsWith(StepNames.START) && StepNames.isChild(nameOf(step));
+      return EntryKind.START.kindOfSubject(step.name()).isChild();
     }
 
     public static Child of(Step start) {
@@ -68,6 +68,6 @@ public final class Started {
 
   /** Returns the X of an entry {@code start:X}. */
   public static String nameOf(Step start) {
-    return start.name().substring(StepNames.START.length());
+    return EntryKind.START.subjectOf(start.name());
   }
 }

@@ -23,17 +23,17 @@ public sealed interface StepCommand {
   int START_CHILD = 3;
   int REFUSE_CHILD = 4;
 
-  /** Stores a value under a name that is {@link StepNames#isStoredByHandler}. */
+  /** Stores a value under a name that is {@link EntryKind#isStoredByHandler}. */
   record Store(String name, Bytes value) implements StepCommand {
     /** Says that the first step may have had an effect. */
-    public static final Store BEGUN = new Store(StepNames.BEGUN, Bytes.EMPTY);
+    public static final Store BEGUN = new Store(EntryKind.BEGUN.entry(), Bytes.EMPTY);
 
     /** Says that steps of the run may still work. From level 2 on. */
-    public static final Store WORKING = new Store(StepNames.WORKING, Bytes.EMPTY);
+    public static final Store WORKING = new Store(EntryKind.WORKING.entry(), Bytes.EMPTY);
 
     /** Returns tags with the one that this command sets, see {@link #isTag}. */
     public Tags addTo(Tags tags) {
-      return tags.plus(name.substring(StepNames.TAG.length()), value.asUtf8());
+      return tags.plus(EntryKind.TAG.subjectOf(name), value.asUtf8());
     }
   }
 
@@ -59,25 +59,30 @@ public sealed interface StepCommand {
 
   String name();
 
+  /** Returns the kind that {@link #name} has: that of a timer or a child for its start. */
+  default EntryKind kind() {
+    return EntryKind.of(name());
+  }
+
   default boolean isNote() {
-    return name().startsWith(StepNames.NOTE);
+    return kind().isNote();
   }
 
   default boolean isReply() {
-    return name().startsWith(StepNames.REPLY);
+    return EntryKind.REPLY.matches(name());
   }
 
   default boolean isChunk() {
-    return name().startsWith(StepNames.CHUNK);
+    return EntryKind.CHUNK.matches(name());
   }
 
   default boolean isTag() {
-    return name().startsWith(StepNames.TAG);
+    return EntryKind.TAG.matches(name());
   }
 
   /** Returns the name of the entry that the command adds. */
   default String entry() {
-    return this instanceof Store ? name() : StepNames.START + name();
+    return this instanceof Store ? name() : EntryKind.START.entry(name());
   }
 
   /** Returns at least the size of the entry that the command adds. */
@@ -154,9 +159,9 @@ public sealed interface StepCommand {
 
   private static boolean isOutcomeOfStep(StepCommand command) {
     return command instanceof Store
-        && (command.name().indexOf(':') < 0
+        && (command.kind() == EntryKind.STEP
             || command.isChunk()
-            || command.name().startsWith(StepNames.UNSEEN));
+            || EntryKind.UNSEEN.matches(command.name()));
   }
 
   default void writeTo(BinaryWriter out) {
@@ -182,16 +187,14 @@ public sealed interface StepCommand {
       case START_TIMER -> new StartTimer(in.text(), in.i64(), in.text());
       case START_CHILD ->
           new StartChild(
-              in.text(), in.text(), in.flag(), readTask(in), in.optional(StepCommand::readTask));
+              in.text(),
+              in.text(),
+              in.flag(),
+              TaskContent.readChecked(in),
+              in.optional(TaskContent::readChecked));
       case REFUSE_CHILD -> new RefuseChild(in.text(), in.text(), in.text());
       default ->
           throw new BinaryReader.MalformedException("a command has the unknown kind " + code);
     };
-  }
-
-  private static TaskContent readTask(BinaryReader in) {
-    TaskContent task = TaskContent.readFrom(in);
-    TaskSpec.checkReadable(task.spec());
-    return task;
   }
 }

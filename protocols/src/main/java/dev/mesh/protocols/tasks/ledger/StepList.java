@@ -1,6 +1,6 @@
 package dev.mesh.protocols.tasks.ledger;
 
-import dev.mesh.protocols.tasks.ledger.StepNames.Author;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Author;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.AbstractList;
 import java.util.Collections;
@@ -104,10 +104,10 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
   }
 
   private static void count(Step step, int[] totals) {
-    int author = StepNames.authorOf(step.name()).ordinal();
+    int author = EntryKind.of(step.name()).author().ordinal();
     totals[author]++;
     totals[BYTES + author] += step.bytes();
-    totals[SHOWN] += StepNames.isShown(step.name()) ? 1 : 0;
+    totals[SHOWN] += EntryKind.isShown(step.name()) ? 1 : 0;
     totals[HIDDEN_BYTES] += SharedValue.hiddenBytes(step);
     totals[LARGE_BYTES] += step.largeBytes();
   }
@@ -166,7 +166,8 @@ final class StepList extends AbstractList<Step> implements RandomAccess {
       return plus(step);
     }
     int[] sums = totals.clone();
-    sums[BYTES + StepNames.authorOf(step.name()).ordinal()] += step.bytes() - get(position).bytes();
+    sums[BYTES + EntryKind.of(step.name()).author().ordinal()] +=
+        step.bytes() - get(position).bytes();
     return new StepList(items, size, index, sums, timers, replaced.with(position, step));
   }
 

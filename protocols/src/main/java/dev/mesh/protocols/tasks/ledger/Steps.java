@@ -4,16 +4,18 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.StepNames.Author;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Author;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The history of a task: whatever its handler has seen and acted on, or may see next. A handler
- * that runs again gets the same entries, and does not repeat their steps. {@link StepNames} lists
+ * that runs again gets the same entries, and does not repeat their steps. {@link EntryKind} lists
  * the kinds of entries. Immutable.
  *
  * @param finished the entries, oldest first. Of two entries with the same name, the later counts
@@ -39,18 +41,22 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   private static final int OVERHEAD = 80;
 
   private static final int PREVIEW_BYTES = 400;
-  private static final List<String> SHOWN_WHOLE = List.of(StepNames.STATE, StepNames.CLEANUP);
 
   /**
    * An entry of the history.
    *
-   * @param name see {@link StepNames}
+   * @param name see {@link EntryKind}
    * @param at the time of the entry, in wall clock milliseconds
    * @param peer the id of the peer that has run the step; empty if no peer has
    */
   public record Step(String name, long at, Bytes result, String peer) {
     public Step(String name, long at, Bytes result) {
       this(name, at, result, "");
+    }
+
+    /** Creates an entry that has no subject. */
+    public Step(EntryKind kind, long at, Bytes result) {
+      this(kind.entry(), at, result);
     }
 
     /** Returns the entry of the first signal with this name. */
@@ -60,11 +66,20 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
 
     /** Returns the name of the entry of the first signal with this name. */
     public static String signalName(String signal) {
-      return StepNames.signal(signal, 1);
+      return EntryNames.signal(signal, 1);
+    }
+
+    public EntryKind kind() {
+      return EntryKind.of(name);
+    }
+
+    /** Returns what follows the prefix of the entry's kind. */
+    public String subject() {
+      return kind().subjectOf(name);
     }
 
     public boolean isSignal() {
-      return name.startsWith(StepNames.SIGNAL);
+      return EntryKind.SIGNAL.matches(name);
     }
 
     /** Returns the number of bytes of the name and the result. */
@@ -78,7 +93,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
      */
     public int largeBytes() {
       int length = LargeValue.lengthBehind(result);
-      return length == 0 || StepNames.isReplacing(name) || name.equals(StepNames.KEY) ? 0 : length;
+      return length == 0 || !EntryKind.of(name).mayBeLarge() ? 0 : length;
     }
 
     public Step withResult(Bytes other) {
@@ -126,7 +141,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
 
     /** Returns whether this is a wait for a child or a sleep that has no start in the history. */
     public boolean isOfFormat4() {
-      return task.isPresent() || (millis != Long.MAX_VALUE && step.startsWith(StepNames.SLEEP));
+      return task.isPresent() || (millis != Long.MAX_VALUE && EntryKind.SLEEP.matches(step));
     }
 
     public List<String> entries() {
@@ -174,8 +189,17 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return position < 0 ? Optional.empty() : Optional.of(finished.get(position));
   }
 
+  /** Returns the entry of a kind that has no subject. */
+  public Optional<Step> find(EntryKind kind) {
+    return find(kind.entry());
+  }
+
   public boolean has(String name) {
     return list().positionOf(name) >= 0;
+  }
+
+  public boolean has(EntryKind kind) {
+    return has(kind.entry());
   }
 
   /** Returns the position of the last entry with a name; -1 if there is none. */
@@ -191,12 +215,12 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   /** Returns whether the entry is there, or stands for a task that has ended without a result. */
   public boolean hasOutcome(String name) {
     return has(name)
-        || find(StepNames.ENDED + name).filter(it -> !it.result().isEmpty()).isPresent();
+        || find(EntryKind.ENDED.entry(name)).filter(it -> !it.result().isEmpty()).isPresent();
   }
 
   /** Returns whether the handler has used durable steps. */
   public boolean hasBegun() {
-    return list().count(Author.HANDLER) > (has(StepNames.STATE) ? 1 : 0);
+    return list().count(Author.HANDLER) > (has(EntryKind.STATE) ? 1 : 0);
   }
 
   /** Returns whether the history has a signal, or the id of one. */
@@ -264,9 +288,9 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
     return new Steps(list().plus(step), awaits, until);
   }
 
-  /** Returns the history without the entries whose names begin with {@code prefix}. */
-  public Steps without(String prefix) {
-    List<Step> others = finished.stream().filter(it -> !it.name().startsWith(prefix)).toList();
+  /** Returns the history without the entries of a kind. */
+  public Steps without(EntryKind kind) {
+    List<Step> others = finished.stream().filter(it -> !kind.matches(it.name())).toList();
     return others.size() == finished.size() ? this : new Steps(others, awaits, until);
   }
 
@@ -279,7 +303,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
   Steps waitingFor(Wait next, long latest) {
     long end = latest;
     for (String entry : next.entries()) {
-      Optional<Step> start = find(StepNames.START + entry).filter(Started.Timer::isStoredIn);
+      Optional<Step> start = find(EntryKind.START.entry(entry)).filter(Started.Timer::isStoredIn);
       end = Math.min(end, start.map(it -> Started.Timer.of(it).due()).orElse(end));
     }
     return new Steps(finished, Optional.of(next), end);
@@ -348,7 +372,7 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
 
     while (previews.size() < kept) {
       Step step = finished.get(--first);
-      if (StepNames.isShown(step.name())) {
+      if (EntryKind.isShown(step.name())) {
         previews.addFirst(preview(step, bytes));
       }
     }
@@ -365,20 +389,21 @@ public record Steps(List<Step> finished, Optional<Wait> awaits, long until) {
 
   /** Puts the mark for the entries before a position in front of the previews. */
   private void addOmitted(Deque<Step> previews, int end, int omitted) {
-    SHOWN_WHOLE.stream()
-        .mapToInt(list()::positionOf)
+    Stream.of(EntryKind.values())
+        .filter(it -> it.has(Trait.SHOWN_WHOLE))
+        .mapToInt(it -> positionOf(it.entry()))
         .filter(position -> position >= 0 && position < end)
         .min()
         .ifPresent(position -> previews.addFirst(finished.get(position)));
     Step oldest =
-        finished.stream().filter(it -> StepNames.isShown(it.name())).findFirst().orElseThrow();
-    previews.addFirst(new Step(StepNames.OMITTED, oldest.at(), Bytes.utf8("" + omitted)));
+        finished.stream().filter(it -> EntryKind.isShown(it.name())).findFirst().orElseThrow();
+    previews.addFirst(new Step(EntryKind.OMITTED, oldest.at(), Bytes.utf8("" + omitted)));
   }
 
   /** Cuts a value, but never the time of a timer: release 0.3 cannot read such a preview. */
   private static Step preview(Step step, int bytes) {
     if (step.result().length() <= bytes
-        || SHOWN_WHOLE.contains(step.name())
+        || step.kind().has(Trait.SHOWN_WHOLE)
         || step.largeBytes() > 0) {
       return step;
     }

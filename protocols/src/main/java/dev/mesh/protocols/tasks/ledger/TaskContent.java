@@ -156,4 +156,11 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
     Bytes spec = in.bytes();
     return new TaskContent(digest, spec, in.bytes());
   }
+
+  /** Works like {@link #readFrom}, and refuses a specification that this build cannot read. */
+  public static TaskContent readChecked(BinaryReader in) {
+    TaskContent content = readFrom(in);
+    TaskSpec.checkReadable(content.spec());
+    return content;
+  }
 }

@@ -315,7 +315,7 @@ public record TaskRecord(
         .withData(
             Bytes.EMPTY,
             new Steps(
-                steps.find(StepNames.STATE).stream().toList(), steps.awaits(), steps.until()));
+                steps.find(EntryKind.STATE).stream().toList(), steps.awaits(), steps.until()));
   }
 
   private static Bytes briefOutput(End how) {

@@ -1,14 +1,18 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.stores.Account;
 import dev.mesh.protocols.tasks.stores.Chunks;
@@ -29,17 +33,22 @@ import java.util.Optional;
  * through here, so no other rule counts references.
  */
 public final class Belongings {
-  private final LedgerState state;
-  final Space space;
-  final LargeValues values;
-  final Streams streams;
+  private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final BufferedRows rows;
+  private final KindTable kinds;
+  private final Space space;
+  private final LargeValues values;
+  private final Streams streams;
 
-  Belongings(LedgerState state) {
-    this.state = state;
-    space =
-        new Space(state.rows, (kind, bytes) -> state.kinds.add(kind, Counter.OPEN_BYTES, bytes));
-    values = new LargeValues(state.rows, space, state.entry::steady);
-    streams = new Streams(state.rows, space, state.bounds.streamBytes());
+  Belongings(CurrentEntry entry, LedgerBounds bounds, BufferedRows rows, KindTable kinds) {
+    this.entry = entry;
+    this.bounds = bounds;
+    this.rows = rows;
+    this.kinds = kinds;
+    space = new Space(rows, (kind, bytes) -> kinds.add(kind, Counter.OPEN_BYTES, bytes));
+    values = new LargeValues(rows, space, entry::steady);
+    streams = new Streams(rows, space, bounds.streamBytes());
   }
 
   public Space space() {
@@ -68,27 +77,27 @@ public final class Belongings {
   }
 
   /** Returns whether a history has room for the large value of one more entry. */
-  boolean fits(Steps history, Step entry) {
-    return entry.largeBytes() == 0
-        || !state.worksInLots()
-        || history.largeBytes() + entry.largeBytes() <= state.bounds.largeBytes();
+  boolean fits(Steps history, Step next) {
+    return next.largeBytes() == 0
+        || !entry.ledgerHas(Behaviour.LARGE_VALUES)
+        || history.largeBytes() + next.largeBytes() <= bounds.largeBytes();
   }
 
   // ---- following a task
 
   void added(TaskRow task) {
-    if (state.worksInLots()) {
+    if (entry.ledgerHas(Behaviour.LARGE_VALUES)) {
       use(task, 1);
-      tagKeys(task).forEach(it -> state.rows.add(it, Bytes.EMPTY));
+      tagKeys(task).forEach(it -> rows.add(it, Bytes.EMPTY));
       shelve(task);
     }
   }
 
   /** Lets go of all but the streams, which may pass to the next record of the task. */
   void removed(TaskRow task) {
-    if (state.worksInLots()) {
+    if (entry.ledgerHas(Behaviour.LARGE_VALUES)) {
       use(task, -1);
-      tagKeys(task).forEach(state.rows::delete);
+      tagKeys(task).forEach(rows::delete);
       unshelve(task);
     }
   }
@@ -101,10 +110,11 @@ public final class Belongings {
       return;
     }
     if (!before.spec().tags().equals(after.spec().tags())) {
-      tagKeys(before).forEach(state.rows::delete);
-      tagKeys(after).forEach(it -> state.rows.add(it, Bytes.EMPTY));
+      tagKeys(before).forEach(rows::delete);
+      tagKeys(after).forEach(it -> rows.add(it, Bytes.EMPTY));
     }
-    if (state.worksInLots() && before.record().largeBytes() + after.record().largeBytes() > 0) {
+    if (entry.ledgerHas(Behaviour.LARGE_VALUES)
+        && before.record().largeBytes() + after.record().largeBytes() > 0) {
       Map<LargeValue, Integer> more = new LinkedHashMap<>();
       after.record().largeValues().forEach(it -> more.merge(it, 1, Integer::sum));
       before.record().largeValues().forEach(it -> more.merge(it, -1, Integer::sum));
@@ -175,9 +185,9 @@ public final class Belongings {
     Steps history = task.record().steps();
     boolean hasChunk = false;
     for (StepCommand command : commands) {
-      hasChunk = hasChunk || StepNames.isChunk(command.name());
+      hasChunk = hasChunk || EntryNames.isChunk(command.name());
       if (command instanceof StepCommand.Store it && it.isReply() && !history.has(it.name())) {
-        Requests.sentOf(history, it.name().substring(StepNames.REPLY.length()))
+        Requests.sentOf(history, EntryKind.REPLY.subjectOf(it.name()))
             .ifPresent(sent -> reply(task, sent, it.value()));
       }
     }

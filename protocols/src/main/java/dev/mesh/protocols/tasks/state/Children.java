@@ -3,10 +3,11 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
@@ -20,16 +21,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * The children of a task that is stopped or starts afresh. The children of a stopped task go to an
  * heir, which is its clean-up, and the leader cancels the attached ones as a chore.
  *
- * <p>A history names the children of the present run. At level 1 it also names those of earlier
- * runs, and one entry hands them all over. From level 2 on, these are rows. A stopped parent leaves
- * an estate, which later entries hand over in lots. Any change to a child first {@link #settled
- * settles} that child, so no rule sees it between its two owners.
+ * <p>A history names the children of the present run. Those of earlier runs are rows. A stopped
+ * parent leaves an estate, which later entries hand over in lots. Any change to a child first
+ * {@link #settled settles} that child, so no rule sees it between its two owners.
  */
 public final class Children {
   /** The most children of one estate in a turn. */
@@ -52,18 +51,27 @@ public final class Children {
     }
   }
 
-  private final LedgerState state;
-  private final BufferedRows rows;
+  private final WorkflowRules rules;
   private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final BufferedRows rows;
+  private final TaskStore tasks;
   private final Rota estates;
 
   /** False if no child has a row, which spares each child a read when it ends. */
   private boolean mayHaveRows;
 
-  Children(LedgerState state) {
-    this.state = state;
-    this.rows = state.rows;
-    this.entry = state.entry;
+  Children(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      BufferedRows rows,
+      TaskStore tasks) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.rows = rows;
+    this.tasks = tasks;
     this.estates = new Rota(rows, Table.ESTATES);
     this.mayHaveRows = !rows.first(Table.CHILDREN.key(), 1).isEmpty();
   }
@@ -73,17 +81,17 @@ public final class Children {
   }
 
   /** Returns the children in a history that may not have completed. */
-  private List<Started.Child> named(TaskRow parent) {
+  List<Started.Child> named(TaskRow parent) {
     Steps steps = parent.record().steps();
     List<Started.Child> children = new ArrayList<>();
     for (Step step : steps.finished()) {
-      if (step.name().startsWith(StepNames.EARLIER)) {
-        children.add(
-            new Started.Child(step.name().substring(StepNames.EARLIER.length()), "", false));
+      if (EntryKind.EARLIER.matches(step.name())) {
+        children.add(new Started.Child(EntryKind.EARLIER.subjectOf(step.name()), "", false));
       } else if (Started.Child.isStoredIn(step) && !steps.has(Started.nameOf(step))) {
         Started.Child child = Started.Child.of(step);
         // An end without a result is in the history, too. Such a child may be gone, or run again.
-        if (!steps.has(StepNames.ENDED + Started.nameOf(step)) || isChildOf(parent, child.id())) {
+        if (!steps.has(EntryKind.ENDED.entry(Started.nameOf(step)))
+            || isChildOf(parent, child.id())) {
           children.add(child);
         }
       }
@@ -92,22 +100,8 @@ public final class Children {
   }
 
   /** Another task may have got the id of a child that the ledger has forgotten. */
-  private boolean isChildOf(TaskRow parent, String id) {
-    return state.findBrief(id).filter(it -> it.isChildOf(parent.id())).isPresent();
-  }
-
-  /** Only a handler of data format 4 waits for its child like a successor. */
-  private static Stream<Started.Child> awaited(TaskRow parent) {
-    return parent.waits().tasks().stream()
-        .filter(any -> parent.record().award().isPresent())
-        .map(id -> new Started.Child(id, "", false));
-  }
-
-  /** Returns the children as level 1 finds them, which reads each. */
-  private List<Started.Child> checked(TaskRow parent) {
-    return Stream.concat(
-            named(parent).stream().filter(it -> isChildOf(parent, it.id())), awaited(parent))
-        .toList();
+  boolean isChildOf(TaskRow parent, String id) {
+    return tasks.findBrief(id).filter(it -> it.isChildOf(parent.id())).isPresent();
   }
 
   private void addRow(String parent, Started.Child child) {
@@ -120,29 +114,25 @@ public final class Children {
 
   /** Keeps the attached children of a task that starts afresh. Returns entries for its history. */
   List<Step> continued(TaskRow parent) {
-    if (entry.worksInLots()) {
-      named(parent).stream().filter(it -> !it.isDetached()).forEach(it -> addRow(parent.id(), it));
-      return List.of();
+    if (!entry.has(Behaviour.WORK_IN_LOTS)) {
+      return rules.release03.earlierChildren(parent);
     }
-    return checked(parent).stream()
-        .filter(it -> !it.isDetached())
-        .filter(it -> state.findBrief(it.id()).filter(row -> row.record().isOpen()).isPresent())
-        .map(it -> new Step(StepNames.EARLIER + it.id(), entry.wall(), Bytes.EMPTY))
-        .toList();
+    named(parent).stream().filter(it -> !it.isDetached()).forEach(it -> addRow(parent.id(), it));
+    return List.of();
   }
 
   /** Begins to hand the children of a stopped task over. */
   void stopped(TaskRow parent, String heir) {
     Consumer<Started.Child> handOver =
         child ->
-            state
+            tasks
                 .find(child.id())
                 .ifPresent(it -> handOver(it, parent.id(), heir, child.isDetached()));
-    if (!entry.worksInLots()) {
-      checked(parent).forEach(handOver);
+    if (!entry.has(Behaviour.WORK_IN_LOTS)) {
+      rules.release03.childrenOf(parent).forEach(handOver);
       return;
     }
-    awaited(parent).forEach(handOver);
+    Release02.awaitedChild(parent).forEach(handOver);
     List<Started.Child> named = named(parent);
     named.forEach(it -> addRow(parent.id(), it));
     if (!named.isEmpty() || hasRows(parent)) {
@@ -184,7 +174,7 @@ public final class Children {
   /** Returns the task whose clean-up must wait for a settled child; empty for a detached child. */
   Optional<String> attachedTo(TaskRow child) {
     Optional<Owner> owner = child.ties().owner();
-    Optional<TaskRow> parent = owner.flatMap(it -> state.find(it.parent()));
+    Optional<TaskRow> parent = owner.flatMap(it -> tasks.find(it.parent()));
     if (parent.isEmpty()) {
       return Optional.empty();
     }
@@ -201,7 +191,7 @@ public final class Children {
 
   private static Optional<Started.Child> startOf(Steps history, String name) {
     return history
-        .find(StepNames.START + name)
+        .find(EntryKind.START.entry(name))
         .filter(Started.Child::isStoredIn)
         .map(Started.Child::of);
   }
@@ -209,9 +199,9 @@ public final class Children {
   /** Returns the id of the child whose failure a command stores, or takes back. */
   public Optional<String> judgedBy(Steps history, StepCommand command) {
     Optional<String> name = Optional.empty();
-    if (command.name().startsWith(StepNames.FAILED)) {
-      name = Optional.of(command.name().substring(StepNames.FAILED.length()));
-    } else if (command instanceof StepCommand.Store it && it.name().equals(StepNames.UNDO)) {
+    if (EntryKind.FAILED.matches(command.name())) {
+      name = Optional.of(EntryKind.FAILED.subjectOf(command.name()));
+    } else if (command instanceof StepCommand.Store it && EntryKind.UNDO.matches(it.name())) {
       name = Optional.of(it.value().asUtf8());
     }
     return name.flatMap(it -> startOf(history, it)).map(Started.Child::id);
@@ -219,8 +209,7 @@ public final class Children {
 
   /** Returns the id of the child that the latest entry has started for an entry of its parent. */
   public Optional<String> findNew(String parent, String step) {
-    return state
-        .tasks
+    return tasks
         .inHeap()
         .filter(it -> it.isChildOf(parent) && it.ties().owner().orElseThrow().step().equals(step))
         .max(Comparator.comparingLong(it -> it.record().order()))
@@ -230,7 +219,7 @@ public final class Children {
   /** Returns the held tasks that must be cancelled with their parents, and have no chore yet. */
   public List<TaskRow> heldOrphans() {
     return hasWorkLeft()
-        ? state.tasks.inHeap().filter(it -> it.record().isHeld() && isUnsettledOrphan(it)).toList()
+        ? tasks.inHeap().filter(it -> it.record().isHeld() && isUnsettledOrphan(it)).toList()
         : List.of();
   }
 
@@ -262,26 +251,26 @@ public final class Children {
     }
     rows.delete(key);
     handOver(task, parent, heir.get(), new BinaryReader(row.get()).flag());
-    return settled(state.find(task.id()).orElseThrow()); // the heir may be stopped by now
+    return settled(tasks.find(task.id()).orElseThrow()); // the heir may be stopped by now
   }
 
   private void handOver(TaskRow child, String parent, String heir, boolean isDetached) {
-    String step = child.ties().owner().map(Owner::step).orElse(StepNames.RUN);
+    String step = child.ties().owner().map(Owner::step).orElse(EntryKind.RUN.entry());
     boolean isCancelled = child.record().isOpen() && !isDetached;
     TaskRow next = child.ownedBy(new Owner(heir, step, isCancelled));
-    if (entry.worksInLots() && child.record().hasFailed() && !isDetached) {
-      state.replaceKept(child, handled(next, parent)); // it must not run after the clean-up
+    if (entry.has(Behaviour.HANDLED_FAILURES) && child.record().hasFailed() && !isDetached) {
+      tasks.replaceKept(child, handled(next, parent)); // it must not run after the clean-up
     } else {
-      state.replace(child, next);
+      tasks.replace(child, next);
     }
-    if (isCancelled && entry.worksInLots() && !heir.equals(parent)) {
-      state.holds.addTask(parent, child.id());
+    if (isCancelled && entry.has(Behaviour.CLEANUP_WAITS) && !heir.equals(parent)) {
+      rules.holds.addTask(parent, child.id());
     }
   }
 
   /** Returns a child with the mark that its parent has gone on from its failure. */
   TaskRow handled(TaskRow child, String parent) {
-    Step mark = new Step(StepNames.HANDLED, entry.wall(), Bytes.utf8(parent));
+    Step mark = new Step(EntryKind.HANDLED, entry.wall(), Bytes.utf8(parent));
     return child.with(child.record().steps().with(mark));
   }
 
@@ -299,7 +288,7 @@ public final class Children {
       Key all = childrenOf(parent);
       String last = estate.last();
       Iterator<Row> next =
-          rows.first(all.endingIn(last).next(), all.end(), Math.min(TURN, state.bounds.lot()) + 1)
+          rows.first(all.endingIn(last).next(), all.end(), Math.min(TURN, bounds.lot()) + 1)
               .iterator();
       for (int i = 0; i < TURN && next.hasNext() && entry.hasRoomInLot(); i++) {
         Key key = next.next().key();
@@ -310,15 +299,15 @@ public final class Children {
         estates.put(parent, new Estate(estate.heir(), last).toBytes());
       } else {
         estates.remove(parent);
-        state.holds.estateSettled(parent);
+        rules.holds.estateSettled(parent);
         entry.charge(LedgerBounds.TOUCH_BYTES);
       }
     }
   }
 
   private void settle(String parent, String id, Key key, Estate estate) {
-    entry.task = id;
-    Optional<TaskRow> child = estate.heir().flatMap(any -> state.find(id));
+    entry.workOn(id);
+    Optional<TaskRow> child = estate.heir().flatMap(any -> tasks.find(id));
     entry.charge(child.map(TaskRow::weight).orElse(LedgerBounds.TOUCH_BYTES));
     if (child.filter(it -> it.isChildOf(parent)).isPresent()) {
       settled(child.get());
@@ -333,7 +322,7 @@ public final class Children {
     source.rows.forEach(
         table,
         (key, value) -> {
-          if (entry.ledger.keeps(key.partsAfter(table).text())) {
+          if (entry.ledger().keeps(key.partsAfter(table).text())) {
             rows.put(key, value);
             mayHaveRows = true;
             afterEach.run();
@@ -341,7 +330,7 @@ public final class Children {
         });
     source.estates.forEach(
         (parent, estate) -> {
-          if (entry.ledger.keeps(parent)) {
+          if (entry.ledger().keeps(parent)) {
             estates.put(parent, estate);
           }
         });

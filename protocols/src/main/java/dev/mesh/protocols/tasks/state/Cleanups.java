@@ -1,8 +1,10 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.history.Requests;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
@@ -23,12 +25,23 @@ import java.util.Optional;
 public final class Cleanups {
   private static final String SUFFIX = ":cleanup";
 
-  private final LedgerState state;
+  private final WorkflowRules rules;
   private final CurrentEntry entry;
+  private final TaskStore tasks;
+  private final EndedTasks endedTasks;
+  private final SharedResults shared;
 
-  Cleanups(LedgerState state) {
-    this.state = state;
-    this.entry = state.entry;
+  Cleanups(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      TaskStore tasks,
+      EndedTasks endedTasks,
+      SharedResults shared) {
+    this.rules = rules;
+    this.entry = entry;
+    this.tasks = tasks;
+    this.endedTasks = endedTasks;
+    this.shared = shared;
   }
 
   /** Returns the id of a task's clean-up, unless another task has that id. */
@@ -50,13 +63,13 @@ public final class Cleanups {
   private static boolean needsCleanup(TaskRow task) {
     Steps steps = task.record().steps();
     return (steps.hasBegun() || steps.awaits().isPresent() || task.ties().isContinued())
-        && !steps.has(StepNames.CANCEL)
+        && !steps.has(EntryKind.CANCEL)
         && !task.kind().equals(Outcomes.NOTIFY_KIND);
   }
 
   /** Returns whether a task is a failed workflow, which a cancel can still undo. */
   public boolean canUndo(TaskRow task) {
-    return state.worksInLots()
+    return entry.ledgerHas(Behaviour.CANCEL_OF_FAILED)
         && task.record().hasFailed()
         && !task.record().content().isPayloadUnknown()
         && needsCleanup(task);
@@ -65,23 +78,24 @@ public final class Cleanups {
   /** Returns the open task that cleans up after an ended one. */
   public Optional<String> findOpen(String stopped) {
 
-    return state
+    return rules
         .holds
         .cleanupOf(stopped)
         .or(
             () ->
-                state
-                    .openTask(idFor(stopped)) // it is from level 1, or was retried
-                    .filter(it -> isCleanupOf(stopped, it))
+                tasks
+                    .find(idFor(stopped)) // it is from level 1, or was retried
+                    .map(TaskRow::record)
+                    .filter(it -> it.isOpen() && isCleanupOf(stopped, it))
                     .map(TaskRecord::id));
   }
 
   /** Returns the clean-up of a task if it has ended, and shows this entry of its history. */
   public Optional<String> findEndedWith(String stopped, String name) {
-    return state
+    return tasks
         .find(idFor(stopped))
         .map(TaskRow::record)
-        .or(() -> state.ended.find(idFor(stopped)))
+        .or(() -> endedTasks.find(idFor(stopped)))
         .filter(it -> it.steps().has(name) && isCleanupOf(stopped, it))
         .map(TaskRecord::id);
   }
@@ -94,15 +108,15 @@ public final class Cleanups {
 
   /** Does what follows from any end of a task. Returns the id of its clean-up, if it gets one. */
   Optional<String> ended(TaskRow task, End end) {
-    state.holds.closed(task.id());
+    rules.holds.closed(task.id());
     if (!isStop(end)) {
-      state.holds.release(task.id());
+      rules.holds.release(task.id());
       return Optional.empty();
     }
     Optional<String> cleanup =
         needsCleanup(task) ? Optional.of(submit(task.record())) : Optional.empty();
-    state.children.stopped(task, cleanup.orElse(task.id()));
-    if (entry.worksInLots()) {
+    rules.children.stopped(task, cleanup.orElse(task.id()));
+    if (entry.has(Behaviour.CLEANUP_WAITS)) {
       holdBack(task, cleanup);
     }
     return cleanup;
@@ -114,41 +128,43 @@ public final class Cleanups {
     boolean isHeld = task.record().isHeld();
     Optional<String> parent =
         isHeld || cleanup.isPresent()
-            ? state.holds.waiterForTask(id).or(() -> state.children.attachedTo(task))
+            ? rules.holds.waiterForTask(id).or(() -> rules.children.attachedTo(task))
             : Optional.empty();
-    cleanup.ifPresent(it -> parent.ifPresent(waiter -> state.holds.addTask(waiter, it)));
+    cleanup.ifPresent(it -> parent.ifPresent(waiter -> rules.holds.addTask(waiter, it)));
     if (isHeld) {
       String waiter = cleanup.isPresent() ? id : parent.orElse(id);
-      state.holds.addRun(waiter, id, task.record().award().orElseThrow().token());
+      rules.holds.addRun(waiter, id, task.record().award().orElseThrow().token());
     } else {
-      state.holds.release(id);
+      rules.holds.release(id);
     }
-    cleanup.ifPresent(it -> state.holds.opened(id, it));
+    cleanup.ifPresent(it -> rules.holds.opened(id, it));
   }
 
   /** Submits the task that cleans up after a stopped one, and returns its id. */
   private String submit(TaskRecord stopped) {
-    String id = state.freeId(idFor(stopped.id()));
+    String id = tasks.freeId(idFor(stopped.id()));
     TaskContent content = stopped.content();
     TaskRow task =
-        state.newTask(
+        tasks.newTask(
             id,
             TaskContent.of(
                 content.readSpec().forCleanup(), content.payload(), content.readTrace()));
-    Step cancel = new Step(StepNames.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
+    Step cancel = new Step(EntryKind.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
     // The handler has not seen the event that it waits for, so the cancel comes before that event.
-    Steps own = state.workflows.noted(stopped.steps()).without(StepNames.HANDLED);
+    Steps own = rules.workflows.noted(stopped.steps()).without(EntryKind.HANDLED);
     List<Step> history = new ArrayList<>(own.finished());
     List<String> awaited = stopped.steps().awaits().map(Wait::entries).orElse(List.of());
     int seen = (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count();
-    history.add(entry.worksInLots() && Requests.isPairAt(own, seen - 1) ? seen - 1 : seen, cancel);
+    history.add(
+        entry.has(Behaviour.REQUESTS) && Requests.isPairAt(own, seen - 1) ? seen - 1 : seen,
+        cancel);
     long notBefore = stopped.isHeld() ? entry.steady() + Holds.RUN_MILLIS : 0;
     TaskRow cleanup =
-        state.keys.handOver(
+        rules.keys.handOver(
             stopped.id(),
             startingAt(task.with(StandIns.withResultsBeforeCancel(Steps.of(history))), notBefore));
-    state.accept(cleanup);
-    state.shared.acquire(cleanup, state.shared);
+    tasks.accept(cleanup);
+    shared.acquire(cleanup, shared);
     return id;
   }
 
@@ -169,18 +185,19 @@ public final class Cleanups {
    * @param goesOn whether steps of the run may still work
    */
   void reportedLate(String id, long token, boolean goesOn) {
-    Optional<TaskRow> kept = state.find(id).filter(it -> hasToken(it.record(), token));
+    Optional<TaskRow> kept = tasks.find(id).filter(it -> hasToken(it.record(), token));
     kept.filter(it -> it.record().isOpen())
-        .ifPresent(it -> state.replace(it, state.workflows.begun(it)));
-    kept.filter(it -> entry.worksInLots() && it.record().hasFailed() && !canUndo(it))
-        .ifPresent(it -> state.replaceKept(it, state.workflows.begun(it)));
-    Optional<TaskRecord> ended = state.ended.find(id).filter(it -> hasToken(it, token));
+        .ifPresent(it -> tasks.replace(it, rules.workflows.begun(it)));
+    kept.filter(
+            it -> entry.has(Behaviour.CANCEL_OF_FAILED) && it.record().hasFailed() && !canUndo(it))
+        .ifPresent(it -> tasks.replaceKept(it, rules.workflows.begun(it)));
+    Optional<TaskRecord> ended = endedTasks.find(id).filter(it -> hasToken(it, token));
     ended
-        .flatMap(it -> it.steps().find(StepNames.CLEANUP))
-        .flatMap(it -> state.find(it.result().asUtf8()))
-        .filter(it -> !goesOn && state.holds.on(it.id()).isEmpty())
+        .flatMap(it -> it.steps().find(EntryKind.CLEANUP))
+        .flatMap(it -> tasks.find(it.result().asUtf8()))
+        .filter(it -> !goesOn && rules.holds.on(it.id()).isEmpty())
         .filter(it -> it.record().isOpen() && it.record().award().isEmpty())
-        .ifPresent(it -> state.replace(it, startingAt(it, 0)));
+        .ifPresent(it -> tasks.replace(it, startingAt(it, 0)));
     ended.filter(this::lacksCleanup).ifPresent(it -> submitLate(it, token));
     if (!goesOn) {
       runEnded(id, token);
@@ -193,37 +210,37 @@ public final class Cleanups {
         // With results or a state in its history, a handler reports before its first step.
         && ended.content().readQueueing().serial().isEmpty()
         && ended.content().readSpec().after().isEmpty()
-        && !ended.steps().has(StepNames.CLEANUP)
-        && !ended.steps().has(StepNames.CANCEL)
-        && !(entry.worksInLots() && mayBeCleanup(ended))
-        && !state.isKnown(idFor(ended.id()));
+        && !ended.steps().has(EntryKind.CLEANUP)
+        && !ended.steps().has(EntryKind.CANCEL)
+        && !(entry.has(Behaviour.CLEANUP_WAITS) && mayBeCleanup(ended))
+        && !tasks.isKnown(idFor(ended.id()));
   }
 
   private void submitLate(TaskRecord stopped, long token) {
     String id = stopped.id();
     String cleanup = submit(stopped.withData(stopped.content().payload(), Steps.NONE));
-    Optional<String> parent = state.holds.waiterForRun(id, token).filter(it -> !it.equals(id));
+    Optional<String> parent = rules.holds.waiterForRun(id, token).filter(it -> !it.equals(id));
     if (parent.isPresent()) {
-      state.holds.addTask(parent.get(), cleanup);
-      state.holds.addRun(id, id, token);
+      rules.holds.addTask(parent.get(), cleanup);
+      rules.holds.addRun(id, id, token);
     }
-    if (entry.worksInLots()) {
-      state.holds.opened(id, cleanup);
+    if (entry.has(Behaviour.CLEANUP_WAITS)) {
+      rules.holds.opened(id, cleanup);
     }
   }
 
   /** Notes that nothing of a stopped run works any more. Returns whether that is news. */
   boolean runEnded(String id, long token) {
-    boolean isAwaited = state.holds.waiterForRun(id, token).isPresent();
+    boolean isAwaited = rules.holds.waiterForRun(id, token).isPresent();
     if (isAwaited) {
-      state.holds.release(id);
+      rules.holds.release(id);
     }
     return isAwaited;
   }
 
-  /** The previews of a long clean-up no longer have its entry {@link StepNames#CANCEL}. */
+  /** The previews of a long clean-up no longer have its entry {@link EntryKind#CANCEL}. */
   private static boolean mayBeCleanup(TaskRecord ended) {
-    return ended.steps().has(StepNames.OMITTED) && ended.id().contains(SUFFIX);
+    return ended.steps().has(EntryKind.OMITTED) && ended.id().contains(SUFFIX);
   }
 
   private static boolean hasToken(TaskRecord task, long token) {
@@ -239,7 +256,7 @@ public final class Cleanups {
    */
   static Optional<TaskRecord> standIn(TaskRecord ended, boolean isOpen) {
     End end = ended.end().orElseThrow();
-    if (!isStop(end) || ended.steps().has(StepNames.CLEANUP)) {
+    if (!isStop(end) || ended.steps().has(EntryKind.CLEANUP)) {
       return Optional.empty();
     }
     return Optional.of(

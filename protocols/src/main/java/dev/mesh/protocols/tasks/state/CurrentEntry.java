@@ -1,54 +1,103 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Build;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 
 /** The head of the entry that is being applied, or else of the latest entry, and its work. */
-final class CurrentEntry {
-  Stamp stamp = Stamp.ZERO;
-  LedgerId ledger = LedgerId.ONLY;
-
-  /** Whether a leader has stamped the entry, see {@link Changes#beginUnstamped}. */
-  boolean isStamped;
-
-  /** The highest feature level of any entry so far. */
-  int level = 1;
-
-  /** The task that a rule is working on, for the report of a fault; empty text if there is none. */
-  String task = "";
+public final class CurrentEntry {
+  private Stamp stamp = Stamp.ZERO;
+  private LedgerId ledger = LedgerId.ONLY;
+  private boolean isStamped;
+  private int level = Build.BASE_LEVEL;
+  private String task = "";
 
   /** The work that is left of the present lot. No replica's heap has an influence on it. */
   private long lotBytes;
 
-  long steady() {
+  /** Begins an entry that a leader has stamped. */
+  public void begin(Stamp next, LedgerId id) {
+    restore(new Stamp(next.wall(), Math.max(next.steady(), steady())), id);
+    isStamped = true;
+  }
+
+  /** Begins an entry of release 0.2 or of a restore, which has only a wall time. */
+  public void beginUnstamped(long wallMillis) {
+    stamp = stamp.advancedTo(wallMillis);
+    isStamped = false;
+  }
+
+  /** Takes over the head of a stored entry. */
+  public void restore(Stamp stored, LedgerId id) {
+    stamp = stored;
+    ledger = id;
+  }
+
+  public Stamp stamp() {
+    return stamp;
+  }
+
+  public long steady() {
     return stamp.steady();
   }
 
-  long wall() {
+  public long wall() {
     return stamp.wall();
   }
 
-  /** Returns whether the rules of {@link LedgerBounds#LOTS_LEVEL} apply. */
-  boolean worksInLots() {
-    return isStamped && level >= LedgerBounds.LOTS_LEVEL;
+  public LedgerId ledger() {
+    return ledger;
   }
 
-  /** Returns whether the rules of release 0.5 apply. */
-  boolean isAtLevel3() {
-    return isStamped && level >= Build.LEVEL_3;
+  // ---- levels
+
+  public boolean isStamped() {
+    return isStamped;
   }
 
-  void beginLot(long bytes) {
+  /** Returns the highest feature level of any entry so far. */
+  public int level() {
+    return level;
+  }
+
+  /** Returns whether the level has risen. It never falls. */
+  public boolean raiseLevel(int next) {
+    boolean rises = next > level;
+    level = Math.max(level, next);
+    return rises;
+  }
+
+  /** Returns whether this entry has a behaviour. An entry without a stamp has none. */
+  public boolean has(Behaviour behaviour) {
+    return isStamped && ledgerHas(behaviour);
+  }
+
+  /** Returns whether the ledger has reached a behaviour. This also holds between entries. */
+  public boolean ledgerHas(Behaviour behaviour) {
+    return behaviour.isAt(level);
+  }
+
+  // ---- work
+
+  /** Names the task that a rule works on, for the report of a fault; empty text for none. */
+  public void workOn(String id) {
+    task = id;
+  }
+
+  public String task() {
+    return task;
+  }
+
+  public void beginLot(long bytes) {
     lotBytes = bytes;
   }
 
-  boolean hasRoomInLot() {
+  public boolean hasRoomInLot() {
     return lotBytes > 0;
   }
 
-  void charge(long bytes) {
+  public void charge(long bytes) {
     lotBytes -= bytes;
   }
 }

@@ -2,12 +2,10 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
@@ -26,17 +24,29 @@ import java.util.Optional;
  * Watchers} is the other side.
  */
 final class Dependencies {
-  private final LedgerState state;
-  private final BufferedRows rows;
+  private final WorkflowRules rules;
   private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final BufferedRows rows;
+  private final TaskStore tasks;
+  private final Mail mail;
 
   /** No unlinked task has a lower key; empty if there is no such task at all. */
   private Optional<Key> firstUnlinked;
 
-  Dependencies(LedgerState state) {
-    this.state = state;
-    this.rows = state.rows;
-    this.entry = state.entry;
+  Dependencies(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      BufferedRows rows,
+      TaskStore tasks,
+      Mail mail) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.rows = rows;
+    this.tasks = tasks;
+    this.mail = mail;
     firstUnlinked = rows.first(Table.UNLINKED.key(), 1).stream().map(Row::key).findFirst();
   }
 
@@ -46,7 +56,7 @@ final class Dependencies {
       return task;
     }
     List<String> distinct = others.stream().distinct().toList();
-    if (entry.isStamped) {
+    if (entry.has(Behaviour.WATCHES)) {
       distinct.forEach(other -> send(other, new Letter.Watch(other, task.id())));
     }
     return task.with(task.waits().forTasks(distinct));
@@ -55,21 +65,21 @@ final class Dependencies {
   /** Ends the watches of a task that is gone for good. */
   void forget(TaskRow task) {
     for (String other : task.waits().tasks()) {
-      if (entry.isStamped) {
+      if (entry.has(Behaviour.WATCHES)) {
         send(other, new Letter.Unwatch(other, task.id()));
       } else {
-        rows.delete(unlinkedKey(task.id()));
+        doNotLink(task);
       }
     }
   }
 
   private void send(String task, Letter letter) {
-    state.mail.send(entry.ledger.homeOf(task), letter);
+    mail.send(entry.ledger().homeOf(task), letter);
   }
 
   void receive(Letter.Ended letter) {
-    entry.task = letter.dependent();
-    Optional<TaskRow> dependent = state.tasks.find(letter.dependent());
+    entry.workOn(letter.dependent());
+    Optional<TaskRow> dependent = tasks.find(letter.dependent());
     entry.charge(dependent.map(it -> it.record().bytes()).orElse(0));
     Optional<TaskRow> found = dependent.filter(it -> it.waits().tasks().contains(letter.task()));
     boolean willDo =
@@ -81,22 +91,22 @@ final class Dependencies {
       send(letter.task(), new Letter.Unwatch(letter.task(), letter.dependent()));
     }
     found.ifPresent(
-        task -> state.replace(task, willDo ? released(task, letter) : doomed(task, letter.task())));
+        task -> tasks.replace(task, willDo ? released(task, letter) : doomed(task, letter.task())));
   }
 
   private TaskRow released(TaskRow task, Letter.Ended letter) {
     String other = letter.task();
     List<String> left = task.waits().tasks().stream().filter(id -> !id.equals(other)).toList();
     Optional<String> failed = task.waits().failed().filter(id -> !id.equals(other));
-    if (entry.worksInLots() && !failed.equals(task.waits().failed())) {
+    if (entry.has(Behaviour.ALL_FAILED_PREDECESSORS) && !failed.equals(task.waits().failed())) {
       // The task has kept only its first failed predecessor, so it asks the others again.
       left.forEach(id -> send(id, new Letter.Watch(id, task.id())));
       entry.charge((long) left.size() * Letter.MAX_BYTES);
     }
     TaskRow informed =
         task.record().award().isPresent()
-            ? state.workflows.adoptAwaited(task, other)
-            : Outcomes.withPredecessor(task, letter, state);
+            ? rules.release02.adoptAwaited(task, other)
+            : rules.outcomes.withPredecessor(task, letter);
     return informed.with(new Waits(left, failed, entry.steady(), task.waits().unfit()));
   }
 
@@ -115,10 +125,10 @@ final class Dependencies {
   /** Links the next lot of imported tasks. */
   void goOn() {
     if (firstUnlinked.isPresent()) {
-      int lot = state.bounds.lot();
+      int lot = bounds.lot();
       List<Row> next = rows.first(firstUnlinked.get(), Table.UNLINKED.key().end(), lot);
       int count = 0;
-      while (count < next.size() && (!entry.worksInLots() || entry.hasRoomInLot())) {
+      while (count < next.size() && (!entry.has(Behaviour.WORK_IN_LOTS) || entry.hasRoomInLot())) {
         link(next.get(count++));
       }
       firstUnlinked =
@@ -126,29 +136,6 @@ final class Dependencies {
               ? Optional.empty()
               : Optional.of(next.get(count - 1).key());
     }
-  }
-
-  /**
-   * Returns a task of data format 4 with the waits that follow from its record alone. The task is
-   * linked later, at the same entry at all replicas.
-   */
-  TaskRow fromRecord(TaskRow task) {
-    TaskRecord record = task.record();
-    boolean isSuspended =
-        record.isOpen()
-            && record.award().filter(it -> it.state() == Award.State.SUSPENDED).isPresent();
-    List<String> others =
-        record.award().isEmpty()
-            ? task.spec().after().tasks().stream().distinct().toList()
-            : record.steps().awaits().flatMap(Wait::task).filter(any -> isSuspended).stream()
-                .toList();
-    TaskRow derived = task.with(Waits.NONE.forTasks(others));
-    if (!others.isEmpty()) {
-      linkLater(derived, true);
-    } else if (!task.waits().tasks().isEmpty()) {
-      rows.delete(unlinkedKey(task.id()));
-    }
-    return derived;
   }
 
   /**
@@ -162,6 +149,10 @@ final class Dependencies {
     firstUnlinked = Optional.of(Table.UNLINKED.key());
   }
 
+  void doNotLink(TaskRow task) {
+    rows.delete(unlinkedKey(task.id()));
+  }
+
   static Key unlinkedKey(String id) {
     return Table.UNLINKED.key().endingIn(id);
   }
@@ -169,11 +160,11 @@ final class Dependencies {
   private void link(Row unlinked) {
     rows.delete(unlinked.key());
     String id = unlinked.key().endingAfter(Table.UNLINKED.key(), 0);
-    entry.task = id;
+    entry.workOn(id);
     boolean isOld = new BinaryReader(unlinked.value()).flag();
-    for (String other : state.tasks.findBrief(id).map(it -> it.waits().tasks()).orElse(List.of())) {
+    for (String other : tasks.findBrief(id).map(it -> it.waits().tasks()).orElse(List.of())) {
       entry.charge(LedgerBounds.TOUCH_BYTES);
-      boolean isLongGone = isOld && entry.ledger.keeps(other) && !state.isKnown(other);
+      boolean isLongGone = isOld && entry.ledger().keeps(other) && !tasks.isKnown(other);
       if (isLongGone) {
         send(id, new Letter.Ended(other, id, true, Optional.empty()));
       } else {

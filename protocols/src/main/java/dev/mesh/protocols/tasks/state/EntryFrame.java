@@ -2,8 +2,9 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.MeshException;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.ledger.Changes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -21,13 +22,13 @@ import dev.mesh.protocols.tasks.stores.Account;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * What happens in an entry besides its changes: discards before them, the lots of left-over work
  * after them, and the report of a rule that throws.
  */
-final class EntryFrame {
+final class EntryFrame implements LedgerEntry.Applier {
   private static final Bytes DISCARDED =
       Bytes.utf8(
           "an operator has discarded the task with its payload and steps, because a defect of the mesh had stopped the ledger at it; submit it again under a new id");
@@ -48,7 +49,8 @@ final class EntryFrame {
 
   private final LedgerState state;
   private final CurrentEntry entry;
-  private final LedgerRules rules;
+  private final RuleTable rules;
+  private final RuleTable release02Rules;
 
   /** The tasks that an operator takes out just before the current entry. */
   private List<String> discarded = List.of();
@@ -56,72 +58,82 @@ final class EntryFrame {
   EntryFrame(LedgerState state) {
     this.state = state;
     this.entry = state.entry;
-    this.rules = new LedgerRules(state, this);
+    LedgerRules today = new LedgerRules(state, this);
+    this.rules = today.table();
+    this.release02Rules = new Release02Rules(state, today).table();
   }
 
   /** See {@link LedgerState#apply(Bytes, int, List)}. */
   Bytes apply(Bytes logEntry, List<String> discardedTasks) {
     discarded = discardedTasks;
-    Bytes verdicts = LedgerEntry.apply(logEntry, rules);
-    guarded(this::endEntry);
+    Bytes verdicts = LedgerEntry.apply(logEntry, this);
+    betweenChanges(this::endEntry);
     return verdicts;
   }
 
-  Verdict apply(String task, Function<Changes, Verdict> change) {
-    entry.task = task;
+  @Override
+  public Verdict apply(Change change) {
+    entry.workOn(change.task());
+    return discarded.contains(change.task()) ? Verdict.STALE : guarded(() -> byRule(change));
+  }
+
+  private Verdict byRule(Change change) {
+    return (entry.isStamped() ? rules : release02Rules).apply(change);
+  }
+
+  private Verdict guarded(Supplier<Verdict> rule) {
     try {
-      return discarded.contains(task) ? Verdict.STALE : change.apply(rules);
+      return rule.get();
     } catch (MeshException ofStore) {
       throw ofStore;
     } catch (RuntimeException | StackOverflowError e) {
-      throw new TaskFaultException(entry.task, e);
+      throw new TaskFaultException(entry.task(), e);
     }
   }
 
-  private void guarded(Runnable rule) {
-    apply(
-        "",
-        any -> {
-          rule.run();
+  private void betweenChanges(Runnable work) {
+    entry.workOn("");
+    guarded(
+        () -> {
+          work.run();
           return Verdict.DONE;
         });
   }
 
-  void begin(Stamp stamp, LedgerId ledger) {
-    entry.stamp = new Stamp(stamp.wall(), Math.max(stamp.steady(), entry.steady()));
-    entry.ledger = ledger;
-    entry.isStamped = true;
-    guarded(this::beginEntry);
+  @Override
+  public void begin(Stamp stamp, LedgerId ledger) {
+    entry.begin(stamp, ledger);
+    betweenChanges(this::beginEntry);
   }
 
   private void beginEntry() {
     discarded.forEach(this::discard);
-    if (!entry.worksInLots()) {
-      state.watchers.goOnAtLevel1();
+    if (!entry.has(Behaviour.WORK_IN_LOTS)) {
+      state.release03.goOn();
       state.dependencies.goOn();
       deliverToSelf();
     }
     entry.beginLot(state.bounds.lotBytes()); // for the letters of other ledgers
   }
 
-  void beginUnstamped(long wallMillis) {
-    entry.stamp = entry.stamp.advancedTo(wallMillis);
-    entry.isStamped = false;
-    guarded(() -> discarded.forEach(this::discard));
+  @Override
+  public void beginUnstamped(long wallMillis) {
+    entry.beginUnstamped(wallMillis);
+    betweenChanges(() -> discarded.forEach(this::discard));
   }
 
   /** Gives each kind of work that the changes have left one lot. */
   private void endEntry() {
-    if (entry.worksInLots()) {
+    if (entry.has(Behaviour.WORK_IN_LOTS)) {
       inLot(state.children::goOn);
       inLot(state.watchers::goOn);
       inLot(state.dependencies::goOn);
       entry.beginLot(state.bounds.lotBytes()); // the leader has weighed most of these letters
       deliverToSelf();
-    } else if (entry.level < LedgerBounds.LOTS_LEVEL) {
+    } else if (!entry.ledgerHas(Behaviour.WORK_IN_LOTS)) {
       deliverToSelf();
     }
-    entry.task = "";
+    entry.workOn("");
     state.limits.endEntry();
   }
 
@@ -132,9 +144,9 @@ final class EntryFrame {
 
   /** Lets a task fail without its payload and its history, which a rule could not cope with. */
   private void discard(String id) {
-    entry.task = id;
+    entry.workOn(id);
     if (!state.isKnown(id)) { // its submission has failed, and the caller may repeat that
-      state.accept(state.newTask(id, UNKNOWN_TASK));
+      state.tasks.accept(state.tasks.newTask(id, UNKNOWN_TASK));
     }
     state.find(id).ifPresent(this::discard);
   }
@@ -142,24 +154,29 @@ final class EntryFrame {
   private void discard(TaskRow task) {
     TaskRow stripped = task.with(task.record().withoutData()).with(Waits.NONE);
     state.dependencies.forget(task);
-    state.replace(task, stripped);
+    state.tasks.replace(task, stripped);
     if (task.record().hasFailed()) {
       state.failures.remove(task);
       state.failures.add(stripped);
     } else {
       state.shared.release(task);
-      rules.end(task.id(), 0, new End(Status.FAILED, DISCARDED, 0, entry.wall(), true));
+      byRule(
+          new Change.End(task.id(), 0, new End(Status.FAILED, DISCARDED, 0, entry.wall(), true)));
     }
   }
 
   // ---- letters
 
   private void deliverToSelf() {
-    state.mail.drain(letter -> receive(entry.ledger.number(), letter));
+    state.mail.drain(letter -> receive(entry.ledger().number(), letter));
   }
 
-  void receive(int from, Letter letter) {
-    entry.task = "";
+  void receive(Letter.Batch letters) {
+    state.mail.receive(letters, letter -> receive(letters.from(), letter));
+  }
+
+  private void receive(int from, Letter letter) {
+    entry.workOn("");
     entry.charge(LedgerBounds.TOUCH_BYTES);
     if (letter instanceof Letter.Watch it) {
       state.watchers.receive(it);
@@ -173,20 +190,20 @@ final class EntryFrame {
       state.limits.receive(from, it);
     } else if (letter instanceof Letter.Grant it) {
       // Without such a task, the request was withdrawn, and that letter takes the permit back.
-      entry.task = it.task();
-      Optional<TaskRow> task = rules.open(it.task());
+      entry.workOn(it.task());
+      Optional<TaskRow> task = state.tasks.open(it.task());
       entry.charge(task.map(TaskRow::bytes).orElse(0));
       if (task.filter(asker -> asker.permit().ticket() == it.ticket()).isPresent()) {
-        rules.change(task, asker -> asker.with(asker.permit().granted(entry.steady())));
+        state.tasks.change(task, asker -> asker.with(asker.permit().granted(entry.steady())));
       } else {
-        rules.change(
+        state.tasks.change(
             task.filter(asker -> !asker.seat().permits().isEmpty()),
             asker -> state.firstLimits.granted(asker, it.ticket()));
       }
     } else if (letter instanceof Letter.Piece it) {
       state.mail.receivePiece(from, it.piece());
     } else if (letter instanceof Letter.Unpin it) {
-      state.belongings.values.use(it.value(), Account.fromLedger(from), -1);
+      state.belongings.values().use(it.value(), Account.fromLedger(from), -1);
     } else if (letter instanceof Letter.Start it) {
       state.standIns.receive(it);
     } else if (letter instanceof Letter.Stop it) {

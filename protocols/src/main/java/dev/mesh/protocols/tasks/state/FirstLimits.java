@@ -18,9 +18,6 @@ import java.util.stream.Stream;
  */
 final class FirstLimits {
 
-  /** How long a waiting task keeps these permits. This also ends a deadlock between two tasks. */
-  private static final long UNUSED_MILLIS = 30_000;
-
   /** The permit of a rate, once the task has started. */
   private static final Permit USED = Permit.NONE.granted(0);
 
@@ -30,11 +27,6 @@ final class FirstLimits {
   FirstLimits(Limits limits, CurrentEntry entry) {
     this.limits = limits;
     this.entry = entry;
-  }
-
-  /** Returns when a waiting task gives its permits back. */
-  static long yieldsAt(Seat seat) {
-    return seat.permits().get(0).at() + UNUSED_MILLIS;
   }
 
   private static List<Limit> limitsOf(TaskRow task) {
@@ -55,7 +47,7 @@ final class FirstLimits {
         .map(FirstLimits::whenDue)
         .equals(place.map(FirstLimits::whenDue))) {
       task = released(task, OptionalLong.empty());
-    } else if (task.seat().heldPermits() > 0 && yieldsAt(task.seat()) <= entry.steady()) {
+    } else if (task.seat().heldPermits() > 0 && task.seat().yieldsAt() <= entry.steady()) {
       task = released(task, OptionalLong.empty());
       place = place.map(this::behindOthers);
     }

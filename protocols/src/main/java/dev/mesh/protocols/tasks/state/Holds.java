@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -87,16 +88,27 @@ public final class Holds {
     }
   }
 
-  private final LedgerState state;
+  private final WorkflowRules rules;
   private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final BufferedRows rows;
+  private final TaskStore tasks;
   private final Rota holds;
   private final Rota tallies;
 
-  Holds(LedgerState state) {
-    this.state = state;
-    this.entry = state.entry;
-    this.holds = new Rota(state.rows, Table.HOLDS);
-    this.tallies = new Rota(state.rows, Table.HOLD_TALLIES);
+  Holds(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      BufferedRows rows,
+      TaskStore tasks) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.rows = rows;
+    this.tasks = tasks;
+    this.holds = new Rota(rows, Table.HOLDS);
+    this.tallies = new Rota(rows, Table.HOLD_TALLIES);
   }
 
   // ---- reading
@@ -156,15 +168,15 @@ public final class Holds {
     boolean isRun = isStopping(id);
     replace(id, Optional.empty());
     if (isRun) {
-      state.keys.runEnded(id);
+      rules.keys.runEnded(id);
     }
   }
 
   /** Counts the new hold first, so that no clean-up becomes due between the two. */
   private void replace(String id, Optional<Hold> next) {
     Optional<Hold> old = holdOf(id);
-    old.filter(Hold::isRun).ifPresent(it -> state.rows.delete(endKey(id, it)));
-    next.filter(Hold::isRun).ifPresent(it -> state.rows.add(endKey(id, it), Bytes.EMPTY));
+    old.filter(Hold::isRun).ifPresent(it -> rows.delete(endKey(id, it)));
+    next.filter(Hold::isRun).ifPresent(it -> rows.add(endKey(id, it), Bytes.EMPTY));
     next.ifPresentOrElse(it -> holds.put(id, it.toBytes()), () -> holds.remove(id));
     next.ifPresent(hold -> update(hold.waiter(), it -> it.plus(hold, 1)));
     old.ifPresent(hold -> update(hold.waiter(), it -> it.plus(hold, -1)));
@@ -200,19 +212,19 @@ public final class Holds {
     }
     long start = startOf(waiter, next);
     next.cleanup()
-        .flatMap(state::findBrief)
+        .flatMap(tasks::findBrief)
         .filter(it -> it.record().isOpen() && it.record().award().isEmpty())
         .filter(it -> it.record().tries().notBefore() != start)
-        .flatMap(it -> state.find(it.id()))
+        .flatMap(it -> tasks.find(it.id()))
         .ifPresent(
             it -> {
               entry.charge(it.weight());
-              state.replace(it, Cleanups.startingAt(it, start));
+              tasks.replace(it, Cleanups.startingAt(it, start));
             });
   }
 
   private long startOf(String waiter, Tally tally) {
-    if (tally.tasks() > 0 || state.children.hasEstate(waiter)) {
+    if (tally.tasks() > 0 || rules.children.hasEstate(waiter)) {
       return tally.latest();
     }
     return tally.runs() > 0 ? Math.min(tally.latest(), tally.runsUntil()) : 0;
@@ -223,12 +235,12 @@ public final class Holds {
   /** Returns the first rows of runs whose holds are over at this time. */
   List<Row> over(long now, int limit) {
     Key table = Table.HOLD_ENDS.key();
-    return holds.isEmpty() ? List.of() : state.rows.first(table, table.plus(now + 1), limit);
+    return holds.isEmpty() ? List.of() : rows.first(table, table.plus(now + 1), limit);
   }
 
   void sweep() {
-    entry.beginLot(state.bounds.lotBytes());
-    for (Row end : over(entry.steady(), state.bounds.lot())) {
+    entry.beginLot(bounds.lotBytes());
+    for (Row end : over(entry.steady(), bounds.lot())) {
       if (entry.hasRoomInLot()) {
         entry.charge(LedgerBounds.TOUCH_BYTES);
         release(end.key().endingAfter(Table.HOLD_ENDS.key(), 1));
@@ -241,7 +253,7 @@ public final class Holds {
     source.tallies.forEach(
         (waiter, row) -> {
           Tally old = Tally.fromBytes(row);
-          if (entry.ledger.keeps(waiter) && old.cleanup().isPresent()) {
+          if (entry.ledger().keeps(waiter) && old.cleanup().isPresent()) {
             tallies.put(waiter, Tally.NONE.with(old.cleanup(), old.latest() + offset).toBytes());
             afterEach.run();
           }
@@ -249,7 +261,7 @@ public final class Holds {
     source.holds.forEach(
         (id, row) -> {
           Hold old = Hold.fromBytes(row);
-          if (entry.ledger.keeps(id)) {
+          if (entry.ledger().keeps(id)) {
             replace(id, Optional.of(new Hold(old.waiter(), old.token(), old.until() + offset)));
             afterEach.run();
           }

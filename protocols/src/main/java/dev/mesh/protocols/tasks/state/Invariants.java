@@ -117,7 +117,7 @@ final class Invariants {
     tasks.forEach(task -> expected.addAll(task.places()));
     limitKeys().values().forEach(key -> expected.addAll(key.shown()));
     Set<Place> found = new HashSet<>();
-    state.tasks.inHeap().forEach(task -> found.addAll(task.places()));
+    state.table.inHeap().forEach(task -> found.addAll(task.places()));
     for (Line line : state.lines.stored()) {
       state
           .lines
@@ -176,7 +176,7 @@ final class Invariants {
                     .filter(it -> it.record().isOpen() && it.isWatched())
                     .isPresent();
         require(
-            !state.entry.ledger.keeps(other) || (watches && willEnd),
+            !state.entry.ledger().keeps(other) || (watches && willEnd),
             () -> task.id() + " waits for ever for " + other);
       }
     }

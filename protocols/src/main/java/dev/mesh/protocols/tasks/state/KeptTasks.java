@@ -1,13 +1,16 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ended.Archive;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.history.Previews;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.stores.EventLog;
 import dev.mesh.protocols.tasks.stores.Retentions;
 import dev.mesh.protocols.tasks.stores.Space;
@@ -27,16 +30,39 @@ import java.util.stream.Stream;
  * </table>
  */
 public final class KeptTasks {
-  private final LedgerState state;
+  private final WorkflowRules rules;
+  private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final BufferedRows rows;
+  private final TaskStore tasks;
+  private final EndedTasks endedTasks;
+  private final KindTable kinds;
   private final Belongings belongings;
+  private final SharedResults shared;
   private final Archive archive;
-  final Retentions retentions;
+  private final Retentions retentions;
 
-  KeptTasks(LedgerState state) {
-    this.state = state;
-    this.belongings = state.belongings;
-    this.archive = state.ended.archive();
-    this.retentions = new Retentions(state.rows);
+  KeptTasks(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      BufferedRows rows,
+      TaskStore tasks,
+      EndedTasks endedTasks,
+      KindTable kinds,
+      Belongings belongings,
+      SharedResults shared) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.rows = rows;
+    this.tasks = tasks;
+    this.endedTasks = endedTasks;
+    this.kinds = kinds;
+    this.belongings = belongings;
+    this.shared = shared;
+    this.archive = endedTasks.archive();
+    this.retentions = new Retentions(rows);
   }
 
   public Retentions retentions() {
@@ -52,80 +78,80 @@ public final class KeptTasks {
    * @param shown its record for a page
    */
   void add(TaskRow task, TaskRecord shown) {
-    long now = state.entry.steady();
+    long now = entry.steady();
     boolean isOnPage = shown.hasFailed() || retentions.of(task.kind()).isEmpty();
-    if (state.entry.worksInLots()
+    if (entry.has(Behaviour.ARCHIVE)
         && !shown.hasFailed()
         && (!isOnPage
             || shown.largeBytes() > 0
             || belongings.hasAny(task)
-            || Previews.wouldLose(task.record(), state.bounds)
+            || Previews.wouldLose(task.record(), bounds)
             || losesStepsToCleanup(shown))) {
       TaskRecord whole = shown.withData(task.record().content().payload(), historyOf(task, shown));
-      add(new Archive.Entry(whole, now, state.ended.number(), isOnPage, whole.bytes()));
+      add(new Archive.Entry(whole, now, endedTasks.number(), isOnPage, whole.bytes()));
     }
     if (isOnPage) {
-      state.ended.add(shown, task.kind(), now);
+      endedTasks.add(shown, task.kind(), now);
     } else {
-      state.ended.addArchived(shown, now);
+      endedTasks.addArchived(shown, now);
     }
   }
 
   /** The entry that names a clean-up takes its share of the previews, too. */
   private boolean losesStepsToCleanup(TaskRecord shown) {
-    return state.entry.isAtLevel3()
-        && shown.steps().has(StepNames.CLEANUP)
-        && !Previews.areWhole(shown.steps(), state.bounds);
+    return entry.has(Behaviour.ARCHIVE_OF_CANCELLED)
+        && shown.steps().has(EntryKind.CLEANUP)
+        && !Previews.areWhole(shown.steps(), bounds);
   }
 
   /**
    * Only a completed workflow gets its own copy of shared results: a cancel ends many tasks in one
-   * entry.
+   * archived.
    */
   private Steps historyOf(TaskRow task, TaskRecord shown) {
     boolean copies =
         shown.end().orElseThrow().status() == Status.COMPLETED && task.record().steps().hasBegun();
-    Steps steps = (copies ? state.shared.withCopies(task) : task).record().steps();
-    steps = steps.hasSignals() ? Signals.withUntaken(steps, state.entry.wall()) : steps;
-    return shown.steps().find(StepNames.CLEANUP).map(steps::with).orElse(steps);
+    Steps steps = (copies ? shared.withCopies(task) : task).record().steps();
+    steps = steps.hasSignals() ? Signals.withUntaken(steps, entry.wall()) : steps;
+    return shown.steps().find(EntryKind.CLEANUP).map(steps::with).orElse(steps);
   }
 
-  private void add(Archive.Entry entry) {
-    TaskRow task = rowOf(entry);
-    archive.add(entry);
+  private void add(Archive.Entry archived) {
+    TaskRow task = rowOf(archived);
+    archive.add(archived);
     belongings.added(task);
     belongings.moveStreams(task);
-    belongings.space.add(Belongings.accountOf(task), entry.bytes());
-    belongings.space.put(task.kind(), shelfOf(entry), belongings.itemOf(task));
-    if (!entry.isOnPage()) {
-      ListIndex.keysOfArchived(task).forEach(it -> state.rows.add(it, Bytes.EMPTY));
+    belongings.space().add(Belongings.accountOf(task), archived.bytes());
+    belongings.space().put(task.kind(), shelfOf(archived), belongings.itemOf(task));
+    if (!archived.isOnPage()) {
+      ListIndex.keysOfArchived(task).forEach(it -> rows.add(it, Bytes.EMPTY));
     }
   }
 
-  static TaskRow rowOf(Archive.Entry entry) {
-    return TaskRow.of(entry.record(), entry.at()).moved(entry.record(), entry.at(), entry.page());
+  static TaskRow rowOf(Archive.Entry archived) {
+    return TaskRow.of(archived.record(), archived.at())
+        .moved(archived.record(), archived.at(), archived.page());
   }
 
-  private static Space.Shelf shelfOf(Archive.Entry entry) {
-    return entry.isOnPage() ? Space.Shelf.PAGE : Space.Shelf.KIND;
+  private static Space.Shelf shelfOf(Archive.Entry archived) {
+    return archived.isOnPage() ? Space.Shelf.PAGE : Space.Shelf.KIND;
   }
 
   /**
    * Takes over the archived tasks of another ledger that belong here, for a restore. Their pages
    * are here already.
    */
-  void copy(LedgerState source, Runnable afterEach) {
-    long offset = source.stamp().offset();
-    retentions.copy(source.kept.retentions);
-    source.kept.archive.forEach(
+  void copy(KeptTasks source, long offset, Runnable afterEach) {
+    retentions.copy(source.retentions);
+    source.archive.forEach(
         it -> {
           TaskRecord task = it.record().withWaitsMoved(offset);
-          if (state.entry.ledger.keeps(task.id())) {
+          if (entry.ledger().keeps(task.id())) {
             belongings.copy(task, source.belongings, afterEach);
-            int page = it.isOnPage() ? state.ended.pageOf(task.id()) : EndedTasks.UNKNOWN;
+            int page = it.isOnPage() ? endedTasks.pageOf(task.id()) : EndedTasks.UNKNOWN;
             add(new Archive.Entry(task, it.at() + offset, page, it.isOnPage(), task.bytes()));
             if (!it.isOnPage()) {
-              state.kinds.add(task.content().readKind(), task);
+              kinds.add(task.content().readKind(), task);
             }
             afterEach.run();
           }
@@ -136,11 +162,11 @@ public final class KeptTasks {
 
   /** Returns any task that is kept, with as much of its history as the ledger has. */
   public Optional<TaskRecord> findWhole(String id) {
-    return state
+    return tasks
         .find(id)
         .map(TaskRow::record)
         .or(() -> archive.find(id).map(Archive.Entry::record))
-        .or(() -> state.ended.find(id));
+        .or(() -> endedTasks.find(id));
   }
 
   /** Returns whether a task from {@link #findWhole} has all of its history. */
@@ -148,7 +174,7 @@ public final class KeptTasks {
     return task.isOpen()
         || task.hasFailed()
         || archive.findBrief(task.id()).isPresent()
-        || Previews.areWhole(task.steps(), state.bounds);
+        || Previews.areWhole(task.steps(), bounds);
   }
 
   /** Returns the tasks whose ids the next task with this id would need again. */
@@ -158,21 +184,21 @@ public final class KeptTasks {
 
   /** Returns why the id of a task cannot be freed now. */
   Optional<String> obstacleToDelete(String id) {
-    return Stream.of(List.of(id), companionsOf(id), state.holds.cleanupOf(id).stream().toList())
+    return Stream.of(List.of(id), companionsOf(id), rules.holds.cleanupOf(id).stream().toList())
         .flatMap(List::stream)
         .flatMap(it -> ownObstacle(it).stream())
         .findFirst();
   }
 
   private Optional<String> ownObstacle(String id) {
-    Optional<TaskRow> task = state.findBrief(id);
+    Optional<TaskRow> task = tasks.findBrief(id);
     if (task.filter(it -> it.record().isOpen()).isPresent()) {
       return Optional.of("task '" + id + "' is open; wait for its end, or cancel it");
     } else if (task.filter(TaskRow::isHead).isPresent()) {
       return Optional.of("task '" + id + "' blocks its key; retry or skip it first");
-    } else if (state.watchers.isTelling(id)
-        || state.children.hasEstate(id)
-        || state.holds.isStopping(id)) {
+    } else if (rules.watchers.isTelling(id)
+        || rules.children.hasEstate(id)
+        || rules.holds.isStopping(id)) {
       return Optional.of(
           "the end of task '"
               + id
@@ -183,10 +209,10 @@ public final class KeptTasks {
 
   /** Returns why a signal can neither reach a task of this kind nor start one. */
   public Optional<String> obstacleToStart(String id, String kind) {
-    Optional<TaskRecord> task = state.findRecord(id);
+    Optional<TaskRecord> task = tasks.findRecord(id);
     Optional<String> failed =
         Stream.of(id, Cleanups.idFor(id))
-            .filter(it -> state.findBrief(it).filter(row -> row.record().hasFailed()).isPresent())
+            .filter(it -> tasks.findBrief(it).filter(row -> row.record().hasFailed()).isPresent())
             .findFirst();
     if (task.filter(it -> !it.content().readKind().equals(kind)).isPresent()) {
       return Optional.of(
@@ -216,15 +242,15 @@ public final class KeptTasks {
    * now.
    */
   boolean drop(String id, long order) {
-    Optional<Archive.Entry> entry = archive.find(id).filter(it -> it.record().order() == order);
-    if (entry.isPresent()) {
-      if (entry.get().isOnPage() && belongings.hasAny(rowOf(entry.get()))) {
+    Optional<Archive.Entry> archived = archive.find(id).filter(it -> it.record().order() == order);
+    if (archived.isPresent()) {
+      if (archived.get().isOnPage() && belongings.hasAny(rowOf(archived.get()))) {
         removeFromPage(id);
       }
-      remove(entry.get());
-      belongings.streams.of(id).forEach(EventLog::delete);
+      remove(archived.get());
+      belongings.streams().of(id).forEach(EventLog::delete);
     }
-    return entry.isPresent();
+    return archived.isPresent();
   }
 
   /**
@@ -239,28 +265,28 @@ public final class KeptTasks {
   }
 
   private void deleteOne(String id, boolean keepsStreams) {
-    state.find(id).ifPresent(state::removeFailed);
+    tasks.find(id).ifPresent(tasks::removeFailed);
     archive.find(id).ifPresent(this::remove);
     removeFromPage(id);
-    state.ended.freeId(id, state.entry.steady());
+    endedTasks.freeId(id, entry.steady());
     if (!keepsStreams) {
-      belongings.streams.of(id).forEach(EventLog::delete);
+      belongings.streams().of(id).forEach(EventLog::delete);
     }
   }
 
   private void removeFromPage(String id) {
-    state.ended.removeRecord(id).ifPresent(it -> state.kinds.remove(it.content().readKind(), it));
+    endedTasks.removeRecord(id).ifPresent(it -> kinds.remove(it.content().readKind(), it));
   }
 
-  private void remove(Archive.Entry entry) {
-    TaskRow task = rowOf(entry);
-    archive.remove(entry);
+  private void remove(Archive.Entry archived) {
+    TaskRow task = rowOf(archived);
+    archive.remove(archived);
     belongings.removed(task);
-    belongings.space.add(Belongings.accountOf(task), -entry.bytes());
-    belongings.space.remove(task.kind(), shelfOf(entry), task.id(), entry.at());
-    if (!entry.isOnPage()) {
-      ListIndex.keysOfArchived(task).forEach(state.rows::delete);
-      state.kinds.remove(task.kind(), entry.record());
+    belongings.space().add(Belongings.accountOf(task), -archived.bytes());
+    belongings.space().remove(task.kind(), shelfOf(archived), task.id(), archived.at());
+    if (!archived.isOnPage()) {
+      ListIndex.keysOfArchived(task).forEach(rows::delete);
+      kinds.remove(task.kind(), archived.record());
     }
   }
 }

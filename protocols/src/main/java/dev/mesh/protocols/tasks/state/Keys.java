@@ -1,9 +1,10 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -29,22 +30,31 @@ import java.util.Optional;
  */
 final class Keys {
 
-  private final LedgerState state;
+  private final WorkflowRules rules;
   private final CurrentEntry entry;
-  private final KeyRows rows;
+  private final LedgerBounds bounds;
+  private final TaskStore tasks;
+  private final KeyRows keyRows;
 
-  Keys(LedgerState state) {
-    this.state = state;
-    this.entry = state.entry;
-    this.rows = state.keyRows;
+  Keys(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      TaskStore tasks,
+      KeyRows keyRows) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.tasks = tasks;
+    this.keyRows = keyRows;
   }
 
   private static Serial serialOf(TaskRow task) {
     return task.spec().serial().orElseThrow();
   }
 
-  private TaskRow noting(TaskRow task, String name, Bytes value) {
-    return task.with(task.record().steps().with(new Step(name, entry.wall(), value)));
+  private TaskRow noting(TaskRow task, EntryKind kind, Bytes value) {
+    return task.with(task.record().steps().with(new Step(kind, entry.wall(), value)));
   }
 
   // ---- joining
@@ -56,23 +66,23 @@ final class Keys {
       return task;
     }
     Optional<TaskRow> rival =
-        rows.rivalOf(task).flatMap(state::find).filter(it -> !it.isAbandoned());
+        keyRows.rivalOf(task).flatMap(tasks::find).filter(it -> !it.isAbandoned());
     if (mode == Serial.Mode.SINGLETON && rival.isPresent()) {
       return superseded(task, rival.get().id());
     }
-    rows.setRival(task);
+    keyRows.setRival(task);
     if (rival.isEmpty()
         || rival.get().record().award().isPresent()
         || !rival.get().record().isOpen()) {
       return task;
     }
     entry.charge(rival.get().weight());
-    state.replace(rival.get(), superseded(rival.get(), task.id()));
-    return noting(task, StepNames.REPLACES, Bytes.utf8(rival.get().id()));
+    tasks.replace(rival.get(), superseded(rival.get(), task.id()));
+    return noting(task, EntryKind.REPLACES, Bytes.utf8(rival.get().id()));
   }
 
   private TaskRow superseded(TaskRow task, String by) {
-    return noting(task, StepNames.SUPERSEDED, Bytes.utf8(by)).with(task.seat().unwanted());
+    return noting(task, EntryKind.SUPERSEDED, Bytes.utf8(by)).with(task.seat().unwanted());
   }
 
   /** Follows a change of a task: lets it join the queue if it is due, or give up if it is late. */
@@ -82,7 +92,7 @@ final class Keys {
     }
     Seat.Stage stage = task.seat().stage();
     if (stage == Seat.Stage.OUTSIDE
-        && task.ownTurn().filter(it -> it.isDue(entry.stamp)).isPresent()) {
+        && task.ownTurn().filter(it -> it.isDue(entry.stamp())).isPresent()) {
       return join(task);
     } else if (stage == Seat.Stage.QUEUED
         && task.keyWaitEnd().filter(it -> it <= entry.steady()).isPresent()) {
@@ -94,33 +104,33 @@ final class Keys {
 
   private TaskRow join(TaskRow task) {
     String key = serialOf(task).key();
-    KeyQueue row = rows.read(key);
+    KeyQueue row = keyRows.read(key);
     if (row.phase() != KeyQueue.Phase.IDLE) {
-      rows.enqueue(key, row.next(), task.id());
-      rows.write(key, row, row.joined());
+      keyRows.enqueue(key, row.next(), task.id());
+      keyRows.write(key, row, row.joined());
       return task.with(task.seat().queued(row.next(), entry.steady()));
     }
     boolean isOver = row.isOver(entry.steady());
     if (isOver) {
-      rows.writeState(key, Bytes.EMPTY);
+      keyRows.writeState(key, Bytes.EMPTY);
     }
-    rows.write(key, row, (isOver ? KeyQueue.IDLE : row).headedBy(task.id(), serialOf(task)));
+    keyRows.write(key, row, (isOver ? KeyQueue.IDLE : row).headedBy(task.id(), serialOf(task)));
     return asHead(task);
   }
 
   /** A clean-up keeps the state that its handler has seen. */
   private TaskRow asHead(TaskRow task) {
-    Bytes value = rows.state(serialOf(task).key());
+    Bytes value = keyRows.state(serialOf(task).key());
     entry.charge(value.length());
-    return noting(task, StepNames.KEY, value).at(Seat.Stage.HEAD);
+    return noting(task, EntryKind.KEY, value).at(Seat.Stage.HEAD);
   }
 
   private void leave(TaskRow task) {
     String key = serialOf(task).key();
-    KeyQueue row = rows.read(key);
+    KeyQueue row = keyRows.read(key);
     long number = task.seat().number();
-    rows.dequeue(key, number);
-    rows.write(key, row, row.left(number == row.first() ? number + 1 : row.first()));
+    keyRows.dequeue(key, number);
+    keyRows.write(key, row, row.left(number == row.first() ? number + 1 : row.first()));
   }
 
   // ---- ends
@@ -147,11 +157,11 @@ final class Keys {
       return cleanup;
     }
     String key = serialOf(cleanup).key();
-    KeyQueue row = rows.read(key);
+    KeyQueue row = keyRows.read(key);
     if (!row.head().equals(stopped)) {
       return cleanup;
     }
-    rows.write(key, row, row.headedBy(cleanup.id(), serialOf(cleanup)));
+    keyRows.write(key, row, row.headedBy(cleanup.id(), serialOf(cleanup)));
     return cleanup.at(Seat.Stage.HEAD);
   }
 
@@ -174,29 +184,29 @@ final class Keys {
       if (task.seat().stage() == Seat.Stage.QUEUED) {
         leave(task);
       }
-      answer.ifPresent(state.standIns::send);
+      answer.ifPresent(rules.standIns::send);
     }
   }
 
   private void forgetRival(TaskRow task) {
     if (serialOf(task).mode() != Serial.Mode.QUEUE) {
-      rows.removeRival(task);
+      keyRows.removeRival(task);
     }
   }
 
   private void headEnded(TaskRow task, End end, Optional<Letter.Returned> answer) {
     String key = serialOf(task).key();
-    KeyQueue row = rows.read(key);
+    KeyQueue row = keyRows.read(key);
     KeyQueue owing = row.owing(answer.or(row::owed));
     // A clean-up may be cancelled while it waits for the run of its task.
     String lastRun =
         task.record().isHeld() ? task.id() : Workflows.handlerId(task.id(), task.record().steps());
     if (blocks(task, end)) {
-      rows.write(key, row, answered(owing).in(KeyQueue.Phase.BLOCKED));
+      keyRows.write(key, row, answered(owing).in(KeyQueue.Phase.BLOCKED));
     } else if (!row.head().equals(task.id())) {
-      rows.write(key, row, owing); // the clean-up has the key
-    } else if (Cleanups.isStop(end) && state.holds.isStopping(lastRun)) {
-      rows.write(key, row, owing.headedBy(lastRun, serialOf(task)).in(KeyQueue.Phase.STOPPING));
+      keyRows.write(key, row, owing); // the clean-up has the key
+    } else if (Cleanups.isStop(end) && rules.holds.isStopping(lastRun)) {
+      keyRows.write(key, row, owing.headedBy(lastRun, serialOf(task)).in(KeyQueue.Phase.STOPPING));
     } else {
       if (end.status() == Status.COMPLETED) {
         storeState(task);
@@ -209,9 +219,9 @@ final class Keys {
     Steps steps = head.record().steps();
     String key = serialOf(head).key();
     steps
-        .find(StepNames.NEXT_KEY_STATE)
-        .filter(any -> !steps.has(StepNames.CANCEL) || hasOutrunCancel(steps, key))
-        .ifPresent(it -> rows.writeState(key, it.result()));
+        .find(EntryKind.NEXT_KEY_STATE)
+        .filter(any -> !steps.has(EntryKind.CANCEL) || hasOutrunCancel(steps, key))
+        .ifPresent(it -> keyRows.writeState(key, it.result()));
   }
 
   /**
@@ -220,13 +230,13 @@ final class Keys {
    * changes count.
    */
   private boolean hasOutrunCancel(Steps cleanup, String key) {
-    return !cleanup.has(StepNames.CANCELLED)
+    return !cleanup.has(EntryKind.CANCELLED)
         && cleanup.finished().stream().anyMatch(StandIns::isResult)
-        && cleanup.find(StepNames.KEY).map(Step::result).equals(Optional.of(rows.state(key)));
+        && cleanup.find(EntryKind.KEY).map(Step::result).equals(Optional.of(keyRows.state(key)));
   }
 
   private KeyQueue answered(KeyQueue row) {
-    row.owed().ifPresent(state.standIns::send);
+    row.owed().ifPresent(rules.standIns::send);
     return row.owing(Optional.empty());
   }
 
@@ -234,8 +244,8 @@ final class Keys {
   private void passOn(String key, KeyQueue stored, KeyQueue present) {
     KeyQueue row = answered(present);
     if (row.waiting() == 0) {
-      boolean expires = row.ttlMillis() > 0 && !rows.state(key).isEmpty();
-      rows.write(
+      boolean expires = row.ttlMillis() > 0 && !keyRows.state(key).isEmpty();
+      keyRows.write(
           key,
           stored,
           expires
@@ -243,15 +253,16 @@ final class Keys {
               : KeyQueue.IDLE);
       return;
     }
-    TaskRow next = state.find(rows.queued(key, row, 1).get(0)).orElseThrow();
+    TaskRow next = tasks.find(keyRows.queued(key, row, 1).get(0)).orElseThrow();
     entry.charge(next.weight());
-    rows.dequeue(key, next.seat().number());
-    rows.write(key, stored, row.left(next.seat().number() + 1).headedBy(next.id(), serialOf(next)));
-    state.replace(next, asHead(next).with(next.waits().overAt(entry.steady())));
+    keyRows.dequeue(key, next.seat().number());
+    keyRows.write(
+        key, stored, row.left(next.seat().number() + 1).headedBy(next.id(), serialOf(next)));
+    tasks.replace(next, asHead(next).with(next.waits().overAt(entry.steady())));
   }
 
   private void passOn(String key) {
-    KeyQueue row = rows.read(key);
+    KeyQueue row = keyRows.read(key);
     passOn(key, row, row);
   }
 
@@ -270,7 +281,7 @@ final class Keys {
     Serial.keyOf(id)
         .ifPresent(
             key -> {
-              KeyQueue row = rows.read(key);
+              KeyQueue row = keyRows.read(key);
               if (row.phase() == KeyQueue.Phase.STOPPING && row.head().equals(id)) {
                 passOn(key);
               }
@@ -282,21 +293,21 @@ final class Keys {
   void reopened(TaskRow task) {
     if (task.isHead()) {
       String key = serialOf(task).key();
-      KeyQueue row = rows.read(key);
-      rows.write(key, row, row.in(KeyQueue.Phase.BUSY));
+      KeyQueue row = keyRows.read(key);
+      keyRows.write(key, row, row.in(KeyQueue.Phase.BUSY));
     }
   }
 
   void skip(TaskRow failed) {
-    state.replaceKept(failed, failed.at(Seat.Stage.PASSED));
+    tasks.replaceKept(failed, failed.at(Seat.Stage.PASSED));
     forgetRival(failed);
     passOn(serialOf(failed).key());
   }
 
   void sweep() {
-    for (String key : rows.over(entry.steady(), state.bounds.lot())) {
-      rows.writeState(key, Bytes.EMPTY);
-      rows.write(key, rows.read(key), KeyQueue.IDLE);
+    for (String key : keyRows.over(entry.steady(), bounds.lot())) {
+      keyRows.writeState(key, Bytes.EMPTY);
+      keyRows.write(key, keyRows.read(key), KeyQueue.IDLE);
     }
   }
 }

@@ -25,7 +25,7 @@ public final class LedgerImport {
   public void begin(long order, long token, long wallMillis, Collection<String> paused) {
     state.order = order;
     state.token = token;
-    state.entry.stamp = new Stamp(wallMillis, wallMillis);
+    state.entry.restore(new Stamp(wallMillis, wallMillis), state.entry.ledger());
     state.paused.addAll(paused);
   }
 
@@ -52,7 +52,7 @@ public final class LedgerImport {
   }
 
   void addFailed(TaskRow task) {
-    state.add(task);
+    state.tasks.add(task);
     state.failures.add(task);
     state.groups.update(task, 1, group -> group);
   }
@@ -60,11 +60,11 @@ public final class LedgerImport {
   /** Adds an open task, in place of its failed record if it was retried. */
   public void addOpen(TaskRecord task) {
     removeFailed(task.id());
-    state.add(TaskRow.of(task, task.submittedAt()));
+    state.tasks.add(TaskRow.of(task, task.submittedAt()));
   }
 
   private void removeFailed(String id) {
-    state.find(id).ifPresent(state::removeFailed);
+    state.find(id).ifPresent(state.tasks::removeFailed);
   }
 
   /** Stores what has gathered in the heap, if that is much. */

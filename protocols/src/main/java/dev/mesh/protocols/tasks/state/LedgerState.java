@@ -3,24 +3,20 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
-import dev.mesh.protocols.tasks.ledger.Changes;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.Stamp;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Rows;
 import dev.mesh.protocols.tasks.rows.Table;
-import dev.mesh.protocols.tasks.stores.EventLog;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +34,7 @@ import java.util.function.Consumer;
  * <ul>
  *   <li>the states of a task, and what each change does: {@link LedgerRules};
  *   <li>the work of one entry, and rules that throw: {@link EntryFrame};
+ *   <li>what follows from any change of a task: {@link StoredTasks};
  *   <li>when a waiting task is due: {@link TaskRow#turn};
  *   <li>waiting for other tasks: {@link Dependencies}, {@link Watchers}; for permits: {@link
  *       Limits};
@@ -68,7 +65,8 @@ public final class LedgerState {
   final LedgerBounds bounds;
   final BufferedRows rows;
   final Lines lines;
-  final TaskTable tasks;
+  final TaskTable table;
+  final StoredTasks tasks;
   final EndedTasks ended;
   final TaskGroups groups;
   final Failures failures;
@@ -90,6 +88,9 @@ public final class LedgerState {
   final FirstLimits firstLimits;
   final Belongings belongings;
   final KeptTasks kept;
+  final Signals signals;
+  final Release02 release02;
+  final Release03 release03;
   private final EntryFrame frame;
 
   /** The number of tasks that the ledger has accepted. */
@@ -111,36 +112,47 @@ public final class LedgerState {
             rows,
             rows.get(COUNTERS).map(this::read).orElse(EndedTasks.Bounds.EMPTY),
             bounds.pageWeight());
-    rows.get(LEVEL).ifPresent(it -> entry.level = new BinaryReader(it).i32());
+    rows.get(LEVEL).ifPresent(it -> entry.raiseLevel(new BinaryReader(it).i32()));
     lines = new Lines(rows);
-    tasks = new TaskTable(rows, lines);
+    table = new TaskTable(rows, lines);
     kinds.load(rows);
     groups = new TaskGroups(rows, ended);
     failures = new Failures(rows);
-    belongings = new Belongings(this);
-    kept = new KeptTasks(this);
-    mail = new Mail(rows, entry, belongings.values);
     seals = new Seals(rows);
-    limits = new Limits(rows, entry, lines, mail, bounds.shown());
-    dependencies = new Dependencies(this);
-    watchers = new Watchers(this);
-    shared = new SharedResults(this);
-    children = new Children(this);
-    workflows = new Workflows(this);
-    cleanups = new Cleanups(this);
-    holds = new Holds(this);
-    keyRows = new KeyRows(rows);
-    keys = new Keys(this);
-    standIns = new StandIns(this);
     rounds = new Rounds(rows, entry);
-    tenants = new TenantTable(rows);
+    tasks = new StoredTasks(this);
+
+    belongings = new Belongings(entry, bounds, rows, kinds);
+    shared = new SharedResults(entry, rows, kinds);
+
+    mail = new Mail(rows, entry, belongings.values());
+    limits = new Limits(rows, entry, lines, mail, bounds.shown());
     firstLimits = new FirstLimits(limits, entry);
+    keyRows = new KeyRows(rows);
+    tenants = new TenantTable(rows);
+
+    WorkflowRules rules =
+        new WorkflowRules(
+            entry, bounds, rows, tasks, ended, kinds, belongings, shared, keyRows, mail);
+    workflows = rules.workflows;
+    children = rules.children;
+    standIns = rules.standIns;
+    signals = rules.signals;
+    cleanups = rules.cleanups;
+    holds = rules.holds;
+    dependencies = rules.dependencies;
+    watchers = rules.watchers;
+    keys = rules.keys;
+    kept = rules.kept;
+    release02 = rules.release02;
+    release03 = rules.release03;
+
     frame = new EntryFrame(this);
   }
 
   /** Applies an entry at the highest level so far. */
   public Bytes apply(Bytes logEntry) {
-    return apply(logEntry, entry.level, List.of());
+    return apply(logEntry, entry.level(), List.of());
   }
 
   /**
@@ -157,154 +169,31 @@ public final class LedgerState {
   }
 
   void raiseLevel(int level) {
-    if (level > entry.level) {
-      entry.level = level;
+    if (entry.raiseLevel(level)) {
       rows.put(LEVEL, new BinaryWriter(Integer.BYTES).i32(level).done());
     }
   }
 
-  // ---- changing a task
-
-  /** Returns the row of a task that is submitted now. */
-  TaskRow newTask(String id, TaskContent content) {
-    return TaskRow.of(
-        new TaskRecord(
-            id,
-            content,
-            order,
-            entry.wall(),
-            Optional.empty(),
-            Tries.NONE,
-            Steps.NONE,
-            Optional.empty()),
-        entry.steady());
-  }
-
-  /** Returns the wanted id or, if another task has that one, a variant of it. */
-  String freeId(String wanted) {
-    String id = wanted;
-    for (long number = order; isKnown(id); number++) {
-      id = wanted + "." + number;
-    }
-    return id;
-  }
-
-  /** Returns a predecessor of a task that this ledger would keep, and does not know. */
-  Optional<String> unknownPredecessor(TaskRow task) {
-    for (String other : task.spec().after().tasks()) {
-      if (entry.ledger.keeps(other) && !isKnown(other)) {
-        return Optional.of(other);
-      }
-    }
-    return Optional.empty();
-  }
-
-  /** Adds a {@link #newTask}. */
-  void accept(TaskRow task) {
-    watchers.opened(task.id());
-    enter(dependencies.await(keys.accepted(task), task.spec().after().tasks()));
-  }
-
-  /** Adds an open task that has the next {@link #order}, and counts it as new. */
-  void enter(TaskRow task) {
-    order++;
-    add(task);
-    groups.update(task, 0, group -> group.plusOpen(1));
-    countOpened(task);
-  }
-
-  void add(TaskRow given) {
-    TaskRow task = completed(Optional.empty(), markedIfOld(given));
-    tasks.add(task);
-    kinds.add(task.kind(), task.record());
-    belongings.added(task);
-  }
-
-  /** Records in the last hour of its kind that a task is new, or is open again. */
-  void countOpened(TaskRow task) {
-    if (entry.isStamped) {
-      kinds.hourOf(task.kind()).opened(entry.steady());
-    }
-  }
-
-  void replace(TaskRow before, TaskRow given) {
-    TaskRow after = completed(Optional.of(before), markedIfOld(given));
-    tasks.replace(before, after);
-    count(before, after);
-    belongings.replaced(before, after);
-  }
-
-  /** Replaces a task that may have failed, and so has its size among the {@link Failures}. */
-  void replaceKept(TaskRow before, TaskRow after) {
-    replace(before, after);
-    if (before.record().hasFailed()) {
-      failures.remove(before);
-      failures.add(after);
-    }
-  }
-
-  /** Removes a task that has ended, and whose record goes to a page. */
-  void moveToPage(TaskRow before, TaskRow after) {
-    queued(Optional.of(before), after);
-    tasks.remove(before);
-    dependencies.forget(before);
-    children.forget(before);
-    count(before, after);
-    belongings.removed(before);
-  }
-
-  /** Removes a failed task for good. */
-  void removeFailed(TaskRow failed) {
-    tasks.remove(failed);
-    dependencies.forget(failed);
-    children.forget(failed);
-    failures.remove(failed);
-    groups.update(failed, -1, group -> group);
-    kinds.remove(failed.kind(), failed.record());
-    belongings.removed(failed);
-    belongings.streams.of(failed.id()).forEach(EventLog::delete);
-  }
-
+  /** Returns a task with the mark that its row has got, if the entry is of release 0.2. */
   TaskRow markedIfOld(TaskRow task) {
-    return entry.isStamped ? task : OldHistories.marked(task);
-  }
-
-  private TaskRow completed(Optional<TaskRow> before, TaskRow after) {
-    return queued(before, entry.isStamped ? after : dependencies.fromRecord(after));
-  }
-
-  /** Moves a changed task through the queues of its key, its tenant and its limits. */
-  private TaskRow queued(Optional<TaskRow> before, TaskRow after) {
-    if (after.spec().queueing().isEmpty()) {
-      return limits.update(before, after);
-    }
-    tenants.update(before, after);
-    return limits.update(
-        before, firstLimits.update(before, rounds.update(before, keys.update(after))));
-  }
-
-  private void count(TaskRow before, TaskRow after) {
-    kinds.add(after.kind(), after.record());
-    kinds.remove(before.kind(), before.record());
+    return entry.isStamped() ? task : Release02.marked(task);
   }
 
   // ---- reading
 
   /** Returns whether a task with this id is open, is not forgotten, or has left work behind. */
   public boolean isKnown(String id) {
-    return ended.isKnown(id)
-        || tasks.findBrief(id).isPresent()
-        || (worksInLots() && (watchers.isTelling(id) || children.hasEstate(id)));
+    return tasks.isKnown(id);
   }
 
   /** Returns the highest feature level of any entry so far. */
   public int level() {
-    return entry.level;
+    return entry.level();
   }
 
-  /** Returns whether the leader may write the changes of {@link LedgerBounds#LOTS_LEVEL}. */
-  public boolean worksInLots() {
-    return entry.level >= LedgerBounds.LOTS_LEVEL;
+  /** Returns whether the ledger has reached a behaviour, so that its leader may use it. */
+  public boolean has(Behaviour behaviour) {
+    return entry.ledgerHas(behaviour);
   }
 
   public LedgerBounds bounds() {
@@ -318,41 +207,36 @@ public final class LedgerState {
 
   /** Returns an open or a failed task. */
   public Optional<TaskRow> find(String id) {
-    return tasks.find(id);
+    return table.find(id);
   }
 
   /** Returns an open or a failed task, perhaps without its payload and its steps. */
   public Optional<TaskRow> findBrief(String id) {
-    return tasks.findBrief(id);
-  }
-
-  /** Returns any task that is kept, perhaps without its payload and its steps. */
-  Optional<TaskRecord> findRecord(String id) {
-    return tasks.findBrief(id).map(TaskRow::record).or(() -> ended.find(id));
+    return table.findBrief(id);
   }
 
   public Optional<TaskRecord> openTask(String id) {
-    return tasks.find(id).map(TaskRow::record).filter(TaskRecord::isOpen);
+    return table.find(id).map(TaskRow::record).filter(TaskRecord::isOpen);
   }
 
   /** Returns a task if a worker holds it. Reads no row. */
   public Optional<TaskRow> heldTask(String id) {
-    return tasks.findInHeap(id).filter(it -> it.record().isHeld());
+    return table.findInHeap(id).filter(it -> it.record().isHeld());
   }
 
   /** Returns the tasks that workers hold, in no particular order. */
   public List<TaskRecord> heldTasks() {
-    return tasks.inHeap().map(TaskRow::record).filter(TaskRecord::isHeld).toList();
+    return table.inHeap().map(TaskRow::record).filter(TaskRecord::isHeld).toList();
   }
 
   /** Returns the approximate heap size of the tasks that workers hold. */
   public long heldBytes() {
-    return tasks.heldBytes();
+    return table.heldBytes();
   }
 
-  /** Visits all open and failed tasks. This reads the whole ledger: no peer does it at work. */
+  /** Visits all open and failed table. This reads the whole ledger: no peer does it at work. */
   public void forEachTask(Consumer<TaskRow> visitor) {
-    tasks.forEach(id -> true, visitor);
+    table.forEach(id -> true, visitor);
   }
 
   /** Returns whether no limit keeps a waiting task from starting at this steady time. */
@@ -370,12 +254,12 @@ public final class LedgerState {
     return limits.needsMore(ticket);
   }
 
-  /** Returns the task group of this name; empty if the ledger keeps none of the group's tasks. */
+  /** Returns the task group of this name; empty if the ledger keeps none of the group's table. */
   public Optional<TaskGroup> group(String name) {
     return groups.get(name);
   }
 
-  /** Returns the first task groups after a name. A forgotten group may be there, without tasks. */
+  /** Returns the first task groups after a name. A forgotten group may be there, without table. */
   public Map<String, TaskGroup> groups(String prefix, String after, int limit) {
     return groups.page(prefix, after, limit);
   }
@@ -389,7 +273,7 @@ public final class LedgerState {
     return paused.contains(kind);
   }
 
-  /** Returns whether {@link Changes#seal} has recently recorded this call. */
+  /** Returns whether a {@link Change.Seal} has recently recorded this call. */
   public boolean isSealed(String call) {
     return seals.contains(call);
   }
@@ -452,7 +336,7 @@ public final class LedgerState {
 
   /** Returns the time of the latest entry. */
   public Stamp stamp() {
-    return entry.stamp;
+    return entry.stamp();
   }
 
   /** Returns whether the state has work for further entries, even for empty ones. */
@@ -468,7 +352,7 @@ public final class LedgerState {
     return watchers.isStalled();
   }
 
-  /** Returns whether {@link Changes#sweep} would delete something at this steady time. */
+  /** Returns whether a {@link Change.Sweep} would delete something at this steady time. */
   public boolean needsSweep(long now) {
     return !groups.over(1).isEmpty()
         || !limits.over(now, 1).isEmpty()
@@ -479,7 +363,7 @@ public final class LedgerState {
   /** Sets the listener to the lines, and tells it the places of the tasks in the heap. */
   public void listen(Lines.Listener listener) {
     lines.setListener(Optional.of(listener));
-    tasks.inHeap().forEach(task -> task.places().forEach(listener::added));
+    table.inHeap().forEach(task -> task.places().forEach(listener::added));
   }
 
   public void stopListening() {
@@ -495,10 +379,10 @@ public final class LedgerState {
 
   /** Returns how full the heap is with changes; a checkpoint is due at 1. */
   public double checkpointUrgency() {
-    double bytes = (double) (tasks.unstoredBytes() + rows.pendingBytes()) / MAX_UNSTORED_BYTES;
+    double bytes = (double) (table.unstoredBytes() + rows.pendingBytes()) / MAX_UNSTORED_BYTES;
     double changedRows = (double) rows.pendingRows() / MAX_UNSTORED_ROWS;
     return Math.max(
-        (double) tasks.unstoredTasks() / MAX_UNSTORED_TASKS, Math.max(bytes, changedRows));
+        (double) table.unstoredTasks() / MAX_UNSTORED_TASKS, Math.max(bytes, changedRows));
   }
 
   /**
@@ -508,7 +392,7 @@ public final class LedgerState {
    * @param changes receives each key with its value, or with no value if the row is to be deleted
    */
   public void checkpoint(BiConsumer<Key, Optional<Bytes>> changes) {
-    tasks.store();
+    table.store();
     kinds.store(rows);
     mail.store();
     seals.store();
@@ -516,7 +400,10 @@ public final class LedgerState {
     watchers.store();
     children.store();
     BinaryWriter out = new BinaryWriter(128).i64(order).i64(token);
-    out.i64(entry.wall()).i64(entry.steady()).u8(entry.ledger.number()).u8(entry.ledger.count());
+    out.i64(entry.wall())
+        .i64(entry.steady())
+        .u8(entry.ledger().number())
+        .u8(entry.ledger().count());
     ended.store().writeTo(out.texts(paused));
     rows.put(COUNTERS, out.done());
     rows.checkpoint(changes);
@@ -527,8 +414,7 @@ public final class LedgerState {
     BinaryReader in = new BinaryReader(counters);
     order = in.i64();
     token = in.i64();
-    entry.stamp = new Stamp(in.i64(), in.i64());
-    entry.ledger = new LedgerId(in.u8(), in.u8());
+    entry.restore(new Stamp(in.i64(), in.i64()), new LedgerId(in.u8(), in.u8()));
     paused.addAll(in.texts());
     return EndedTasks.Bounds.readFrom(in);
   }

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Line;
 import dev.mesh.protocols.tasks.ledger.Place;
@@ -158,10 +159,10 @@ final class LimitKey {
 
   /** Puts the first tasks into the ledger's lines, and writes the key's row. */
   void save(Lines lines, CurrentEntry entry, int maxShown) {
-    Stamp now = entry.stamp;
+    Stamp now = entry.stamp();
     timed.headMap(now.steady(), true).clear();
     Set<Place> next = new LinkedHashSet<>();
-    if (entry.worksInLots()) {
+    if (entry.has(Behaviour.SHELVED_PERMITS)) {
       showMarkets(now, maxShown, next);
     } else {
       queues.replaceAll((line, queue) -> show(line, queue, now, maxShown, next));
@@ -173,7 +174,7 @@ final class LimitKey {
     if (holders == 0 && queues.isEmpty() && timed.isEmpty()) {
       rows.delete(rowKey());
     } else {
-      rows.put(rowKey(), toBytes(entry.worksInLots()));
+      rows.put(rowKey(), toBytes(entry.has(Behaviour.SHELVED_PERMITS)));
     }
   }
 

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Limit;
@@ -100,7 +101,7 @@ final class Limits {
   }
 
   boolean isCountedHere(Limit limit) {
-    return entry.ledger.homeOf(limit) == entry.ledger.number();
+    return entry.ledger().homeOf(limit) == entry.ledger().number();
   }
 
   /** Returns whether a waiting task has a permit, needs none, or can take one. Changes nothing. */
@@ -142,8 +143,9 @@ final class Limits {
       was.ifPresent(use(limit.key())::leave);
       is.ifPresent(place -> use(limit.key()).enter(place, limit.max()));
     }
-    // Data format 4 has no record of starts, so its awards do not count towards a rate.
-    if (task.record().isHeld() && !wasHeld && (entry.isStamped || !limit.isRate())) {
+    if (task.record().isHeld()
+        && !wasHeld
+        && (entry.has(Behaviour.COUNTED_RATES) || !limit.isRate())) {
       use(limit.key()).take();
       return task.with(Permit.NONE.granted(entry.steady()));
     }
@@ -175,7 +177,7 @@ final class Limits {
 
   void releaseTicket(Limit limit, Permit permit, OptionalLong startedAt) {
     mail.send(
-        entry.ledger.homeOf(limit),
+        entry.ledger().homeOf(limit),
         new Letter.Release(permit.ticket(), freeIn(limit, permit, startedAt)));
   }
 
@@ -204,7 +206,7 @@ final class Limits {
     Letter.Asker asker =
         new Letter.Asker(task.spec().tenant().filter(any -> place.line().isFair()), needsMore);
     mail.send(
-        entry.ledger.homeOf(limit),
+        entry.ledger().homeOf(limit),
         new Letter.Ask(++lastTicket, limit, place, entry.steady(), asker));
     return new Permit(lastTicket, false, 0, false);
   }
@@ -215,7 +217,7 @@ final class Limits {
   TaskRow yielded(TaskRow task, boolean isShelved) {
     TaskRow released = release(task, OptionalLong.empty());
     long now = entry.steady();
-    if (!entry.worksInLots()) {
+    if (!entry.has(Behaviour.SHELVED_PERMITS)) {
       return released.with(task.waits().overAt(now));
     }
     Line line = task.turn().orElseThrow().line();

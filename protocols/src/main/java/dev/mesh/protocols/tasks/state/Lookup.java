@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
@@ -53,7 +54,7 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
         new Answer.Refused(call.number(), Reason.NOT_FOUND, "there is no task '" + id + "'");
     Optional<String> stopped =
         Cleanups.stoppedBefore(id)
-            .filter(it -> call instanceof Call.Get && state.worksInLots())
+            .filter(it -> call instanceof Call.Get && state.has(Behaviour.CLEANUP_WAITS))
             .filter(it -> state.findBrief(it).isEmpty());
     boolean isOpen = stopped.filter(state.holds::isStopping).isPresent();
     if (stopped.isEmpty() || !(isOpen || call.waits())) {

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
@@ -82,7 +83,7 @@ public final class Mail {
     return others.isEmpty()
         ? List.of()
         : others.keySet().stream()
-            .filter(it -> it != entry.ledger.number() && hasUnconfirmed(it))
+            .filter(it -> it != entry.ledger().number() && hasUnconfirmed(it))
             .toList();
   }
 
@@ -93,7 +94,7 @@ public final class Mail {
 
   /** Returns whether letters to this ledger itself wait for a later entry. */
   boolean hasWorkLeft() {
-    return hasUnconfirmed(entry.ledger.number());
+    return hasUnconfirmed(entry.ledger().number());
   }
 
   private Letter read(int ledger, long number) {
@@ -113,7 +114,7 @@ public final class Mail {
       }
       letters.add(next);
     }
-    return new Letter.Batch(entry.ledger.number(), first, letters);
+    return new Letter.Batch(entry.ledger().number(), first, letters);
   }
 
   /** Returns the number of the last letter of another ledger that has taken effect here. */
@@ -122,7 +123,7 @@ public final class Mail {
   }
 
   void send(int ledger, Letter letter) {
-    if (ledger == entry.ledger.number()) {
+    if (ledger == entry.ledger().number()) {
       toSelf.add(letter);
     } else {
       write(ledger, letter);
@@ -142,7 +143,7 @@ public final class Mail {
   /** Keeps a value for a letter, and sends it ahead unless it is on its way already. */
   private void pin(int ledger, LargeValue value) {
     values.use(value, Account.toLedger(ledger), 1);
-    if (ledger != entry.ledger.number() && values.users(value, Account.toLedger(ledger)) == 1) {
+    if (ledger != entry.ledger().number() && values.users(value, Account.toLedger(ledger)) == 1) {
       for (int i = 0; i < value.pieces(); i++) {
         write(ledger, new Letter.Piece(new LargeValue.Piece(value, i, Bytes.EMPTY)));
       }
@@ -152,7 +153,7 @@ public final class Mail {
 
   private void unpin(int ledger, LargeValue value) {
     values.use(value, Account.toLedger(ledger), -1);
-    if (ledger != entry.ledger.number() && values.users(value, Account.toLedger(ledger)) == 0) {
+    if (ledger != entry.ledger().number() && values.users(value, Account.toLedger(ledger)) == 0) {
       write(ledger, new Letter.Unpin(value));
     }
   }
@@ -191,7 +192,7 @@ public final class Mail {
 
   /** Passes on the letters to this ledger itself, and those that they cause. */
   void drain(Consumer<Letter> receiver) {
-    int self = entry.ledger.number();
+    int self = entry.ledger().number();
     while (mayGoOn() && hasWorkLeft()) {
       Letter oldest = read(self, with(self).confirmed + 1);
       confirm(self, with(self).confirmed + 1);
@@ -206,7 +207,7 @@ public final class Mail {
   }
 
   private boolean mayGoOn() {
-    return !entry.worksInLots() || entry.hasRoomInLot();
+    return !entry.has(Behaviour.WORK_IN_LOTS) || entry.hasRoomInLot();
   }
 
   /** Passes on the letters of a batch that are next in order, and at least one of them. */
@@ -236,7 +237,7 @@ public final class Mail {
 
   void store() {
     while (!toSelf.isEmpty()) { // of a restore, which has no entries
-      write(entry.ledger.number(), toSelf.remove());
+      write(entry.ledger().number(), toSelf.remove());
     }
     BinaryWriter out = new BinaryWriter(32 * others.size());
     others.forEach((ledger, it) -> out.u8(ledger).i64(it.sent).i64(it.confirmed).i64(it.received));

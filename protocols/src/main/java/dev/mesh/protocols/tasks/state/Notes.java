@@ -1,9 +1,11 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.Stand;
 import dev.mesh.protocols.tasks.ledger.Started;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
@@ -24,17 +26,18 @@ final class Notes {
 
   /** Returns the history after a handler has stored an entry. */
   static Steps stored(Steps steps, Step step) {
-    if (step.name().equals(StepNames.WORKING) || step.name().startsWith(StepNames.CHUNK)) {
+    EntryKind kind = step.kind();
+    if (kind == EntryKind.UNDO) {
+      return undone(steps, EntryKind.FAILED.entry(step.result().asUtf8()), step.at());
+    } else if (kind.has(Trait.REQUEST)) {
       return steps;
-    } else if (step.name().equals(StepNames.UNDO)) {
-      return undone(steps, StepNames.FAILED + step.result().asUtf8(), step.at());
     }
-    return StepNames.isReplacing(step.name()) ? steps.replacing(step) : steps.with(step);
+    return kind.has(Trait.REPLACING) ? steps.replacing(step) : steps.with(step);
   }
 
   /** Returns the history without the note of a wait, if this new entry lies beyond that wait. */
   static Steps before(Steps steps, String entry) {
-    if (!StepNames.isCall(entry) || steps.has(entry)) {
+    if (!EntryKind.isCall(entry) || steps.has(entry)) {
       return steps;
     }
     return standOf(steps)
@@ -55,7 +58,7 @@ final class Notes {
 
   /** A handler that waits for the timer {@code retry:NAME:N} waits for the step NAME. */
   private static String stepOrEvent(String entry) {
-    return entry.startsWith(StepNames.RETRY) ? entry.split(":", 3)[1] : entry;
+    return EntryKind.RETRY.matches(entry) ? EntryNames.stepOf(entry) : entry;
   }
 
   /**
@@ -79,7 +82,7 @@ final class Notes {
   /** Takes back the marks with which a failing run has given its failed steps another try. */
   private static Steps withUnseenFailures(Steps steps, long now) {
     Predicate<Step> isMark =
-        it -> it.name().startsWith(StepNames.UNSEEN) && it.at() == now && it.result().isEmpty();
+        it -> EntryKind.UNSEEN.matches(it.name()) && it.at() == now && it.result().isEmpty();
     return Steps.of(steps.finished().stream().filter(isMark.negate()).toList());
   }
 
@@ -107,21 +110,21 @@ final class Notes {
     for (Step step : steps.finished()) {
       String name = step.name();
       isAfter = isAfter || name.equals(failure);
-      if (isAfter && Started.Timer.isStoredIn(step) && StepNames.isCall(name)) {
+      if (isAfter && Started.Timer.isStoredIn(step) && EntryKind.isCall(name)) {
         pauses.add(Started.nameOf(step));
-      } else if (!isAfter || !(name.startsWith(StepNames.FAILED) || pauses.contains(name))) {
+      } else if (!isAfter || !(EntryKind.FAILED.matches(name) || pauses.contains(name))) {
         kept.add(step);
       }
     }
     // The step has run, so a cancel must still lead to a clean-up.
-    return Steps.of(kept).with(new Step(StepNames.BEGUN, now, Bytes.EMPTY));
+    return Steps.of(kept).with(new Step(EntryKind.BEGUN, now, Bytes.EMPTY));
   }
 
   private static Optional<Stand> standOf(Steps steps) {
-    return steps.find(StepNames.NOTE).map(it -> Stand.fromBytes(it.result()));
+    return steps.find(EntryKind.NOTE).map(it -> Stand.fromBytes(it.result()));
   }
 
   private static Steps with(Steps steps, Stand stand) {
-    return steps.replacing(new Step(StepNames.NOTE, 0, stand.toBytes()));
+    return steps.replacing(new Step(EntryKind.NOTE, 0, stand.toBytes()));
   }
 }

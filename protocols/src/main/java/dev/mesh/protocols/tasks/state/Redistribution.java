@@ -48,12 +48,11 @@ public final class Redistribution {
         Math.max(floor, greatest(it -> it.token)),
         greatest(it -> it.stamp().wall()),
         sources.stream().flatMap(it -> it.paused.stream()).toList());
-    state.entry.ledger = ledger;
-    state.entry.isStamped = true;
+    state.entry.begin(state.stamp(), ledger);
     state.raiseLevel((int) greatest(LedgerState::level));
     copyDroppedIds();
     copyPages();
-    sources.forEach(it -> state.kept.copy(it, target::storeIfDue));
+    sources.forEach(it -> state.kept.copy(it.kept, it.stamp().offset(), target::storeIfDue));
     sources.forEach(
         it -> state.keyRows.copy(it.keyRows, ledger, it.stamp().offset(), target::storeIfDue));
     sources.forEach(this::copyTasks);
@@ -131,7 +130,7 @@ public final class Redistribution {
   private void copyTasks(LedgerState source) {
     long offset = source.stamp().offset();
     // The first ledger counts the failed tasks of all groups, see countEnded.
-    source.tasks.forEach(
+    source.table.forEach(
         id -> ledger.keeps(id) || ledger.number() == 0,
         task -> {
           if (ledger.keeps(task.id())) {
@@ -160,7 +159,7 @@ public final class Redistribution {
     if (record.hasFailed()) {
       target.addFailed(task.moved(record, task.since(), state.ended.number()));
     } else {
-      state.add(task.isStandIn() ? state.standIns.asked(task) : task);
+      state.tasks.add(task.isStandIn() ? state.standIns.asked(task) : task);
       state.groups.update(task, 0, group -> group.plusOpen(1));
     }
   }

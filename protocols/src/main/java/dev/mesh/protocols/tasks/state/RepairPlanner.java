@@ -7,9 +7,9 @@ import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.IdHash;
 import dev.mesh.protocols.tasks.ledger.Started;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -113,12 +113,12 @@ public final class RepairPlanner {
     Steps steps = task.steps();
     require(task.isOpen() || task.hasFailed(), "has ended, so no signal waits for it");
     String name =
-        repair.entry().startsWith(StepNames.SIGNAL)
+        EntryKind.SIGNAL.matches(repair.entry())
             ? repair.entry()
-            : StepNames.SIGNAL + repair.entry();
+            : EntryKind.SIGNAL.entry(repair.entry());
     Step signal = steps.find(name).orElseThrow(() -> unknownEntry("signal"));
     require(
-        !steps.has(StepNames.TAKEN + name),
+        !steps.has(EntryKind.TAKEN.entry(name)),
         "has taken '"
             + name
             + "' already; to undo that, pause its kind, run the task again from that signal, and drop the signal then");
@@ -146,7 +146,7 @@ public final class RepairPlanner {
         row.isPresent() ? !task.content().isPayloadUnknown() : canRunAgain(task),
         "is kept without its payload or a part of its history; submit a new task");
     require(
-        repair.entry().isEmpty() || !task.steps().has(StepNames.CLEANUP),
+        repair.entry().isEmpty() || !task.steps().has(EntryKind.CLEANUP),
         "was cancelled, and its clean-up may have undone its steps; run it again from the beginning");
     Cut cut =
         Cut.at(task.steps(), repair.entry())
@@ -212,7 +212,7 @@ public final class RepairPlanner {
         !state.isKnown(copy),
         "cannot be copied to '" + copy + "', which is in use; choose another id");
     require(
-        state.entry.ledger.keeps(copy) && copy.length() <= MAX_COPY_ID,
+        state.entry.ledger().keeps(copy) && copy.length() <= MAX_COPY_ID,
         "cannot be copied to '"
             + copy
             + "'; choose a short id in its own ledger, such as '"

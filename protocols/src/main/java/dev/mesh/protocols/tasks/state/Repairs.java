@@ -2,9 +2,9 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.history.Cut;
-import dev.mesh.protocols.tasks.ledger.Changes;
+import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -20,17 +20,18 @@ import java.util.Optional;
 final class Repairs {
   private final LedgerState state;
   private final CurrentEntry entry;
-  private final Changes rules;
+  private final LedgerRules rules;
 
-  Repairs(LedgerState state, Changes rules) {
+  Repairs(LedgerState state, LedgerRules rules) {
     this.state = state;
     this.entry = state.entry;
     this.rules = rules;
   }
 
-  /** See {@link Changes#repair}. */
-  Verdict apply(String id, Repair repair, String call) {
-    if (state.isSealed(call)) {
+  Verdict apply(Change.RepairTask change) {
+    String id = change.id();
+    Repair repair = change.repair();
+    if (state.isSealed(change.call())) {
       return Verdict.EXISTS;
     }
     RepairPlanner.Planned planned;
@@ -39,7 +40,7 @@ final class Repairs {
     } catch (RepairPlanner.Refusal e) {
       return Verdict.STALE;
     }
-    state.seals.add(call);
+    state.seals.add(change.call());
     String from =
         " from "
             + (repair.entry().isEmpty() ? "its beginning" : "'" + repair.entry() + "'")
@@ -88,22 +89,24 @@ final class Repairs {
     Steps counted =
         task.record().isOpen()
             ? history
-            : Signals.withUntaken(history.without(StepNames.UNTAKEN), entry.wall());
-    state.replaceKept(task, noted(fenced(task).with(counted), note));
+            : Signals.withUntaken(history.without(EntryKind.UNTAKEN), entry.wall());
+    state.tasks.replaceKept(task, noted(fenced(task).with(counted), note));
   }
 
   private void copy(String id, RepairPlanner.Planned planned, String from) {
     String copy = planned.plan().task();
     TaskContent content = state.kept.findWhole(id).orElseThrow().content();
     TaskRow task =
-        state.newTask(copy, content).with(planned.cut().history().without(StepNames.HANDLED));
-    state.enter(
+        state.tasks.newTask(copy, content).with(planned.cut().history().without(EntryKind.HANDLED));
+    state.tasks.enter(
         noted(state.workflows.retried(task), "copied from task '" + id + "' to run" + from));
     state.shared.acquire(task, state.shared);
     state
         .find(id)
         .ifPresent(
-            it -> state.replaceKept(it, noted(it, "copied to task '" + copy + "' to run" + from)));
+            it ->
+                state.tasks.replaceKept(
+                    it, noted(it, "copied to task '" + copy + "' to run" + from)));
   }
 
   private void rerun(String id, Cut cut, String note) {
@@ -111,7 +114,7 @@ final class Repairs {
     if (before.isEmpty()) {
       restart(state.kept.findWhole(id).orElseThrow());
     } else if (before.get().record().hasFailed()) {
-      rules.reopen(id, Optional.empty());
+      rules.reopen(new Change.Reopen(id));
     }
     TaskRow task = state.find(id).orElseThrow();
     TaskRow next = fenced(task).with(cut.history());
@@ -121,10 +124,10 @@ final class Repairs {
     // As after a fresh start, the children so far are not those of the next run, and a cancel needs
     // a clean-up.
     next = task.record().steps().hasBegun() ? next.continued() : next;
-    state.replace(task, noted(state.workflows.retried(next), note));
+    state.tasks.replace(task, noted(state.workflows.retried(next), note));
     for (String orphan : cut.orphans()) {
       TaskRow child = state.find(orphan).orElseThrow();
-      state.replace(
+      state.tasks.replace(
           child,
           child.ownedBy(new TaskRow.Owner(id, child.ties().owner().orElseThrow().step(), true)));
     }
@@ -135,7 +138,9 @@ final class Repairs {
             it ->
                 it.rerun(
                     cut.again(),
-                    step -> cut.history().has(step) || cut.history().has(StepNames.FAILED + step)));
+                    step ->
+                        cut.history().has(step)
+                            || cut.history().has(EntryKind.FAILED.entry(step))));
   }
 
   /** Opens a task that has ended without failing. It keeps its streams. */
@@ -146,7 +151,7 @@ final class Repairs {
       state.groups.update(task, 0, it -> it.plusEnded(ended.end().orElseThrow().status(), -1));
     }
     state.kept.delete(ended.id(), /* keepsStreams= */ true);
-    state.enter(task);
+    state.tasks.enter(task);
     state.belongings.moveStreams(task);
   }
 }

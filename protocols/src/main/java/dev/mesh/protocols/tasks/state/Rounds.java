@@ -91,7 +91,7 @@ final class Rounds {
     Optional<Line> is =
         after
             .turnForRound()
-            .filter(it -> it.isDue(entry.stamp))
+            .filter(it -> it.isDue(entry.stamp()))
             .map(it -> it.line().with(Line.Timing.FAIR));
     if (was.equals(is)) {
       return after;

@@ -22,6 +22,10 @@ public record Seat(
     boolean isUnwanted,
     long round,
     List<TaskRow.Permit> permits) {
+  /**
+   * How long a waiting task keeps its first permits. This also ends a deadlock between two tasks.
+   */
+  private static final long UNUSED_MILLIS = 30_000;
 
   static final Seat NONE = new Seat(Stage.OUTSIDE, 0, 0, false, 0, List.of());
 
@@ -82,5 +86,10 @@ public record Seat(
         in.flag(),
         in.i64(),
         in.list(it -> new TaskRow.Permit(it.i64(), it.flag(), it.i64(), false)));
+  }
+
+  /** Returns when a waiting task gives its permits back. */
+  long yieldsAt() {
+    return permits.get(0).at() + UNUSED_MILLIS;
   }
 }

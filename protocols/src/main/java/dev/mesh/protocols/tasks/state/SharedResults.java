@@ -29,8 +29,9 @@ public final class SharedResults {
   /** A kind that takes less than one part in so many of the bound gets results in any case. */
   private static final int SMALL_KIND_PARTS = 16;
 
-  private final LedgerState state;
+  private final CurrentEntry entry;
   private final BufferedRows rows;
+  private final KindTable kinds;
 
   /** The size of the open tasks beyond which no further result is stored. */
   private long bound;
@@ -39,13 +40,14 @@ public final class SharedResults {
   private Bytes lastResult = Bytes.EMPTY;
   private long lastChecksum;
 
-  SharedResults(LedgerState state) {
-    this.state = state;
-    this.rows = state.rows;
+  SharedResults(CurrentEntry entry, BufferedRows rows, KindTable kinds) {
+    this.entry = entry;
+    this.rows = rows;
+    this.kinds = kinds;
     this.bound = rows.get(BOUND).map(it -> new BinaryReader(it).i64()).orElse(Long.MAX_VALUE);
   }
 
-  /** Returns the bound that {@link Changes#boundResults} has set. */
+  /** Returns the bound that {@link Change.BoundResults} has set. */
   public long bound() {
     return bound;
   }
@@ -67,8 +69,8 @@ public final class SharedResults {
   }
 
   private boolean hasRoom(String kind, int bytes) {
-    return state.kinds.total(Counter.OPEN_BYTES) + bytes <= bound
-        || state.kinds.get(kind, Counter.OPEN_BYTES) + bytes <= bound / SMALL_KIND_PARTS;
+    return kinds.total(Counter.OPEN_BYTES) + bytes <= bound
+        || kinds.get(kind, Counter.OPEN_BYTES) + bytes <= bound / SMALL_KIND_PARTS;
   }
 
   @SuppressWarnings("ReferenceEquality") // comparing the bytes would cost as much as the checksum
@@ -97,8 +99,8 @@ public final class SharedResults {
     int sharers = sharers(kind, value);
     if (sharers == 0) {
       rows.add(key(Table.SHARED, kind, value), result.get());
-      state.kinds.add(kind, Counter.OPEN_BYTES, value.length());
-      state.entry.charge(value.length());
+      kinds.add(kind, Counter.OPEN_BYTES, value.length());
+      entry.charge(value.length());
     }
     setSharers(kind, value, sharers + 1);
   }
@@ -112,7 +114,7 @@ public final class SharedResults {
       } else {
         rows.delete(key(Table.SHARERS, task.kind(), value));
         rows.delete(key(Table.SHARED, task.kind(), value));
-        state.kinds.add(task.kind(), Counter.OPEN_BYTES, -value.length());
+        kinds.add(task.kind(), Counter.OPEN_BYTES, -value.length());
       }
     }
   }

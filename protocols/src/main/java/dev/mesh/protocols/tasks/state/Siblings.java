@@ -1,9 +1,10 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Started;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -25,9 +26,14 @@ final class Siblings {
 
   /** Returns the row of a new child, with the true ids of its siblings. */
   static TaskRow newChild(
-      LedgerState state, String parent, Steps history, String id, TaskContent content) {
-    if (!state.entry.worksInLots() || !content.hasPredecessors()) {
-      return state.newTask(id, content);
+      CurrentEntry entry,
+      TaskStore tasks,
+      String parent,
+      Steps history,
+      String id,
+      TaskContent content) {
+    if (!entry.has(Behaviour.TRUE_CHILD_IDS) || !content.hasPredecessors()) {
+      return tasks.newTask(id, content);
     }
     TaskSpec spec = content.readSpec();
     Map<String, List<String>> asked = new LinkedHashMap<>();
@@ -40,14 +46,14 @@ final class Siblings {
         (found, ids) -> {
           if (!ids.equals(List.of(found))) {
             Bytes value = Bytes.utf8(String.join(" ", ids));
-            marks.add(new Step(StepNames.SIBLING + found, state.entry.wall(), value));
+            marks.add(new Step(EntryKind.SIBLING.entry(found), entry.wall(), value));
           }
         });
     if (marks.isEmpty()) {
-      return state.newTask(id, content);
+      return tasks.newTask(id, content);
     }
     Predecessors after = new Predecessors(List.copyOf(asked.keySet()), spec.after().anyEnd());
-    return state.newTask(id, content.with(spec.with(after))).with(Steps.of(marks));
+    return tasks.newTask(id, content.with(spec.with(after))).with(Steps.of(marks));
   }
 
   /** A clean-up's handler knows itself by the id of the stopped task. */
@@ -57,8 +63,10 @@ final class Siblings {
     if (!family.equals(parent) && !family.equals(Workflows.handlerId(parent, history))) {
       return Optional.empty();
     }
-    return Stream.of(StepNames.CHILD, StepNames.RUN)
-        .flatMap(it -> history.find(StepNames.START + it + asked.substring(colon + 1)).stream())
+    return Stream.of(EntryKind.CHILD, EntryKind.RUN)
+        .flatMap(
+            it ->
+                history.find(EntryKind.START.entry(it.entry(asked.substring(colon + 1)))).stream())
         .map(it -> Started.Child.of(it).id())
         .findFirst();
   }
@@ -66,7 +74,7 @@ final class Siblings {
   /** Returns the ids under which a task has asked for one of its predecessors. */
   static List<String> askedFor(Steps history, String predecessor) {
     return history
-        .find(StepNames.SIBLING + predecessor)
+        .find(EntryKind.SIBLING.entry(predecessor))
         .map(it -> List.of(it.result().asUtf8().split(" ")))
         .orElse(List.of(predecessor));
   }

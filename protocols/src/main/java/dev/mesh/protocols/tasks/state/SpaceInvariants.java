@@ -49,7 +49,7 @@ final class SpaceInvariants {
         tasks.stream().flatMap(it -> Belongings.tagKeys(it).stream()).collect(Collectors.toSet()));
     checkValues();
     checkStreams();
-    Invariants.checkEqual("kept bytes", belongings.space.kept(), kept);
+    Invariants.checkEqual("kept bytes", belongings.space().kept(), kept);
   }
 
   private Set<Key> keys(Table table) {
@@ -82,18 +82,20 @@ final class SpaceInvariants {
     Map<Map.Entry<LargeValue, Account>, Integer> uses = new HashMap<>();
     for (TaskRow task : tasks) {
       for (LargeValue value : task.record().largeValues()) {
-        Invariants.require(belongings.values.isWhole(value), () -> task.id() + " lacks " + value);
+        Invariants.require(belongings.values().isWhole(value), () -> task.id() + " lacks " + value);
         uses.merge(Map.entry(value, Belongings.accountOf(task)), 1, Integer::sum);
       }
     }
     Map<Map.Entry<LargeValue, Account>, Integer> counted = new HashMap<>();
-    belongings.values.forEach(
-        (value, account) -> {
-          count(account, value.length());
-          counted.put(
-              Map.entry(value, account),
-              account.isOfKind() ? belongings.values.users(value, account) : 0);
-        });
+    belongings
+        .values()
+        .forEach(
+            (value, account) -> {
+              count(account, value.length());
+              counted.put(
+                  Map.entry(value, account),
+                  account.isOfKind() ? belongings.values().users(value, account) : 0);
+            });
     counted.values().removeIf(it -> it == 0);
     Invariants.checkEqual("uses of large values", counted, uses);
   }
@@ -101,7 +103,7 @@ final class SpaceInvariants {
   private void checkStreams() {
     int logs = 0;
     for (TaskRow task : tasks) {
-      for (EventLog log : belongings.streams.of(task.id())) {
+      for (EventLog log : belongings.streams().of(task.id())) {
         logs++;
         count(
             Belongings.accountOf(task),

@@ -3,14 +3,16 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.IdHash;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Queueing;
 import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -55,17 +57,34 @@ public final class StandIns {
           Optional.empty(),
           Optional.empty());
 
-  private final LedgerState state;
+  private final WorkflowRules rules;
   private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final TaskStore tasks;
+  private final EndedTasks endedTasks;
+  private final KeyRows keyRows;
+  private final Mail mail;
 
-  StandIns(LedgerState state) {
-    this.state = state;
-    this.entry = state.entry;
+  StandIns(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      TaskStore tasks,
+      EndedTasks endedTasks,
+      KeyRows keyRows,
+      Mail mail) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.tasks = tasks;
+    this.endedTasks = endedTasks;
+    this.keyRows = keyRows;
+    this.mail = mail;
   }
 
   /** Returns the id of the child for which a task stands in. */
   public static Optional<String> childOf(TaskRecord standIn) {
-    return standIn.steps().find(StepNames.CALL).map(it -> it.result().asUtf8());
+    return standIn.steps().find(EntryKind.PROXY_OF).map(it -> it.result().asUtf8());
   }
 
   /**
@@ -83,7 +102,7 @@ public final class StandIns {
   static Steps withResultsBeforeCancel(Steps history) {
     List<Step> entries = new ArrayList<>(history.finished());
     int cancel =
-        (int) entries.stream().takeWhile(it -> !it.name().equals(StepNames.CANCEL)).count();
+        (int) entries.stream().takeWhile(it -> !EntryKind.CANCEL.matches(it.name())).count();
     entries.subList(cancel, entries.size()).sort(Comparator.comparing(it -> !isResult(it)));
     return new Steps(entries, history.awaits(), history.until());
   }
@@ -107,8 +126,8 @@ public final class StandIns {
   /** Only a descendant of a keyed task has a key in its id. */
   private Optional<TaskRow> attachedParent(TaskRow task) {
     return Serial.keyOf(task.id())
-        .flatMap(any -> state.children.attachedTo(task))
-        .flatMap(any -> state.findBrief(task.ties().owner().orElseThrow().parent()))
+        .flatMap(any -> rules.children.attachedTo(task))
+        .flatMap(any -> tasks.findBrief(task.ties().owner().orElseThrow().parent()))
         .filter(it -> it.record().isOpen());
   }
 
@@ -131,7 +150,7 @@ public final class StandIns {
     TaskSpec spec = child.readSpec();
     TaskSpec called = spec.with(spec.queueing().with(spec.serial().orElseThrow().calledBy(caller)));
     return withNewChild(
-        state.newTask(caller.task(), child.with(SPEC.with(Queueing.standingInFor(called)))));
+        tasks.newTask(caller.task(), child.with(SPEC.with(Queueing.standingInFor(called)))));
   }
 
   private TaskRow withNewChild(TaskRow standIn) {
@@ -142,7 +161,8 @@ public final class StandIns {
             + HexFormat.of().toHexDigits(hash.high())
             + HexFormat.of().toHexDigits(hash.low());
     return asked(
-        standIn.with(Steps.of(List.of(new Step(StepNames.CALL, entry.wall(), Bytes.utf8(id))))));
+        standIn.with(
+            Steps.of(List.of(new Step(EntryKind.PROXY_OF, entry.wall(), Bytes.utf8(id))))));
   }
 
   private static TaskSpec calledBy(TaskRow standIn) {
@@ -153,10 +173,10 @@ public final class StandIns {
   TaskRow asked(TaskRow standIn) {
     String id = childOf(standIn.record()).orElseThrow();
     if (standIn.seat().stage() == Seat.Stage.STOPPING) {
-      state.mail.send(entry.ledger.homeOf(id), new Letter.Stop(id, standIn.id()));
+      mail.send(entry.ledger().homeOf(id), new Letter.Stop(id, standIn.id()));
     } else if (standIn.seat().stage() == Seat.Stage.OUTSIDE) {
-      state.mail.send(
-          entry.ledger.homeOf(id),
+      mail.send(
+          entry.ledger().homeOf(id),
           new Letter.Start(id, standIn.record().content().with(calledBy(standIn))));
     }
     return standIn;
@@ -167,31 +187,31 @@ public final class StandIns {
    */
   TaskRow retried(TaskRow standIn) {
     TaskRow open =
-        standIn.at(Seat.Stage.OUTSIDE).with(standIn.record().steps().without(StepNames.RETURNED));
+        standIn.at(Seat.Stage.OUTSIDE).with(standIn.record().steps().without(EntryKind.RETURNED));
     return calledBy(open).serial().orElseThrow().isAttached() ? withNewChild(open) : asked(open);
   }
 
   /** Returns the end of a stand-in's child. Without one, passes the cancel on to that child. */
   Optional<End> stop(TaskRow standIn) {
     if (standIn.seat().stage() == Seat.Stage.OUTSIDE) {
-      state.replace(standIn, asked(standIn.at(Seat.Stage.STOPPING)));
+      tasks.replace(standIn, asked(standIn.at(Seat.Stage.STOPPING)));
     }
     return standIn
         .record()
         .steps()
-        .find(StepNames.RETURNED)
+        .find(EntryKind.RETURNED)
         .map(it -> End.readFrom(new BinaryReader(it.result())))
         .map(it -> new End(it.status(), it.output(), 0, entry.wall(), it.isPermanent()));
   }
 
   void receive(Letter.Returned letter) {
-    entry.task = letter.caller();
+    entry.workOn(letter.caller());
     entry.charge(letter.bytes());
-    state
+    tasks
         .find(letter.caller())
         .filter(it -> it.record().isOpen() && it.seat().stage() != Seat.Stage.RETURNED)
         .filter(it -> childOf(it.record()).equals(Optional.of(letter.task())))
-        .ifPresent(it -> state.replace(it, returned(it, letter)));
+        .ifPresent(it -> tasks.replace(it, returned(it, letter)));
   }
 
   private TaskRow returned(TaskRow standIn, Letter.Returned letter) {
@@ -202,36 +222,37 @@ public final class StandIns {
         standIn
             .record()
             .steps()
-            .without(StepNames.FAILURE)
-            .plus(new Step(StepNames.RETURNED, entry.wall(), end.done()));
+            .without(EntryKind.FAILURE)
+            .plus(new Step(EntryKind.RETURNED, entry.wall(), end.done()));
     if (letter.largeValue().isPresent()) { // an entry of its own keeps the value
       steps =
-          steps.plus(new Step(StepNames.RETURNED + "value", entry.wall(), letter.end().output()));
+          steps.plus(
+              new Step(EntryKind.RETURNED.entry("value"), entry.wall(), letter.end().output()));
     }
     // The note begins with a fencing token, and a stand-in has none.
     Optional<Step> cause =
         letter
             .cause()
-            .map(it -> new Step(StepNames.FAILURE, entry.wall(), Bytes.utf8("0 " + it.asUtf8())));
+            .map(it -> new Step(EntryKind.FAILURE, entry.wall(), Bytes.utf8("0 " + it.asUtf8())));
     return standIn.with(cause.map(steps::plus).orElse(steps)).at(Seat.Stage.RETURNED);
   }
 
   // ---- the key's ledger
 
   void receive(Letter.Start letter) {
-    entry.task = letter.task();
+    entry.workOn(letter.task());
     entry.charge(letter.bytes());
     Serial serial = letter.content().readSpec().serial().orElseThrow();
     String caller = serial.caller().orElseThrow().task();
-    if (entry.isAtLevel3() && isOwed(letter.task())) {
+    if (entry.has(Behaviour.OWED_CHILD_STARTS_ONCE) && isOwed(letter.task())) {
       return; // a restore has repeated the letter, and the child's id may be forgotten by now
     }
-    if (state.isKnown(letter.task())) {
+    if (tasks.isKnown(letter.task())) {
       answerAgain(letter.task(), caller);
-    } else if (state.keyRows.waiting(serial.key()) >= state.bounds.keyQueue()) {
-      fail(letter.task(), caller, whyFull(serial.key(), state.bounds));
+    } else if (keyRows.waiting(serial.key()) >= bounds.keyQueue()) {
+      fail(letter.task(), caller, whyFull(serial.key(), bounds));
     } else {
-      state.accept(state.newTask(letter.task(), letter.content()));
+      tasks.accept(tasks.newTask(letter.task(), letter.content()));
     }
   }
 
@@ -241,12 +262,12 @@ public final class StandIns {
   }
 
   void receive(Letter.Stop letter) {
-    entry.task = letter.task();
-    Optional<TaskRow> open = state.find(letter.task()).filter(it -> it.record().isOpen());
+    entry.workOn(letter.task());
+    Optional<TaskRow> open = tasks.find(letter.task()).filter(it -> it.record().isOpen());
     if (open.isPresent()) {
       entry.charge(open.get().weight());
-      state.replace(open.get(), open.get().with(open.get().seat().unwanted()));
-    } else if (state.isKnown(letter.task())) {
+      tasks.replace(open.get(), open.get().with(open.get().seat().unwanted()));
+    } else if (tasks.isKnown(letter.task())) {
       answerAgain(letter.task(), letter.caller());
     } else {
       send(
@@ -260,8 +281,8 @@ public final class StandIns {
 
   /** Answers for a known task, unless an answer is yet to come. */
   private void answerAgain(String id, String caller) {
-    Optional<TaskRecord> task = state.find(id).map(TaskRow::record).or(() -> state.ended.find(id));
-    entry.charge(state.bounds.pageWeight() / 8 + task.map(TaskRecord::bytes).orElse(0));
+    Optional<TaskRecord> task = tasks.find(id).map(TaskRow::record).or(() -> endedTasks.find(id));
+    entry.charge(bounds.pageWeight() / 8 + task.map(TaskRecord::bytes).orElse(0));
     if (task.isEmpty()) {
       fail(
           id,
@@ -274,7 +295,7 @@ public final class StandIns {
 
   /** Returns whether the answer for a stopped child waits until nothing of that child works. */
   private boolean isOwed(String id) {
-    KeyQueue key = state.keyRows.read(Serial.keyOf(id).orElseThrow());
+    KeyQueue key = keyRows.read(Serial.keyOf(id).orElseThrow());
     return key.owed().filter(it -> it.task().equals(id)).isPresent();
   }
 
@@ -297,6 +318,6 @@ public final class StandIns {
   }
 
   void send(Letter.Returned answer) {
-    state.mail.send(entry.ledger.homeOf(answer.caller()), answer);
+    mail.send(entry.ledger().homeOf(answer.caller()), answer);
   }
 }

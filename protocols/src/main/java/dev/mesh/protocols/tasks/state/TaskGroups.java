@@ -131,7 +131,7 @@ public final class TaskGroups {
     return cancels.get(name).map(it -> new BinaryReader(it).i64());
   }
 
-  /** Returns the groups that are being cancelled, see {@link Changes#cancelGroup}. */
+  /** Returns the groups that are being cancelled, see {@link Change.CancelGroup}. */
   public List<String> cancelled() {
     List<String> names = new ArrayList<>();
     cancels.forEach((name, order) -> names.add(name));

@@ -186,7 +186,7 @@ public final class TaskLists {
 
   private void addHeap(Predicate<TaskRow> isInPhase) {
     state
-        .tasks
+        .table
         .inHeap()
         .filter(task -> filter.acceptsKind(task.kind()) && isInPhase.test(task))
         .filter(task -> filter.group().isEmpty() || filter.group().equals(task.spec().group()))
@@ -195,7 +195,7 @@ public final class TaskLists {
 
   private void addRows(Table table, Counter counter) {
     boolean isOfArchive = table != Table.WAITING && table != Table.FAILED;
-    if (isOfArchive ? !state.ended.archive().mayHaveAny() : state.tasks.size(table) == 0) {
+    if (isOfArchive ? !state.ended.archive().mayHaveAny() : state.table.size(table) == 0) {
       return;
     } else if (filter.byTime().isEmpty()) {
       addById(ListIndex.byId(filter.group(), table));

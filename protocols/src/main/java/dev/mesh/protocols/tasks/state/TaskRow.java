@@ -116,7 +116,7 @@ public record TaskRow(
    *
    * @param ticket the number of the request to another ledger; 0 if there is none
    * @param at when the task got the permit
-   * @param isShelved see {@link Changes#shelve}
+   * @param isShelved see {@link Change.Shelve}
    */
   public record Permit(long ticket, boolean isHeld, long at, boolean isShelved) {
     static final Permit NONE = new Permit(0, false, 0, false);
@@ -427,12 +427,12 @@ public record TaskRow(
     return places;
   }
 
-  /** Returns when a waiting task needs {@link Changes#revisit}. */
+  /** Returns when a waiting task needs {@link Change.Revisit}. */
   private Optional<Place> revisit() {
     if (seat.stage() == Seat.Stage.QUEUED) {
       return keyWaitEnd().map(it -> place(Line.REVISITS, it));
     } else if (seat.heldPermits() > 0) {
-      return Optional.of(place(Line.REVISITS, FirstLimits.yieldsAt(seat)));
+      return Optional.of(place(Line.REVISITS, seat.yieldsAt()));
     }
     boolean isEarly = lacksKey() ? !hasPassed() : spec.tenant().isPresent() && seat.round() == 0;
     return ownTurn()

@@ -3,7 +3,9 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -24,10 +26,8 @@ import java.util.Set;
  * later entries go on.
  */
 final class Watchers {
-  /** At level 1, so many watchers are told in the change that ends a task. */
-  private static final int FIRST_LOT = 16;
 
-  /** The most watchers of one end in a turn, from level 2 on. */
+  /** The most watchers of one end in a turn. */
   private static final int TURN = 64;
 
   /**
@@ -35,7 +35,7 @@ final class Watchers {
    *
    * @param lastTold the id of the last watcher that has been told
    */
-  private record News(Status end, String lastTold) {
+  record News(Status end, String lastTold) {
     Bytes toBytes() {
       return new BinaryWriter(64).constant(end).text(lastTold).done();
     }
@@ -46,18 +46,36 @@ final class Watchers {
     }
   }
 
-  private final LedgerState state;
-  private final BufferedRows rows;
+  private final WorkflowRules rules;
   private final CurrentEntry entry;
-  private final Rota news;
+  private final LedgerBounds bounds;
+  private final BufferedRows rows;
+  private final TaskStore tasks;
+  private final EndedTasks endedTasks;
+  private final Belongings belongings;
+  private final Mail mail;
+  final Rota news;
 
   /** Whether the latest entry could tell nobody, because other ledgers have yet to confirm news. */
   private boolean isStalled;
 
-  Watchers(LedgerState state) {
-    this.state = state;
-    this.rows = state.rows;
-    this.entry = state.entry;
+  Watchers(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      BufferedRows rows,
+      TaskStore tasks,
+      EndedTasks endedTasks,
+      Belongings belongings,
+      Mail mail) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.rows = rows;
+    this.tasks = tasks;
+    this.endedTasks = endedTasks;
+    this.belongings = belongings;
+    this.mail = mail;
     this.news = new Rota(rows, Table.NEWS);
   }
 
@@ -81,18 +99,24 @@ final class Watchers {
   // ---- letters
 
   void receive(Letter.Watch letter) {
-    entry.task = letter.task();
-    Optional<TaskRow> task = state.tasks.findBrief(letter.task());
+    entry.workOn(letter.task());
+    Optional<TaskRow> task = tasks.findBrief(letter.task());
     if (task.isPresent()) {
       add(letter);
       if (!task.get().isWatched()) {
-        TaskRow whole = state.tasks.find(letter.task()).orElseThrow();
+        TaskRow whole = tasks.find(letter.task()).orElseThrow();
         entry.charge(whole.bytes());
-        state.replace(whole, whole.watched());
+        tasks.replace(whole, whole.watched());
       }
     }
-    if (task.filter(it -> it.record().isOpen()).isEmpty()) {
-      answer(letter, task.isEmpty() && hasCompleted(letter.task()));
+    if (task.filter(it -> it.record().isOpen()).isPresent()) {
+      return;
+    }
+    boolean hasCompleted = task.isEmpty() && endedTasks.hasCompleted(letter.task());
+    if (entry.has(Behaviour.WORK_IN_LOTS)) {
+      answer(letter, hasCompleted || (task.isEmpty() && isTellingCompletion(letter.task())));
+    } else {
+      rules.release03.answer(letter, hasCompleted);
     }
   }
 
@@ -103,10 +127,8 @@ final class Watchers {
     }
   }
 
-  private boolean hasCompleted(String id) {
-    return state.ended.hasCompleted(id)
-        || (entry.worksInLots()
-            && newsOf(id).filter(it -> it.end() == Status.COMPLETED).isPresent());
+  private boolean isTellingCompletion(String id) {
+    return newsOf(id).filter(it -> it.end() == Status.COMPLETED).isPresent();
   }
 
   /** Tells a task that watches another one only after its end. */
@@ -114,12 +136,12 @@ final class Watchers {
     String id = letter.task();
     Optional<Bytes> result = completed ? resultOf(id) : Optional.empty();
     Letter.Ended ended = new Letter.Ended(id, letter.dependent(), completed, result);
-    if (completed && entry.worksInLots()) {
+    if (completed) {
       // The task may still watch an earlier task with this id, which has failed and was dropped.
       told(id, letter.dependent(), Status.COMPLETED);
     }
-    if (!entry.worksInLots() || result.isEmpty()) {
-      state.mail.send(entry.ledger.homeOf(letter.dependent()), ended);
+    if (result.isEmpty()) {
+      mail.send(entry.ledger().homeOf(letter.dependent()), ended);
     } else if (!tellNow(ended)) {
       add(letter);
       Optional<News> told = newsOf(id);
@@ -136,12 +158,12 @@ final class Watchers {
   }
 
   /** Returns the result of a completed task, unless it is no longer kept. */
-  private Optional<Bytes> resultOf(String id) {
+  Optional<Bytes> resultOf(String id) {
     Optional<Bytes> result =
         (isTelling(id) ? rows.get(resultKey(id)) : Optional.<Bytes>empty())
-            .or(() -> state.ended.find(id).flatMap(TaskRecord::end).flatMap(Watchers::resultOf));
+            .or(() -> endedTasks.find(id).flatMap(TaskRecord::end).flatMap(Watchers::resultOf));
     // A page has up to its weight, and one more task.
-    entry.charge(state.bounds.pageWeight() / 8 + result.map(Bytes::length).orElse(0));
+    entry.charge(bounds.pageWeight() / 8 + result.map(Bytes::length).orElse(0));
     return result;
   }
 
@@ -153,14 +175,10 @@ final class Watchers {
 
   /** Begins to tell the watchers of a task that it has ended. */
   void ended(TaskRow task, End end) {
-    if (task.isWatched() && entry.worksInLots()) {
+    if (task.isWatched() && entry.has(Behaviour.WORK_IN_LOTS)) {
       begin(task.id(), end.status(), resultOf(end));
     } else if (task.isWatched()) {
-      tell(
-          task.id(),
-          new News(end.status(), ""),
-          resultOf(end),
-          Math.min(FIRST_LOT, state.bounds.lot()));
+      rules.release03.tellFirst(task.id(), end.status(), resultOf(end));
     }
   }
 
@@ -174,20 +192,20 @@ final class Watchers {
   private void use(Optional<Bytes> result, int sign) {
     result
         .flatMap(LargeValue::referredBy)
-        .ifPresent(it -> state.belongings.values.use(it, Account.NEWS, sign));
+        .ifPresent(it -> belongings.values().use(it, Account.NEWS, sign));
   }
 
   /** Stops telling of an end, because the id stands for an open task again. */
   void opened(String id) {
-    // A failure is outdated now. Any other end belongs to an earlier task, and must be told; from
-    // level 2 on, its id stays in use until then.
-    newsOf(id)
-        .ifPresent(
-            it ->
-                tell(id, it, Optional.empty(), it.end() == Status.FAILED ? 0 : Integer.MAX_VALUE));
+    Optional<News> old = newsOf(id);
+    if (old.filter(it -> it.end() == Status.FAILED).isPresent()) {
+      news.remove(id); // the failure is outdated
+    } else {
+      old.ifPresent(it -> rules.release03.tellAll(id, it)); // only level 1 gives such an id away
+    }
   }
 
-  private Optional<News> newsOf(String id) {
+  Optional<News> newsOf(String id) {
     return news.get(id).map(News::fromBytes);
   }
 
@@ -195,7 +213,7 @@ final class Watchers {
     return news.get(id).isPresent();
   }
 
-  private List<String> next(String id, String lastTold, int limit) {
+  List<String> next(String id, String lastTold, int limit) {
     Key all = of(id);
     return rows.first(all.endingIn(lastTold).next(), all.end(), limit).stream()
         .map(it -> it.key().endingAfter(all, 0))
@@ -203,7 +221,7 @@ final class Watchers {
   }
 
   /** A watcher of a failed task stays, because that task may be retried. */
-  private void told(String id, String watcher, Status end) {
+  void told(String id, String watcher, Status end) {
     if (end != Status.FAILED) {
       rows.delete(of(id).endingIn(watcher));
     }
@@ -239,9 +257,9 @@ final class Watchers {
 
   /** Tells the next watchers of one end, and returns whether anything has changed. */
   private boolean takeTurn(String id, News end) {
-    entry.task = id;
+    entry.workOn(id);
     entry.charge(LedgerBounds.TOUCH_BYTES);
-    int turn = Math.min(TURN, state.bounds.lot());
+    int turn = Math.min(TURN, bounds.lot());
     List<String> next = next(id, end.lastTold(), turn + 1);
     Optional<Bytes> result = end.end() == Status.COMPLETED ? resultOf(id) : Optional.empty();
     int count = 0;
@@ -263,45 +281,15 @@ final class Watchers {
 
   /** Tells a watcher without queueing a copy of the result here. Returns false if it must wait. */
   private boolean tellNow(Letter.Ended letter) {
-    int ledger = entry.ledger.homeOf(letter.dependent());
-    if (ledger == entry.ledger.number()) {
+    int ledger = entry.ledger().homeOf(letter.dependent());
+    if (ledger == entry.ledger().number()) {
       entry.charge(LedgerBounds.TOUCH_BYTES);
-      state.dependencies.receive(letter);
+      rules.dependencies.receive(letter);
       return true;
     }
-    boolean isSent = state.mail.sendNews(ledger, letter, state.bounds.lotBytes());
+    boolean isSent = mail.sendNews(ledger, letter, bounds.lotBytes());
     entry.charge(isSent ? LedgerBounds.TOUCH_BYTES + letter.bytes() : 0);
     return isSent;
-  }
-
-  // ---- level 1
-
-  /** Does a part of the work that earlier entries have left, as level 1 does. */
-  void goOnAtLevel1() {
-    for (int left = state.bounds.lot(); left > 0 && !news.isEmpty(); ) {
-      String id = news.first();
-      entry.task = id;
-      Optional<Bytes> result = resultOf(id);
-      int weight = 1 + result.map(Bytes::length).orElse(0) / LedgerBounds.TOUCH_BYTES;
-      left -= 1 + weight * tell(id, newsOf(id).orElseThrow(), result, Math.max(1, left / weight));
-    }
-  }
-
-  /** Tells the next watchers of an end, and returns their number. A limit of 0 drops the news. */
-  private int tell(String id, News end, Optional<Bytes> result, int limit) {
-    List<String> next = next(id, end.lastTold(), limit);
-    for (String watcher : next) {
-      state.mail.send(
-          entry.ledger.homeOf(watcher),
-          new Letter.Ended(id, watcher, end.end() == Status.COMPLETED, result));
-      told(id, watcher, end.end());
-    }
-    if (limit > 0 && next.size() == limit) {
-      news.put(id, new News(end.end(), next.get(limit - 1)).toBytes());
-    } else {
-      news.remove(id);
-    }
-    return next.size();
   }
 
   void store() {

@@ -1,20 +1,22 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
+import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.state.TaskRow.Owner;
 import java.util.ArrayList;
@@ -32,12 +34,23 @@ final class Workflows {
   /** The longest id of a child. An id that the ledger derives from it stays below 250. */
   private static final int MAX_ID = 220;
 
-  private final LedgerState state;
+  private final WorkflowRules rules;
   private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final TaskStore tasks;
+  private final Belongings belongings;
 
-  Workflows(LedgerState state) {
-    this.state = state;
-    this.entry = state.entry;
+  Workflows(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      TaskStore tasks,
+      Belongings belongings) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.tasks = tasks;
+    this.belongings = belongings;
   }
 
   // ---- commands
@@ -45,15 +58,17 @@ final class Workflows {
   /** Returns a held task with its due timers and the entries of the commands. */
   TaskRow carryOut(TaskRow held, List<StepCommand> commands) {
     TaskRow task = held;
-    if (entry.worksInLots()) {
-      state.belongings.follow(task, task.record().award().orElseThrow().token(), commands);
+    if (entry.has(Behaviour.STREAMS)) {
+      belongings.follow(task, task.record().award().orElseThrow().token(), commands);
     }
     String worker = task.record().award().orElseThrow().worker().peer().value();
-    Steps steps = task.record().steps().withDueTimers(entry.stamp);
+    Steps steps = task.record().steps().withDueTimers(entry.stamp());
     boolean hasAdvanced = false;
     for (StepCommand command : commands) {
-      if (entry.worksInLots()) {
-        hasAdvanced = hasAdvanced || isProgress(steps, command);
+      hasAdvanced =
+          hasAdvanced
+              || (entry.has(Behaviour.PROGRESS_CLEARS_LOSSES) && isProgress(steps, command));
+      if (entry.has(Behaviour.HANDLED_FAILURES)) {
         markHandled(task, steps, command);
       }
       steps = Notes.before(steps, command.entry());
@@ -74,8 +89,8 @@ final class Workflows {
 
   /** A task that gets further is not what has killed its earlier workers. */
   private static boolean isProgress(Steps steps, StepCommand command) {
-    return StepNames.mustBeReplayed(command.entry())
-        && !command.entry().startsWith(StepNames.UNSEEN)
+    return EntryKind.of(command.entry()).has(Trait.REPLAYED)
+        && !EntryKind.UNSEEN.matches(command.entry())
         && !steps.has(command.entry());
   }
 
@@ -84,44 +99,17 @@ final class Workflows {
       Bytes timer = new Started.Timer(entry.steady() + it.millis(), it.note()).toBytes();
       return steps.plus(new Step(it.entry(), entry.wall(), timer));
     }
-    String id = StepNames.childId(task.id(), command.name());
+    String id = EntryNames.childId(task.id(), command.name());
     if (command instanceof StepCommand.RefuseChild it) {
       // A child from before a fresh start may have the id, and must not pass for this one.
-      String unused = entry.worksInLots() ? state.freeId(id) : id;
+      String unused = entry.has(Behaviour.TRUE_CHILD_IDS) ? tasks.freeId(id) : id;
       return refused(steps, it.name(), new Started.Child(unused, it.check(), true), it.why());
     }
     StepCommand.StartChild it = (StepCommand.StartChild) command;
-    return isFromOldRun(id, task, it)
-        ? adopt(task.id(), steps, it.name(), new Started.Child(id, it.check(), it.isDetached()))
-        : submit(task, steps, it, state.freeId(id));
-  }
-
-  /** A handler of data format 4 has submitted its children as tasks without an owner. */
-  private boolean isFromOldRun(String id, TaskRow parent, StepCommand.StartChild child) {
-    if (parent.record().award().orElseThrow().attempt() == 1
-        || !child.name().startsWith(StepNames.RUN)
-        || parent.record().steps().has(StepNames.START + StepNames.RUN + 1)
-        || parent.ties().isContinued()
-        || state.findBrief(id).flatMap(it -> it.ties().owner()).isPresent()) {
-      return false;
-    }
-    return state
-        .findRecord(id)
-        .filter(
-            it ->
-                it.content().mayBeRepeatedBy(child.content())
-                    && !isOfEarlierTask(it, parent.record()))
-        .isPresent();
-  }
-
-  /** The children of a deleted task stay, and another task may have its id by now. */
-  private boolean isOfEarlierTask(TaskRecord child, TaskRecord parent) {
-    long firstSubmittedAt = parent.tries().firstSubmittedAt();
-    return entry.worksInLots()
-        && !parent.steps().has(StepNames.UPGRADED)
-        && (firstSubmittedAt == 0
-            ? child.order() < parent.order()
-            : child.submittedAt() < firstSubmittedAt);
+    return rules
+        .release02
+        .withSubmitted(task, steps, it, id)
+        .orElseGet(() -> submit(task, steps, it, tasks.freeId(id)));
   }
 
   private Steps submit(TaskRow parent, Steps steps, StepCommand.StartChild command, String id) {
@@ -136,7 +124,7 @@ final class Workflows {
     TaskContent content = withTagsOf(parent, withTenantOf(parent, command.content()));
     boolean hasKey = content.readQueueing().serial().isPresent();
     List<String> heldKeys =
-        hasKey && !command.isDetached() ? state.standIns.keysHeldFor(parent) : List.of();
+        hasKey && !command.isDetached() ? rules.standIns.keysHeldFor(parent) : List.of();
     Optional<String> why =
         hasKey ? StandIns.refusal(content.readSpec(), heldKeys) : Optional.empty();
     why =
@@ -150,22 +138,22 @@ final class Workflows {
     }
     TaskRow task =
         hasKey
-            ? state.standIns.start(content, new Serial.Caller(id, !command.isDetached(), heldKeys))
-            : Siblings.newChild(state, parent.id(), steps, id, content);
+            ? rules.standIns.start(content, new Serial.Caller(id, !command.isDetached(), heldKeys))
+            : Siblings.newChild(entry, tasks, parent.id(), steps, id, content);
     why =
-        state
+        tasks
             .unknownPredecessor(task)
             .map("it cannot wait for task '%s', which was not submitted before it"::formatted);
     if (why.isPresent()) {
       return refused(steps, command.name(), child, why.get());
     }
-    state.accept(task.ownedBy(new Owner(parent.id(), command.name(), false)));
+    tasks.accept(task.ownedBy(new Owner(parent.id(), command.name(), false)));
     String notification = id + ":" + Outcomes.NOTIFY_KIND;
     command
         .notification()
-        .filter(any -> !state.isKnown(notification))
+        .filter(any -> !tasks.isKnown(notification))
         .map(it -> TaskContent.of(it.readSpec().afterAny(id), it.payload(), it.readTrace()))
-        .ifPresent(it -> state.accept(state.newTask(notification, it)));
+        .ifPresent(it -> tasks.accept(tasks.newTask(notification, it)));
     return started(steps, command.name(), child);
   }
 
@@ -185,8 +173,8 @@ final class Workflows {
         : child.with(child.readSpec().with(child.readTags().inheriting(tags)));
   }
 
-  private Steps started(Steps steps, String name, Started.Child child) {
-    return steps.with(new Step(StepNames.START + name, entry.wall(), child.toBytes()));
+  Steps started(Steps steps, String name, Started.Child child) {
+    return steps.with(new Step(EntryKind.START.entry(name), entry.wall(), child.toBytes()));
   }
 
   private Steps refused(Steps steps, String name, Started.Child child, String why) {
@@ -196,100 +184,51 @@ final class Workflows {
 
   // ---- children
 
-  /** Makes a task that a handler of data format 4 has waited for a child of that handler's task. */
-  TaskRow adoptAwaited(TaskRow parent, String id) {
-    Steps steps = parent.record().steps();
-    Optional<TaskRecord> child = state.findRecord(id);
-    if (steps.awaits().isEmpty() || child.isEmpty()) {
-      return parent;
-    }
-    Started.Child start = new Started.Child(id, child.get().content().readKind(), false);
-    return parent.with(adopt(parent.id(), steps, steps.awaits().get().step(), start));
-  }
-
   /** Returns a waiting task with the history for its next run. */
   TaskRow woken(TaskRow task) {
     Steps steps = noted(task.record().steps());
     // The state that an earlier run has sent must not commit with the result of this run.
-    steps = task.isHead() ? steps.without(StepNames.NEXT_KEY_STATE) : steps;
-    boolean isOld =
-        steps.has(StepNames.UPGRADED) || steps.awaits().filter(Wait::isOfFormat4).isPresent();
-    return task.with((isOld ? withCaughtChildren(task.id(), steps) : steps).woken(entry.stamp));
+    steps = task.isHead() ? steps.without(EntryKind.NEXT_KEY_STATE) : steps;
+    return task.with(rules.release02.withCaughtChildren(task.id(), steps).woken(entry.stamp()));
   }
 
   Steps noted(Steps steps) {
-    return entry.worksInLots() ? Notes.withWait(steps) : steps;
-  }
-
-  /** A handler of data format 4 has looked at a failed child in each run, and stored nothing. */
-  private Steps withCaughtChildren(String parent, Steps old) {
-    Steps steps = old;
-    for (int number = 1;
-        number <= old.finished().size() + 1 || state.isKnown(parent + ":" + number);
-        number++) {
-      String name = StepNames.RUN + number;
-      Optional<TaskRecord> child =
-          old.has(name) || old.has(StepNames.START + name)
-              ? Optional.empty()
-              : state.findRecord(parent + ":" + number);
-      if (child
-          .flatMap(TaskRecord::end)
-          .filter(it -> it.status() != Status.COMPLETED)
-          .isPresent()) {
-        steps =
-            adopt(
-                parent,
-                steps,
-                name,
-                new Started.Child(child.get().id(), child.get().content().readKind(), false));
-      }
-    }
-    return steps;
-  }
-
-  private Steps adopt(String parent, Steps steps, String name, Started.Child child) {
-    TaskRecord task = state.findRecord(child.id()).orElseThrow();
-    state
-        .find(child.id())
-        .ifPresent(it -> state.replace(it, it.ownedBy(new Owner(parent, name, false))));
-    Steps next = started(steps, name, child);
-    return task.isOpen() ? next : Outcomes.withEnd(next, name, task, state);
+    return entry.has(Behaviour.NOTES) ? Notes.withWait(steps) : steps;
   }
 
   /** Tells the parent of a task, and passes a cancel on. Returns the record to keep. */
   TaskRecord ended(TaskRow task, End end) {
     Steps history = task.record().steps();
     TaskRecord shown =
-        entry.worksInLots() && history.hasSignals()
+        entry.has(Behaviour.UNTAKEN_SIGNALS) && history.hasSignals()
             ? task.with(Signals.withUntaken(history, entry.wall())).record()
             : task.record();
-    TaskRecord ended = shown.ended(end, state.bounds);
+    TaskRecord ended = shown.ended(end, bounds);
     task.ties()
         .owner()
-        .ifPresent(
-            it -> tell(it, ended, steps -> Outcomes.withEnd(steps, it.step(), ended, state)));
-    return state
+        .ifPresent(it -> tell(it, ended, steps -> rules.outcomes.withEnd(steps, it.step(), ended)));
+    return rules
         .cleanups
         .ended(task, end)
-        .map(id -> shown.stepped(new Step(StepNames.CLEANUP, entry.wall(), Bytes.utf8(id))))
-        .map(it -> it.ended(end, state.bounds))
+        .map(id -> shown.stepped(new Step(EntryKind.CLEANUP, entry.wall(), Bytes.utf8(id))))
+        .map(it -> it.ended(end, bounds))
         .orElse(ended);
   }
 
   /** Tells a child whether its parent has gone on from its failure, for retries of many tasks. */
   private void markHandled(TaskRow parent, Steps steps, StepCommand command) {
-    state
+    rules
         .children
         .judgedBy(steps, command)
-        .flatMap(state::find)
-        .filter(it -> state.children.parentOf(it).equals(Optional.of(parent.id())))
+        .flatMap(tasks::find)
+        .filter(it -> rules.children.parentOf(it).equals(Optional.of(parent.id())))
         .ifPresent(
             child ->
-                state.replaceKept(
+                tasks.replaceKept(
                     child,
                     command.isNote()
-                        ? child.with(child.record().steps().without(StepNames.HANDLED))
-                        : state.children.handled(child, parent.id())));
+                        ? child.with(child.record().steps().without(EntryKind.HANDLED))
+                        : rules.children.handled(child, parent.id())));
   }
 
   /** Lets the parent of a failed task that runs again wait for its new end. */
@@ -311,21 +250,21 @@ final class Workflows {
             parent
                 .record()
                 .steps()
-                .find(StepNames.START + owner.step())
+                .find(EntryKind.START.entry(owner.step()))
                 .filter(it -> Started.Child.of(it).id().equals(child.id()))
                 .isPresent();
-    entry.task = owner.parent();
-    state
+    entry.workOn(owner.parent());
+    tasks
         .find(owner.parent())
         .filter(hasStarted)
-        .filter(it -> !it.record().steps().has(StepNames.FAILED + owner.step()))
-        .ifPresent(it -> state.replace(it, informed(it, change, child)));
-    entry.task = child.id();
+        .filter(it -> !it.record().steps().has(EntryKind.FAILED.entry(owner.step())))
+        .ifPresent(it -> tasks.replace(it, informed(it, change, child)));
+    entry.workOn(child.id());
   }
 
   private TaskRow informed(TaskRow parent, UnaryOperator<Steps> change, TaskRecord child) {
-    TaskRow next = parent.informed(change, entry.stamp);
-    return parent.record().award().isEmpty() && child.steps().has(StepNames.CALL)
+    TaskRow next = parent.informed(change, entry.stamp());
+    return parent.record().award().isEmpty() && child.steps().has(EntryKind.PROXY_OF)
         ? next.with(StandIns.withResultsBeforeCancel(next.record().steps()))
         : next;
   }
@@ -337,29 +276,29 @@ final class Workflows {
     Steps steps = task.record().steps();
     return steps.hasBegun()
         ? task
-        : task.with(steps.plus(new Step(StepNames.BEGUN, entry.wall(), Bytes.EMPTY)));
+        : task.with(steps.plus(new Step(EntryKind.BEGUN, entry.wall(), Bytes.EMPTY)));
   }
 
   /** Returns a failed task as it runs again. A mark gives its steps their retries back. */
   TaskRow retried(TaskRow task) {
-    if (!entry.worksInLots()) {
+    if (!entry.has(Behaviour.FRESH_RETRIES)) {
       return task;
     }
-    Steps steps = task.record().steps().without(StepNames.UNTAKEN);
+    Steps steps = task.record().steps().without(EntryKind.UNTAKEN);
     boolean hasFailedSteps =
         steps.finished().stream()
             .map(Step::name)
             .anyMatch(
                 it ->
-                    it.startsWith(StepNames.START + StepNames.RETRY)
-                        || it.startsWith(StepNames.UNSEEN));
-    Step mark = new Step(StepNames.RETRIED, entry.wall(), Bytes.EMPTY);
-    return task.with(hasFailedSteps ? steps.without(StepNames.RETRIED).plus(mark) : steps);
+                    EntryKind.START.kindOfSubject(it) == EntryKind.RETRY
+                        || EntryKind.UNSEEN.matches(it));
+    Step mark = new Step(EntryKind.RETRIED, entry.wall(), Bytes.EMPTY);
+    return task.with(hasFailedSteps ? steps.without(EntryKind.RETRIED).plus(mark) : steps);
   }
 
   /** Returns the id under which a handler knows its task. A clean-up has the stopped task's. */
   static String handlerId(String id, Steps history) {
-    return history.find(StepNames.CANCEL).map(it -> it.result().asUtf8()).orElse(id);
+    return history.find(EntryKind.CANCEL).map(it -> it.result().asUtf8()).orElse(id);
   }
 
   // ---- continuing as new
@@ -368,29 +307,29 @@ final class Workflows {
   TaskRow continued(TaskRow task, Continuation next) {
     Steps old = task.record().steps();
     List<String> lastTaken =
-        entry.worksInLots() ? Signals.lastOf(old, next.lastTaken()) : next.lastTaken();
-    List<Step> kept = new ArrayList<>(QueuedSignals.left(old, lastTaken, entry.worksInLots()));
-    state
-        .belongings
+        entry.has(Behaviour.REQUESTS) ? Signals.lastOf(old, next.lastTaken()) : next.lastTaken();
+    List<Step> kept =
+        new ArrayList<>(QueuedSignals.left(old, lastTaken, entry.has(Behaviour.REQUESTS)));
+    belongings
         .chunksOf(task.id())
         .ifPresent(it -> it.continued(task.record().award().orElseThrow().token()));
-    old.finished().stream().filter(it -> isKept(it.name())).forEach(kept::add);
-    kept.addAll(state.children.continued(task));
+    old.finished().stream().filter(Workflows::isKept).forEach(kept::add);
+    kept.addAll(rules.children.continued(task));
     TaskRecord fresh =
         task.record()
             .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
             .withData(next.payload(), Steps.of(kept));
     TaskRow continued = task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
     // With its old rank, an endless workflow would come before every later task for ever.
-    return entry.worksInLots() ? continued.requeued(entry.steady()) : continued;
+    return entry.has(Behaviour.REQUEUE_ON_CONTINUE)
+        ? continued.requeued(entry.steady())
+        : continued;
   }
 
-  private static boolean isKept(String name) {
-    return name.equals(StepNames.STATE)
-        || name.startsWith(StepNames.AFTER)
-        || name.equals(StepNames.HANDLED)
-        || name.startsWith(StepNames.SHARED)
-        || name.startsWith(StepNames.UNKEPT + StepNames.AFTER)
-        || name.startsWith(StepNames.ENDED + StepNames.AFTER);
+  private static boolean isKept(Step step) {
+    boolean isOfPredecessor =
+        EntryKind.UNKEPT.kindOfSubject(step.name()) == EntryKind.AFTER
+            || EntryKind.ENDED.kindOfSubject(step.name()) == EntryKind.AFTER;
+    return isOfPredecessor || step.kind().has(Trait.OUTLIVES_RUNS);
   }
 }

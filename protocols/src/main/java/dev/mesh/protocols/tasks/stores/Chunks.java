@@ -4,8 +4,9 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.StreamEvent;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -69,11 +70,11 @@ public final class Chunks {
   public void follow(long token, Steps history, List<StepCommand> commands) {
     for (StepCommand command : commands) {
       String name = command.name();
-      if (command instanceof StepCommand.Store it && StepNames.isChunk(name)) {
-        String[] parts = name.substring(StepNames.CHUNK.length()).split(":", 2);
+      if (command instanceof StepCommand.Store it && EntryNames.isChunk(name)) {
+        String[] parts = EntryKind.CHUNK.subjectOf(name).split(":", 2);
         emit(token, Long.parseLong(parts[0]), parts[1], it.value());
-      } else if (name.startsWith(StepNames.RETRY) && !history.has(command.entry())) {
-        resetUnfinished(name.split(":", 3)[1]);
+      } else if (EntryKind.RETRY.matches(name) && !history.has(command.entry())) {
+        resetUnfinished(EntryNames.stepOf(name));
       } else if (unfinished.containsKey(name)) {
         finish(token, name);
       }

@@ -4,6 +4,7 @@ import static dev.mesh.protocols.tasks.desk.DeskFixture.A;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
@@ -48,30 +49,38 @@ class AttemptsTest {
   private void submit() {
     apply(
         it ->
-            it.submit(
-                "t", TaskContent.of(DeskFixture.spec().build(), Bytes.EMPTY), Optional.empty()));
+            it.add(
+                new Change.Submit(
+                    "t",
+                    TaskContent.of(DeskFixture.spec().build(), Bytes.EMPTY),
+                    Optional.empty())));
   }
 
   private void award() {
-    apply(it -> it.award("t", A));
+    apply(it -> it.add(new Change.Award("t", A)));
     token++;
   }
 
   private void failAttempts(int count) {
     for (int i = 0; i < count; i++) {
       award();
-      apply(it -> it.retry("t", token, "no", 0));
+      apply(it -> it.add(new Change.Retry("t", token, "no", 0)));
     }
   }
 
   private void sleepAndWake() {
-    apply(it -> it.suspend("t", token, Wait.forTime("sleep:1", 0), now));
+    apply(it -> it.add(new Change.Suspend("t", token, Wait.forTime("sleep:1", 0), now)));
     award();
   }
 
   private void failAndRetryByHand() {
-    apply(it -> it.end("t", token, new End(Status.FAILED, Bytes.utf8("never"), now, now + 1)));
-    apply(it -> it.reopen("t"));
+    apply(
+        it ->
+            it.add(
+                new Change.End(
+                    "t", token, new End(Status.FAILED, Bytes.utf8("never"), now, now + 1))));
+    apply(
+        it -> it.add(isFormat4 ? new Change.Release02Reopen("t", task()) : new Change.Reopen("t")));
   }
 
   private List<Integer> keptAttempts() {
@@ -109,7 +118,7 @@ class AttemptsTest {
     submit();
     award();
     sleepAndWake();
-    apply(it -> it.passOn("t", token, "other code"));
+    apply(it -> it.add(new Change.PassOn("t", token, "other code")));
     award();
 
     assertEquals(

@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
@@ -137,7 +138,7 @@ class BacklogTest {
     desk.submit("first", spec().kind("other").build(), "");
     fill(spec().after("first").build(), "");
     LedgerEntry end = new LedgerEntry(0);
-    end.end("first", 0, new End(Status.COMPLETED, Bytes.EMPTY, 0, desk.now));
+    end.add(new Change.End("first", 0, new End(Status.COMPLETED, Bytes.EMPTY, 0, desk.now)));
     desk.state.apply(end.toBytes(desk.state.stamp(), LedgerId.ONLY));
     assertTrue(desk.state.hasWorkLeft());
 

@@ -16,8 +16,8 @@ import dev.mesh.protocols.tasks.Worker;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -64,7 +64,7 @@ class ConfirmationsTest {
   private static List<StepCommand> publishing(String step) {
     return List.of(
         new StepCommand.Store(step, Bytes.EMPTY),
-        new StepCommand.Store(StepNames.STATE, Bytes.utf8(step)));
+        new StepCommand.Store(EntryKind.STATE.entry(), Bytes.utf8(step)));
   }
 
   @Test
@@ -81,7 +81,7 @@ class ConfirmationsTest {
     assertEquals(List.of(), worker.takeStored());
     send(nextReport());
     receive(orders());
-    assertEquals(List.of(new StepId(run, StepNames.STATE, 2)), worker.takeStored());
+    assertEquals(List.of(new StepId(run, EntryKind.STATE.entry(), 2)), worker.takeStored());
   }
 
   @Test

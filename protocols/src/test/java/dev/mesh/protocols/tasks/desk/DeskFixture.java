@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.Answer;
@@ -51,7 +52,7 @@ final class DeskFixture {
   LedgerState state;
 
   /** The feature level of the next entries. */
-  int level = LedgerBounds.LOTS_LEVEL;
+  int level = Build.LEVEL_2;
 
   private final LedgerBounds bounds;
   private final DeskSettings settings;

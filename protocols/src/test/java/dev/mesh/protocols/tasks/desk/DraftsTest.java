@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
@@ -31,7 +32,7 @@ class DraftsTest {
   @Test
   void aFullEntryDoesNotWait() {
     propose();
-    drafts.latest(0).entry.retry("t", 1, "x".repeat(300_000), 0);
+    drafts.latest(0).entry.add(new Change.Retry("t", 1, "x".repeat(300_000), 0));
     drafts.latest(0);
     assertTrue(drafts.isDue(0));
   }

@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
@@ -207,9 +208,11 @@ class FanOutTest {
 
     // One entry retries and completes the first, before the chore that would fail the successor.
     LedgerEntry entry = new LedgerEntry(64);
-    entry.reopen("build");
-    entry.award("build", A);
-    entry.end("build", lint.token() + 1, new End(Status.COMPLETED, Bytes.EMPTY, 0, desk.now));
+    entry.add(new Change.Reopen("build"));
+    entry.add(new Change.Award("build", A));
+    entry.add(
+        new Change.End(
+            "build", lint.token() + 1, new End(Status.COMPLETED, Bytes.EMPTY, 0, desk.now)));
     desk.state.apply(entry.toBytes(desk.state.stamp(), LedgerId.ONLY));
     desk.entriesPerTurn = Integer.MAX_VALUE;
 

@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
@@ -45,8 +46,10 @@ class FaultsTest {
     desk.submitAfter("next", "p:bad");
     desk.checkpoint();
     LedgerEntry entry = new LedgerEntry(64);
-    entry.record("p", parent.token(), List.of(new StepCommand.Store("kept", Bytes.EMPTY)));
-    entry.record("p:bad", bad.token(), POISON);
+    entry.add(
+        new Change.CarryOut(
+            "p", parent.token(), List.of(new StepCommand.Store("kept", Bytes.EMPTY))));
+    entry.add(new Change.CarryOut("p:bad", bad.token(), POISON));
     Bytes stuck = entry.toBytes(desk.state.stamp(), LedgerId.ONLY);
 
     TaskFaultException fault =
@@ -68,7 +71,9 @@ class FaultsTest {
   @Test
   void aDiscardedSubmissionKeepsItsId() {
     LedgerEntry entry = new LedgerEntry(64);
-    entry.submit("bad", TaskContent.of(spec().build(), Bytes.EMPTY), Optional.empty(), true);
+    entry.add(
+        new Change.Submit(
+            "bad", TaskContent.of(spec().build(), Bytes.EMPTY), Optional.empty(), true));
 
     desk.state.apply(entry.toBytes(desk.state.stamp(), LedgerId.ONLY), 2, List.of("bad"));
     desk.submit("bad");
@@ -81,7 +86,7 @@ class FaultsTest {
   void aRetryBehindADiscardDoesNotRunTheTaskWithoutItsPayload() {
     desk.submit("bad");
     LedgerEntry retry = new LedgerEntry(64);
-    retry.reopen("bad");
+    retry.add(new Change.Reopen("bad"));
 
     desk.state.apply(
         new LedgerEntry(0).toBytes(desk.state.stamp(), LedgerId.ONLY),

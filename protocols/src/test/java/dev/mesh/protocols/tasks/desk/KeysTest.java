@@ -10,10 +10,10 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskSpec;
@@ -38,7 +38,7 @@ class KeysTest {
   }
 
   private static StepCommand state(String value) {
-    return new StepCommand.Store(StepNames.NEXT_KEY_STATE, Bytes.utf8(value));
+    return new StepCommand.Store(EntryKind.NEXT_KEY_STATE.entry(), Bytes.utf8(value));
   }
 
   @Test
@@ -51,7 +51,7 @@ class KeysTest {
     desk.end(A, first, Outcome.SUCCESS, Bytes.EMPTY, state("one"));
     assertEquals("k~2", desk.award(A).id());
     assertEquals(
-        "one", desk.history(desk.award(A)).find(StepNames.KEY).orElseThrow().result().asUtf8());
+        "one", desk.history(desk.award(A)).find(EntryKind.KEY).orElseThrow().result().asUtf8());
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.tasks.Answer;
@@ -132,7 +133,7 @@ final class LedgerPair {
   private final LedgerBounds bounds;
   private long calls;
   long now = 1_000_000_000;
-  int level = LedgerBounds.LOTS_LEVEL;
+  int level = Build.LEVEL_2;
   boolean losesLetters;
   boolean losesConfirmations;
 

@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.Call.Filter;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.ListKey;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -73,12 +74,15 @@ class ListsTest {
       String other = draws.pick(List.copyOf(ids));
       int what = draws.below(10);
       if (what == 0) {
-        entry.award(other, new WorkerId(new PeerId("program"), 1, Optional.of("session")));
+        entry.add(
+            new Change.Award(
+                other, new WorkerId(new PeerId("program"), 1, Optional.of("session"))));
       } else if (what == 1) {
-        entry.reopen(other);
+        entry.add(new Change.Reopen(other));
       } else {
-        entry.end(
-            other, 0, new End(draws.pick(List.of(Status.values())), Bytes.EMPTY, 0, desk.now));
+        entry.add(
+            new Change.End(
+                other, 0, new End(draws.pick(List.of(Status.values())), Bytes.EMPTY, 0, desk.now)));
       }
       desk.state.apply(entry.toBytes(desk.state.stamp(), LedgerId.ONLY));
       desk.pass(draws.below(2));

@@ -17,10 +17,10 @@ import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.Orders.StepId;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
@@ -127,8 +127,8 @@ class StepsTest {
   void stepsDoNotTakeTheRoomOfSignals() {
     Bytes most = Bytes.wrap(new byte[Steps.MAX_BYTES - 1]);
     Steps full = Steps.NONE.with(new Step("a", 0, most));
-    assertFalse(full.hasRoom(StepNames.Author.HANDLER, 1, 1, LedgerBounds.DEFAULT));
-    assertTrue(full.hasRoom(StepNames.Author.SENDER, 1, 1, LedgerBounds.DEFAULT));
+    assertFalse(full.hasRoom(EntryKind.Author.HANDLER, 1, 1, LedgerBounds.DEFAULT));
+    assertTrue(full.hasRoom(EntryKind.Author.SENDER, 1, 1, LedgerBounds.DEFAULT));
   }
 
   @Test

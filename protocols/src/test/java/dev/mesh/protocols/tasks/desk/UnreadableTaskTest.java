@@ -10,6 +10,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Stamp;
@@ -51,7 +52,7 @@ class UnreadableTaskTest {
   @MethodSource("specsOfALaterBuild")
   void aReplicaStopsIfItIsCommitted(Bytes spec) {
     LedgerEntry entry = new LedgerEntry(64);
-    entry.submit("new", new TaskContent(1, spec, Bytes.EMPTY), Optional.empty());
+    entry.add(new Change.Submit("new", new TaskContent(1, spec, Bytes.EMPTY), Optional.empty()));
     assertThrows(
         UnreadableCommandException.class,
         () -> desk.state.apply(entry.toBytes(Stamp.ZERO, LedgerId.ONLY)));

@@ -8,8 +8,8 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,11 +39,12 @@ class WaitersTest {
     AwardedTask run = start();
     desk.call(new Call.Get(desk.nextCall(), "t", 10_000));
 
-    desk.end(A, run, outcome, Bytes.EMPTY, store("ship", "sent"), store(StepNames.STATE, "2"));
+    desk.end(
+        A, run, outcome, Bytes.EMPTY, store("ship", "sent"), store(EntryKind.STATE.entry(), "2"));
 
     Steps answered = answeredSteps();
     assertEquals("sent", answered.find("ship").orElseThrow().result().asUtf8());
-    assertEquals("2", answered.find(StepNames.STATE).orElseThrow().result().asUtf8());
+    assertEquals("2", answered.find(EntryKind.STATE).orElseThrow().result().asUtf8());
     assertEquals(desk.view("t").record().steps().finished(), answered.finished());
   }
 
@@ -54,6 +55,6 @@ class WaitersTest {
     desk.call(new Call.Cancel(desk.nextCall(), "t"));
 
     assertEquals(
-        "t:cleanup", answeredSteps().find(StepNames.CLEANUP).orElseThrow().result().asUtf8());
+        "t:cleanup", answeredSteps().find(EntryKind.CLEANUP).orElseThrow().result().asUtf8());
   }
 }

@@ -9,7 +9,7 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Phase;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -101,7 +101,7 @@ final class AnswerChecks {
           task.award == null ? 0 : task.award.token,
           found.award().map(it -> it.token()).orElse(0L));
       assertEquals(
-          task.state, found.steps().find(StepNames.STATE).map(Step::result).orElse(Bytes.EMPTY));
+          task.state, found.steps().find(EntryKind.STATE).map(Step::result).orElse(Bytes.EMPTY));
       assertFalse(
           (call instanceof Call.Cancel || call instanceof Call.CancelIfOpen)
               && task.endings.isEmpty()
@@ -143,15 +143,15 @@ final class AnswerChecks {
     Map<String, Bytes> signals = new LinkedHashMap<>();
     task.generation.signalEntries().forEach((entry, it) -> signals.put(entry, it.value()));
     Map<String, Bytes> steps = new LinkedHashMap<>(task.generation.stored);
-    steps.remove(StepNames.BEGUN);
+    steps.remove(EntryKind.BEGUN.entry());
     Map<String, Bytes> shownSignals = new LinkedHashMap<>();
     Map<String, Bytes> shownSteps = new LinkedHashMap<>();
     for (Step step : page.steps()) {
-      if (step.name().startsWith(StepNames.SIGNAL)) {
+      if (EntryKind.SIGNAL.matches(step.name())) {
         shownSignals.put(step.name(), step.result());
       } else if (HANDLER_ENTRY.matcher(step.name()).matches()) {
         shownSteps.put(
-            step.name(), step.name().startsWith(StepNames.START) ? Bytes.EMPTY : step.result());
+            step.name(), EntryKind.START.matches(step.name()) ? Bytes.EMPTY : step.result());
       }
     }
     boolean isWhole = from == 0 && !page.isCut();
@@ -180,7 +180,7 @@ final class AnswerChecks {
 
   /** Checks the count of the signals that no handler takes. */
   private void checkUntaken(ModelTask task, TaskRecord found) {
-    if (world.scenario.level2At() == 0 && !task.isOpen() && !found.steps().has(StepNames.OMITTED)) {
+    if (world.scenario.level2At() == 0 && !task.isOpen() && !found.steps().has(EntryKind.OMITTED)) {
       int sent = task.generation.signalsNamed("unread").size();
       world.coverage.addIf(sent > 0, Coverage.Situation.UNTAKEN_SIGNAL);
       assertEquals(sent > 0, found.steps().has("untaken:unread"), () -> task + " shows " + found);
@@ -196,7 +196,7 @@ final class AnswerChecks {
     for (Step preview : previews) {
       Bytes stored = task.generation.stored.getOrDefault(preview.name(), Bytes.EMPTY);
       world.coverage.addIf(
-          preview.name().equals(StepNames.OMITTED), Coverage.Situation.OMITTED_PREVIEWS);
+          EntryKind.OMITTED.matches(preview.name()), Coverage.Situation.OMITTED_PREVIEWS);
       world.coverage.addIf(
           preview.result().length() < stored.length(), Coverage.Situation.CUT_PREVIEW);
     }

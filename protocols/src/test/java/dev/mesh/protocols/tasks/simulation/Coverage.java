@@ -4,21 +4,17 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.Changes;
+import dev.mesh.protocols.tasks.forms.Family;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -101,7 +97,8 @@ final class Coverage {
     HISTORY_IN_PAGES,
     REPAIR_STOPS_RUN,
     REPAIR_CANCELS_CHILD,
-    OUTDATED_PREVIEW
+    OUTDATED_PREVIEW,
+    AWARD_OUT_OF_TURN
   }
 
   /** The repairs, each with a state in which it must meet a task. */
@@ -121,9 +118,13 @@ final class Coverage {
           "DELETE COMPLETED",
           "DELETE CANCELLED");
 
+  /** The changes that only release 0.2 and a restore write. */
+  private static final Set<Object> NOT_OF_LEADERS =
+      Set.of(Change.Release02Step.class, Change.Release02Reopen.class, Change.RaiseTokens.class);
+
   private final Set<Object> seen = new HashSet<>();
 
-  /** Records a class, a constant or a method. */
+  /** Records a class or a constant. */
   void add(Object drawn) {
     seen.add(drawn);
   }
@@ -134,30 +135,13 @@ final class Coverage {
     }
   }
 
-  /** Returns changes that record each method that is called, and then pass the call on. */
-  Changes recording(Changes target, BiConsumer<Method, Object[]> listener) {
-    InvocationHandler handler =
-        (proxy, method, arguments) -> {
-          seen.add(method);
-          listener.accept(method, arguments);
-          try {
-            return method.invoke(target, arguments);
-          } catch (InvocationTargetException e) {
-            throw e.getCause();
-          }
-        };
-    Class<?>[] types = {Changes.class};
-    return (Changes) Proxy.newProxyInstance(Changes.class.getClassLoader(), types, handler);
-  }
-
   /** Returns the names of all that exists and was not recorded. */
   Set<String> missing() {
     Stream<Object[]> types =
-        Stream.of(Call.class, Answer.class, StepCommand.class, Letter.class)
-            .map(type -> recordsOf(type).toArray());
+        Stream.of(Change.class, Call.class, Answer.class, StepCommand.class, Letter.class)
+            .map(type -> Family.recordsOf(type).toArray());
     Stream<Object[]> others =
         Stream.of(
-            Changes.class.getDeclaredMethods(),
             Serial.Mode.values(),
             REPAIRS.toArray(),
             Outcome.values(),
@@ -167,14 +151,8 @@ final class Coverage {
             Situation.values());
     return Stream.concat(types, others)
         .flatMap(Stream::of)
-        .filter(it -> !seen.contains(it))
-        .map(it -> it instanceof Method method ? method.getName() : it.toString())
+        .filter(it -> !seen.contains(it) && !NOT_OF_LEADERS.contains(it))
+        .map(Object::toString)
         .collect(Collectors.toCollection(TreeSet::new));
-  }
-
-  private static Stream<Class<?>> recordsOf(Class<?> type) {
-    return type.isSealed()
-        ? Stream.of(type.getPermittedSubclasses()).flatMap(Coverage::recordsOf)
-        : Stream.of(type);
   }
 }

@@ -13,8 +13,8 @@ import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -87,7 +87,7 @@ final class Handler {
   }
 
   static String signalEntry(String name, int number) {
-    return StepNames.SIGNAL + name + (number == 1 ? "" : ":" + number);
+    return EntryKind.SIGNAL.entry() + name + (number == 1 ? "" : ":" + number);
   }
 
   static boolean isNote(StepCommand command) {
@@ -159,7 +159,7 @@ final class Handler {
         }
         Bytes value = ModelTask.storedValueOf(command);
         boolean isStored =
-            command.name().equals(StepNames.STATE)
+            EntryKind.STATE.matches(command.name())
                 ? award.task.published.contains(value)
                 : value.equals(award.generation.stored.get(command.entry()));
         assertTrue(isStored, () -> award.task + " is told that " + command.entry() + " is stored");
@@ -217,7 +217,7 @@ final class Handler {
       case STEP -> steps(name, 1, amount);
       case PARALLEL_STEPS -> steps(name, amount, plan.resultBytes / 2);
       case RETRIED_STEP -> retriedStep(name, amount);
-      case SLEEP -> sleep(StepNames.SLEEP + (position + 1), amount, "");
+      case SLEEP -> sleep(EntryKind.SLEEP.entry() + (position + 1), amount, "");
       case PUBLISH -> publish(amount);
       case EMIT -> emitOutsideSteps(amount);
       case TAG -> tag();
@@ -260,8 +260,8 @@ final class Handler {
 
   /** Runs a step that fails once, after it has emitted some text. */
   private boolean retriedStep(String name, int pauseMillis) {
-    String pause = StepNames.RETRY + name + "-0:1";
-    if (plan.streams && !history.containsKey(StepNames.START + pause)) {
+    String pause = EntryKind.RETRY.entry() + name + "-0:1";
+    if (plan.streams && !history.containsKey(EntryKind.START.entry(pause))) {
       emit(name + "-0", draws.below(3));
     }
     return sleep(pause, pauseMillis, "the step has failed once") && steps(name, 1, 0);
@@ -288,7 +288,7 @@ final class Handler {
   private boolean publish(int bytes) {
     for (String mark : List.of("published " + position, "published again " + position)) {
       if (done.add(mark)) {
-        unstored.add(new StepCommand.Store(StepNames.STATE, text(mark, bytes)));
+        unstored.add(new StepCommand.Store(EntryKind.STATE.entry(), text(mark, bytes)));
         flush();
         return false;
       }
@@ -304,22 +304,22 @@ final class Handler {
   private boolean takeSignal(String name, int timeoutMillis) {
     String signal = signalEntry(SIGNAL, signalsTaken + 1);
     if (timeoutMillis > 0) {
-      String timer = StepNames.TIMER + name;
+      String timer = EntryKind.TIMER.entry(name);
       start(new StepCommand.StartTimer(timer, timeoutMillis, ""));
       if (!history.containsKey(signal) && !history.containsKey(timer)) {
         return await(List.of(signal, timer));
       }
-      store(StepNames.FIRST + name, Bytes.utf8(history.containsKey(signal) ? signal : timer));
-      if (history.get(StepNames.FIRST + name).asUtf8().equals(timer)) {
+      store(EntryKind.FIRST.entry(name), Bytes.utf8(history.containsKey(signal) ? signal : timer));
+      if (history.get(EntryKind.FIRST.entry(name)).asUtf8().equals(timer)) {
         return true;
       }
     } else if (!history.containsKey(signal)) {
       return await(List.of(signal));
     }
     signalsTaken++;
-    store(StepNames.TAKEN + signal, Bytes.EMPTY);
+    store(EntryKind.TAKEN.entry(signal), Bytes.EMPTY);
     if (plan.replies && (plan.number + position) % 5 > 0) {
-      store(StepNames.REPLY + signal, text("reply to " + signal, 0));
+      store(EntryKind.REPLY.entry(signal), text("reply to " + signal, 0));
     }
     return true;
   }
@@ -330,8 +330,8 @@ final class Handler {
     Optional<String> sibling = Optional.empty();
     for (int i = 0; i < count; i++) {
       String suffix = count == 1 ? "" + (position + 1) : name + "-" + i;
-      String entry = (count == 1 ? StepNames.RUN : StepNames.CHILD) + suffix;
-      if (!history.containsKey(StepNames.START + entry)) {
+      String entry = (count == 1 ? EntryKind.RUN.entry() : EntryKind.CHILD.entry()) + suffix;
+      if (!history.containsKey(EntryKind.START.entry(entry))) {
         Optional<String> awaitable = sibling.filter(any -> isAwaited || !plan.isUnderKey);
         start(child(entry, world.plans.child(plan, awaitable, isAwaited, count > FEW_CHILDREN)));
       }
@@ -361,18 +361,18 @@ final class Handler {
       end(Outcome.FAILURE, text("a child has failed", 0));
       return false;
     }
-    without.forEach(it -> store(StepNames.FAILED + it, Bytes.utf8("caught")));
+    without.forEach(it -> store(EntryKind.FAILED.entry(it), Bytes.utf8("caught")));
     return true;
   }
 
   private boolean hasFailed(String child) {
-    return history.containsKey(StepNames.FAILED + child)
-        || !history.getOrDefault(StepNames.ENDED + child, Bytes.EMPTY).isEmpty();
+    return history.containsKey(EntryKind.FAILED.entry(child))
+        || !history.getOrDefault(EntryKind.ENDED.entry(child), Bytes.EMPTY).isEmpty();
   }
 
   private void finish() {
     if (isCleanup() && !mayMissCancel()) {
-      store(StepNames.CANCELLED, Bytes.EMPTY);
+      store(EntryKind.CANCELLED.entry(), Bytes.EMPTY);
     }
     setKeyState();
     if (plan.flaw == Plan.Flaw.FAILS_SOMETIMES && draws.chance(60)) {

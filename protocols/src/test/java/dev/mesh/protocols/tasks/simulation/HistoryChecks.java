@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.List;
@@ -31,7 +31,7 @@ final class HistoryChecks {
     HistoryChecks checks = new HistoryChecks(world, award, history);
     checks.checkSteps();
     if (award.task.cleansUpAfter != null) {
-      assertEquals(Bytes.utf8(award.task.cleansUpAfter.id), history.get(StepNames.CANCEL));
+      assertEquals(Bytes.utf8(award.task.cleansUpAfter.id), history.get(EntryKind.CANCEL.entry()));
     } else if (award.task.kind.equals(Plan.NOTIFY)) {
       checks.checkNotification();
     } else {
@@ -65,12 +65,12 @@ final class HistoryChecks {
         .forEach(
             step -> {
               Bytes seen = history.get(step.getKey());
-              boolean isStart = step.getKey().startsWith(StepNames.START);
+              boolean isStart = EntryKind.START.matches(step.getKey());
               require(seen != null, step.getKey(), "is missing");
               require(isStart || seen.equals(step.getValue()), step.getKey(), "has changed");
             });
     require(
-        award.state.equals(history.getOrDefault(StepNames.STATE, Bytes.EMPTY)),
+        award.state.equals(history.getOrDefault(EntryKind.STATE.entry(), Bytes.EMPTY)),
         "the state",
         "differs");
     int marks = 2; // a task's first wait and its first step may each add one beyond the bound
@@ -94,19 +94,19 @@ final class HistoryChecks {
         found++;
       }
     }
-    long seen = history.keySet().stream().filter(it -> it.startsWith(StepNames.SIGNAL)).count();
+    long seen = history.keySet().stream().filter(it -> EntryKind.SIGNAL.matches(it)).count();
     require(seen == found, "a signal", "was never sent or is taken");
   }
 
   private void checkEvent(String entry) {
-    if (StepNames.isTimer(entry)) {
+    if (EntryKind.of(entry).isTimer()) {
       long now = world.ledgerOf(task.id).checks.stamp.steady();
       require(
           award.generation.timers.getOrDefault(entry, Long.MAX_VALUE) <= now, entry, "is early");
-    } else if (entry.startsWith(StepNames.START) || !entry.contains(":")) {
+    } else if (EntryKind.START.matches(entry) || !entry.contains(":")) {
       require(award.generation.stored.containsKey(entry), entry, "was never stored");
       String name = entry.substring(entry.indexOf(':') + 1);
-      if (StepNames.isChild(name)) {
+      if (EntryKind.of(name).isChild()) {
         checkChild(name, award.generation.children.get(name));
       }
     }
@@ -114,8 +114,8 @@ final class HistoryChecks {
 
   /** A task that has completed must never look like one that has failed. */
   private void checkUnkept(String entry) {
-    if (entry.startsWith(StepNames.ENDED) && world.scenario.level2At() == 0) {
-      String name = entry.substring(StepNames.ENDED.length());
+    if (EntryKind.ENDED.matches(entry) && world.scenario.level2At() == 0) {
+      String name = EntryKind.ENDED.subjectOf(entry);
       boolean hasCompleted =
           failureOf(name).matches("task '[^']+' (has completed|was no longer kept).*");
       require(hasCompleted == history.containsKey("unkept:" + name), entry, "has the wrong mark");
@@ -151,7 +151,7 @@ final class HistoryChecks {
   }
 
   private void checkPredecessor(String id, String asked) {
-    String entry = StepNames.AFTER + asked;
+    String entry = EntryKind.AFTER.entry(asked);
     boolean mayBeDropped =
         world.model.withId(id).size() > 1 || !world.ledgerOf(id).keepsResultOf(id);
     boolean isExcused = failureOf(entry).contains("no longer kept") || task.spec.after().anyEnd();
@@ -189,7 +189,7 @@ final class HistoryChecks {
   }
 
   private String failureOf(String entry) {
-    return history.getOrDefault(StepNames.ENDED + entry, Bytes.EMPTY).asUtf8();
+    return history.getOrDefault(EntryKind.ENDED.entry(entry), Bytes.EMPTY).asUtf8();
   }
 
   private void checkNotification() {

@@ -8,7 +8,7 @@ import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.Call.Phase;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -147,7 +147,7 @@ final class ListChecks {
       for (Answer.TaskView view : answer.tasks()) {
         assertEquals(
             it.withState() ? model.find(view.record().id()).orElseThrow().state : Bytes.EMPTY,
-            view.record().steps().find(StepNames.STATE).map(Step::result).orElse(Bytes.EMPTY),
+            view.record().steps().find(EntryKind.STATE).map(Step::result).orElse(Bytes.EMPTY),
             () -> "the state of " + view.record().id());
       }
     }

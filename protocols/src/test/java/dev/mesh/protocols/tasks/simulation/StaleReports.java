@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
@@ -114,14 +115,14 @@ final class StaleReports {
     LedgerEntry entry = new LedgerEntry(256);
     List<Runnable> changes =
         List.of(
-            () -> entry.started(id, token, 1),
-            () -> entry.end(id, token, new End(Status.COMPLETED, TEXT, 0, 1)),
-            () -> entry.retry(id, token, "stale", 0),
-            () -> entry.giveBack(id, token, true, "stale"),
-            () -> entry.record(id, token, COMMANDS),
-            () -> entry.continueAsNew(id, token, CONTINUATION),
-            () -> entry.passOn(id, token, "stale"),
-            () -> entry.suspend(id, token, WAIT, Long.MAX_VALUE));
+            () -> entry.add(new Change.Started(id, token, 1)),
+            () -> entry.add(new Change.End(id, token, new End(Status.COMPLETED, TEXT, 0, 1))),
+            () -> entry.add(new Change.Retry(id, token, "stale", 0)),
+            () -> entry.add(new Change.GiveBack(id, token, true, "stale")),
+            () -> entry.add(new Change.CarryOut(id, token, COMMANDS)),
+            () -> entry.add(new Change.ContinueAsNew(id, token, CONTINUATION)),
+            () -> entry.add(new Change.PassOn(id, token, "stale")),
+            () -> entry.add(new Change.Suspend(id, token, WAIT, Long.MAX_VALUE)));
     world.draws.pick(changes).run();
     return entry;
   }

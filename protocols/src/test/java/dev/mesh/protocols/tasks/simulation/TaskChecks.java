@@ -7,13 +7,13 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.ledger.Predecessors;
 import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -207,7 +207,7 @@ final class TaskChecks {
   static void checkStored(ModelTask task, List<StepCommand> commands) {
     for (StepCommand command : commands) {
       assertTrue(
-          command.name().equals(StepNames.STATE)
+          EntryKind.STATE.matches(command.name())
               || Handler.isNote(command)
               || task.generation.stored.containsKey(command.entry()),
           () -> task + " has lost " + command.entry());

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.fail;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.SharedValue;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -99,7 +99,11 @@ final class WorkflowChecks {
     int most = Math.max(SharedValue.MIN_BYTES, world.scenario.bounds().copiedBytes());
     for (String other : task.spec.after().tasks()) {
       int bytes =
-          found.steps().find(StepNames.AFTER + other).map(it -> it.result().length()).orElse(0);
+          found
+              .steps()
+              .find(EntryKind.AFTER.entry(other))
+              .map(it -> it.result().length())
+              .orElse(0);
       boolean isReference = world.scenario.has(Feature.LARGE_VALUES) && bytes < 100;
       assertTrue(
           bytes <= most || isReference, () -> task + " has a copy of the result of " + other);
@@ -128,7 +132,7 @@ final class WorkflowChecks {
     // The late report of a first step may come before the cancel, or lead to an empty history.
     if (!stopped.hasCleanup
         && stopped.cleansUpAfter == null
-        && (stopped.hasBegunWithSteps() || found.steps().has(StepNames.BEGUN))) {
+        && (stopped.hasBegunWithSteps() || found.steps().has(EntryKind.BEGUN))) {
       cleanup.generation = stopped.generation.copy();
       cleanup.received.addAll(stopped.received);
       cleanup.state = stopped.state;
@@ -159,7 +163,7 @@ final class WorkflowChecks {
     Bytes value = ModelTask.storedValueOf(command);
     if (Handler.isNote(command)) {
       noted(task, command.name(), value);
-    } else if (command.name().equals(StepNames.STATE)) {
+    } else if (EntryKind.STATE.matches(command.name())) {
       task.state = value;
       task.published.add(value);
     } else if (history.stored.putIfAbsent(command.entry(), value) == null) {
@@ -168,7 +172,7 @@ final class WorkflowChecks {
           task.award.report != null && task.award.report.outcome() == Outcome.SUCCESS;
       checkLargeValues(task, value);
       followStream(task, command);
-      if (ledger.isAtLevel2() && !command.name().equals(StepNames.BEGUN)) {
+      if (ledger.isAtLevel2() && !EntryKind.BEGUN.matches(command.name())) {
         task.losses = 0;
         Optional.ofNullable(history.children.get(command.name().replace("failed:", "")))
             .filter(child -> child.parent == task && (child.isOpen() || child.isFailed()))
@@ -285,7 +289,7 @@ final class WorkflowChecks {
 
   private static boolean isRefusedSibling(ModelTask parent, String id) {
     String name = id.replace(parent.id + ":", "child:");
-    return parent.generation.stored.containsKey(StepNames.START + name)
+    return parent.generation.stored.containsKey(EntryKind.START.entry(name))
         && !parent.generation.children.containsKey(name);
   }
 

@@ -4,13 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -37,7 +38,9 @@ class BystandersTest {
   }
 
   private void continueAsNew(long token) {
-    ledger.apply(it -> it.continueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of())));
+    ledger.apply(
+        it ->
+            it.add(new Change.ContinueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of()))));
   }
 
   @ParameterizedTest
@@ -50,8 +53,8 @@ class BystandersTest {
     int page = ledger.state.ended.number();
     ledger.apply(
         it -> {
-          it.endPage(page);
-          it.forget(page + 1, page + 1);
+          it.add(new Change.EndPage(page));
+          it.add(new Change.Forget(page + 1, page + 1));
         });
     assertEquals(Verdict.DONE, ledger.submit("p:c"));
 
@@ -94,10 +97,11 @@ class BystandersTest {
     long token = ledger.start("p");
     ledger.record("p", token, child("c", false, Optional.empty()));
     ledger.end("p:c", ledger.award("p:c"), Status.FAILED);
-    ledger.record("p", token, new StepCommand.Store(StepNames.FAILED + "child:c", Bytes.EMPTY));
+    ledger.record(
+        "p", token, new StepCommand.Store(EntryKind.FAILED.entry("child:c"), Bytes.EMPTY));
     List<String> seen = ledger.history("p", "");
 
-    ledger.apply(it -> it.reopen("p:c"));
+    ledger.apply(it -> it.add(new Change.Reopen("p:c")));
     ledger.end("p:c", ledger.award("p:c"), Status.COMPLETED);
 
     assertEquals(seen, ledger.history("p", ""));
@@ -122,7 +126,7 @@ class BystandersTest {
     ledger.end("t", ledger.start("t"), Status.FAILED);
     ledger.restart();
     LedgerEntry entry = new LedgerEntry(0);
-    entry.sweep();
+    entry.add(new Change.Sweep());
 
     ledger.state.apply(
         entry.toBytes(ledger.state.stamp(), ledger.ledger), ledger.level, List.of("t"));
@@ -141,7 +145,8 @@ class BystandersTest {
             StateFixture.task(Optional.empty(), "before").readSpec(), Bytes.wrap(new byte[20_000]));
     long token = ledger.start("before");
     IntStream.range(0, 5)
-        .forEach(i -> ledger.apply(it -> it.submit("t" + i, large, Optional.empty())));
+        .forEach(
+            i -> ledger.apply(it -> it.add(new Change.Submit("t" + i, large, Optional.empty()))));
 
     ledger.end("before", token, Status.COMPLETED);
 
@@ -160,10 +165,11 @@ class BystandersTest {
     long token = ledger.start("before");
     ledger.apply(
         it ->
-            it.end(
-                "before",
-                token,
-                new End(Status.COMPLETED, Bytes.wrap(new byte[9_000]), 0, ledger.wall())));
+            it.add(
+                new Change.End(
+                    "before",
+                    token,
+                    new End(Status.COMPLETED, Bytes.wrap(new byte[9_000]), 0, ledger.wall()))));
     Set<String> told = new HashSet<>();
 
     for (int round = 0; round < 3 * watchers.size(); round++) {
@@ -171,15 +177,16 @@ class BystandersTest {
         Letter.Batch watch =
             new Letter.Batch(
                 other, round + 1, List.of(new Letter.Watch("before", watchers.get(round))));
-        ledger.apply(it -> it.deliver(watch));
+        ledger.apply(it -> it.add(new Change.Deliver(watch)));
       }
       if (round % 4 == 3) {
         Letter.Batch news = ledger.state.mail.unconfirmed(other, 0, Integer.MAX_VALUE);
         assertTrue(news.letters().size() <= 2, "the window has 16 KiB");
         news.letters().forEach(it -> assertTrue(told.add(((Letter.Ended) it).dependent())));
-        ledger.apply(it -> it.delivered(other, news.first() + news.letters().size() - 1));
+        ledger.apply(
+            it -> it.add(new Change.Delivered(other, news.first() + news.letters().size() - 1)));
       }
-      ledger.apply(LedgerEntry::sweep);
+      ledger.apply(it -> it.add(new Change.Sweep()));
     }
 
     assertEquals(Set.copyOf(watchers), told);

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
@@ -36,7 +37,9 @@ class ChildrenTest {
   }
 
   private void continueAsNew(long token) {
-    ledger.apply(it -> it.continueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of())));
+    ledger.apply(
+        it ->
+            it.add(new Change.ContinueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of()))));
   }
 
   private List<String> abandoned() {
@@ -77,7 +80,7 @@ class ChildrenTest {
     ledger.level = level;
     startWithChildren(1);
     ledger.end("p:0", ledger.award("p:0"), Status.FAILED);
-    ledger.apply(it -> it.reopen("p:0"));
+    ledger.apply(it -> it.add(new Change.Reopen("p:0")));
 
     ledger.end("p", 0, Status.EXPIRED);
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
@@ -37,14 +38,17 @@ class FencingTest {
     List<StepCommand> step = List.of(new StepCommand.Store("step", Bytes.EMPTY));
     Continuation next = new Continuation(Bytes.EMPTY, List.of());
     return Stream.of(
-        Named.of("end", (it, token) -> it.end("t", token, end)),
-        Named.of("retry", (it, token) -> it.retry("t", token, "error", 0)),
-        Named.of("giveBack", (it, token) -> it.giveBack("t", token, true, "lost")),
-        Named.of("record", (it, token) -> it.record("t", token, step)),
-        Named.of("continueAsNew", (it, token) -> it.continueAsNew("t", token, next)),
-        Named.of("passOn", (it, token) -> it.passOn("t", token, "other code")),
-        Named.of("suspend", (it, token) -> it.suspend("t", token, Wait.forSignal("go"), 1)),
-        Named.of("started", (it, token) -> it.started("t", token, 1)));
+        Named.of("end", (it, token) -> it.add(new Change.End("t", token, end))),
+        Named.of("retry", (it, token) -> it.add(new Change.Retry("t", token, "error", 0))),
+        Named.of("giveBack", (it, token) -> it.add(new Change.GiveBack("t", token, true, "lost"))),
+        Named.of("record", (it, token) -> it.add(new Change.CarryOut("t", token, step))),
+        Named.of(
+            "continueAsNew", (it, token) -> it.add(new Change.ContinueAsNew("t", token, next))),
+        Named.of("passOn", (it, token) -> it.add(new Change.PassOn("t", token, "other code"))),
+        Named.of(
+            "suspend",
+            (it, token) -> it.add(new Change.Suspend("t", token, Wait.forSignal("go"), 1))),
+        Named.of("started", (it, token) -> it.add(new Change.Started("t", token, 1))));
   }
 
   @ParameterizedTest
@@ -52,7 +56,7 @@ class FencingTest {
   void aChangeNeedsTheLatestToken(BiConsumer<LedgerEntry, Long> change) {
     ledger.submit("t", RATE);
     long old = ledger.award("t");
-    ledger.apply(it -> it.giveBack("t", old, true, "lost"));
+    ledger.apply(it -> it.add(new Change.GiveBack("t", old, true, "lost")));
     long latest = ledger.award("t");
     long ofAnotherTask = ledger.start("other");
     TaskRow before = ledger.row("t");
@@ -71,13 +75,13 @@ class FencingTest {
     ledger.submit("t", RATE);
     long token = ledger.award("t");
     // Without this mark, a late report would add it, so that a cancel can clean up.
-    ledger.apply(it -> it.record("t", token, List.of(StepCommand.Store.BEGUN)));
+    ledger.apply(it -> it.add(new Change.CarryOut("t", token, List.of(StepCommand.Store.BEGUN))));
     ledger.end("t", token, Status.FAILED);
     TaskRow failed = ledger.row("t");
 
     assertEquals(Verdict.STALE, ledger.apply(it -> change.accept(it, token)));
     assertEquals(failed, ledger.row("t"));
-    assertEquals(Verdict.DONE, ledger.apply(it -> it.reopen("t")));
+    assertEquals(Verdict.DONE, ledger.apply(it -> it.add(new Change.Reopen("t"))));
     assertEquals(Verdict.STALE, ledger.apply(it -> change.accept(it, token)));
   }
 
@@ -92,7 +96,8 @@ class FencingTest {
     assertEquals(Verdict.STALE, ledger.end("t", 0, Status.CANCELLED));
     assertEquals(Verdict.STALE, ledger.tryAward("t"));
     assertEquals(Verdict.ENDED, ledger.submit("t"));
-    assertEquals(first, ledger.state.findRecord("t").orElseThrow().end().orElseThrow().status());
+    assertEquals(
+        first, ledger.state.tasks.findRecord("t").orElseThrow().end().orElseThrow().status());
   }
 
   @Test
@@ -101,10 +106,10 @@ class FencingTest {
     ledger.end("cancelled", ledger.start("cancelled"), Status.CANCELLED);
     ledger.start("open");
 
-    assertEquals(Verdict.STALE, ledger.apply(it -> it.reopen("done")));
-    assertEquals(Verdict.STALE, ledger.apply(it -> it.reopen("cancelled")));
-    assertEquals(Verdict.STALE, ledger.apply(it -> it.reopen("unknown")));
-    assertEquals(Verdict.EXISTS, ledger.apply(it -> it.reopen("open")));
+    assertEquals(Verdict.STALE, ledger.apply(it -> it.add(new Change.Reopen("done"))));
+    assertEquals(Verdict.STALE, ledger.apply(it -> it.add(new Change.Reopen("cancelled"))));
+    assertEquals(Verdict.STALE, ledger.apply(it -> it.add(new Change.Reopen("unknown"))));
+    assertEquals(Verdict.EXISTS, ledger.apply(it -> it.add(new Change.Reopen("open"))));
   }
 
   @Test
@@ -115,7 +120,7 @@ class FencingTest {
     assertEquals(Verdict.STALE, ledger.tryAward("second"));
 
     Wait sleep = Wait.forTime("sleep:1", 10);
-    ledger.apply(it -> it.suspend("first", token, sleep, ledger.now + 10));
+    ledger.apply(it -> it.add(new Change.Suspend("first", token, sleep, ledger.now + 10)));
     ledger.now += 9;
     assertEquals(Verdict.STALE, ledger.tryAward("first"));
     ledger.now += 1;
@@ -126,10 +131,10 @@ class FencingTest {
   void tokensGrowThroughARestartAndARestore() {
     long first = ledger.start("first");
     ledger.restart();
-    assertEquals(Verdict.DONE, ledger.apply(it -> it.raiseTokens(0)));
+    assertEquals(Verdict.DONE, ledger.apply(it -> it.add(new Change.RaiseTokens(0))));
     assertEquals(first + 1, ledger.start("second"));
 
-    ledger.apply(it -> it.raiseTokens(500));
+    ledger.apply(it -> it.add(new Change.RaiseTokens(500)));
 
     assertEquals(501, ledger.start("third"));
   }
@@ -138,13 +143,13 @@ class FencingTest {
   void aLateDropSparesATaskThatHasFailedAgain() {
     ledger.end("t", ledger.start("t"), Status.FAILED);
     long firstOrder = ledger.row("t").record().order();
-    ledger.apply(it -> it.reopen("t"));
+    ledger.apply(it -> it.add(new Change.Reopen("t")));
     long order = ledger.row("t").record().order();
-    assertEquals(Verdict.STALE, ledger.apply(it -> it.dropFailed("t", order)));
+    assertEquals(Verdict.STALE, ledger.apply(it -> it.add(new Change.DropFailed("t", order))));
     ledger.end("t", ledger.award("t"), Status.FAILED);
 
-    assertEquals(Verdict.STALE, ledger.apply(it -> it.dropFailed("t", firstOrder)));
-    assertEquals(Verdict.DONE, ledger.apply(it -> it.dropFailed("t", order)));
+    assertEquals(Verdict.STALE, ledger.apply(it -> it.add(new Change.DropFailed("t", firstOrder))));
+    assertEquals(Verdict.DONE, ledger.apply(it -> it.add(new Change.DropFailed("t", order))));
     assertEquals(Optional.empty(), ledger.state.find("t"));
   }
 
@@ -152,7 +157,7 @@ class FencingTest {
   void aRetriedTaskHasAPlaceOfItsOwnInTheOrder() {
     ledger.end("failed", ledger.start("failed"), Status.FAILED);
     ledger.submit("before");
-    ledger.apply(it -> it.reopen("failed"));
+    ledger.apply(it -> it.add(new Change.Reopen("failed")));
     ledger.submit("after");
 
     assertEquals(
@@ -167,8 +172,8 @@ class FencingTest {
     ledger.submit("second", one);
     long token = ledger.award("first");
     assertEquals(Verdict.TOO_MANY, ledger.tryAward("second"));
-    assertEquals(Verdict.STALE, ledger.apply(it -> it.yieldPermit("first")));
-    assertEquals(Verdict.STALE, ledger.apply(it -> it.shelve("second")));
+    assertEquals(Verdict.STALE, ledger.apply(it -> it.add(new Change.YieldPermit("first"))));
+    assertEquals(Verdict.STALE, ledger.apply(it -> it.add(new Change.Shelve("second"))));
 
     ledger.end("first", token, Status.COMPLETED);
 

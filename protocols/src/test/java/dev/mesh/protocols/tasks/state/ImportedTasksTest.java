@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -27,11 +28,15 @@ class ImportedTasksTest {
 
   private void submitOld(String id, String... after) {
     ledger.applyUnstamped(
-        it -> it.submit(id, StateFixture.task(Optional.empty(), after), Optional.empty()));
+        it ->
+            it.add(
+                new Change.Submit(
+                    id, StateFixture.task(Optional.empty(), after), Optional.empty())));
   }
 
   private void endOld(String id, Status how) {
-    ledger.applyUnstamped(it -> it.end(id, 0, new End(how, Bytes.utf8("old"), 0, ledger.wall())));
+    ledger.applyUnstamped(
+        it -> it.add(new Change.End(id, 0, new End(how, Bytes.utf8("old"), 0, ledger.wall()))));
   }
 
   @ParameterizedTest
@@ -44,12 +49,12 @@ class ImportedTasksTest {
     submitOld("cancelled", "open");
     endOld("cancelled", Status.CANCELLED);
     endOld("forgotten", Status.COMPLETED);
-    ledger.applyUnstamped(it -> it.forget(2, 2));
+    ledger.applyUnstamped(it -> it.add(new Change.Forget(2, 2)));
     endOld("done", Status.COMPLETED);
     ledger.restart();
     assertEquals(9, ledger.disk.size(Table.UNLINKED));
 
-    ledger.apply(LedgerEntry::sweep);
+    ledger.apply(it -> it.add(new Change.Sweep()));
     ledger.restart();
     assertEquals(level == 1 ? 5 : 7, ledger.disk.size(Table.UNLINKED));
     ledger.finishWork();
@@ -69,8 +74,9 @@ class ImportedTasksTest {
   void aParentOfFormat4WaitsForItsChildAndTakesItAlongWhenItIsCancelled(int level) {
     ledger.level = level;
     List.of("p", "p:1").forEach(this::submitOld);
-    ledger.applyUnstamped(it -> it.award("p", StateFixture.WORKER));
-    ledger.applyUnstamped(it -> it.suspend("p", 1, Wait.forTask("run:1", "p:1"), Long.MAX_VALUE));
+    ledger.applyUnstamped(it -> it.add(new Change.Award("p", StateFixture.WORKER)));
+    ledger.applyUnstamped(
+        it -> it.add(new Change.Suspend("p", 1, Wait.forTask("run:1", "p:1"), Long.MAX_VALUE)));
     ledger.finishWork();
     assertEquals(Verdict.STALE, ledger.tryAward("p"));
     assertEquals(List.of("upgraded:="), ledger.history("p", ""));
@@ -88,7 +94,10 @@ class ImportedTasksTest {
     long token = ledger.start("done");
     ledger.start("held");
     ledger.submit("t", "done", "held");
-    ledger.apply(it -> it.end("done", token, new End(Status.COMPLETED, large, 0, ledger.wall())));
+    ledger.apply(
+        it ->
+            it.add(
+                new Change.End("done", token, new End(Status.COMPLETED, large, 0, ledger.wall()))));
     ledger.end("failed", ledger.start("failed"), Status.FAILED);
     TaskGroup group = ledger.state.group("g").orElseThrow().endingOn(0);
 
@@ -115,7 +124,7 @@ class ImportedTasksTest {
     target.addGroup("g", new TaskGroup(1, 0, 1, 0, 0, 1));
     List.of("retried", "failed", "failed")
         .forEach(it -> target.addEnded(old.row(it).record(), ledger.wall()));
-    old.apply(it -> it.reopen("retried"));
+    old.apply(it -> it.add(new Change.Reopen("retried")));
     target.addOpen(old.row("retried").record());
 
     target.store();
@@ -132,7 +141,7 @@ class ImportedTasksTest {
     ledger.start("open");
     ledger.submit("t", "done", "open");
     End end = new End(Status.COMPLETED, Bytes.wrap(new byte[1_000]), 0, ledger.wall());
-    ledger.apply(it -> it.end("done", token, end));
+    ledger.apply(it -> it.add(new Change.End("done", token, end)));
     ledger.end("failed", ledger.start("failed"), Status.FAILED);
 
     Bytes empty = new LedgerEntry(0).toBytes(ledger.state.stamp(), ledger.ledger);

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -32,15 +32,15 @@ class NewsTest {
   private void complete(String id, String result) {
     long token = ledger.award(id);
     End end = new End(Status.COMPLETED, Bytes.utf8(result), 0, ledger.wall());
-    ledger.apply(it -> it.end(id, token, end));
+    ledger.apply(it -> it.add(new Change.End(id, token, end)));
   }
 
   private void forgetAll() {
     int page = ledger.state.ended.number();
     ledger.apply(
         it -> {
-          it.endPage(page);
-          it.forget(page + 1, page + 1);
+          it.add(new Change.EndPage(page));
+          it.add(new Change.Forget(page + 1, page + 1));
         });
   }
 
@@ -57,7 +57,7 @@ class NewsTest {
     submitSuccessors(10);
     ledger.end("before", token, Status.FAILED);
 
-    ledger.apply(it -> it.reopen("before"));
+    ledger.apply(it -> it.add(new Change.Reopen("before")));
     ledger.finishWork();
 
     assertEquals(Optional.empty(), ledger.row("t9").waits().failed());
@@ -110,7 +110,9 @@ class NewsTest {
         new StepCommand.StartChild("child:c", "work", false, content, Optional.empty());
     long token = ledger.start("p");
     ledger.record("p", token, child);
-    ledger.apply(it -> it.continueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of())));
+    ledger.apply(
+        it ->
+            it.add(new Change.ContinueAsNew("p", token, new Continuation(Bytes.EMPTY, List.of()))));
     ledger.record("p", ledger.award("p"), child);
 
     complete("p:c", "earlier");
@@ -122,12 +124,12 @@ class NewsTest {
   void aGroupLivesAsLongAsItsFailedTask() {
     ledger.end("t", ledger.start("t"), Status.FAILED);
     forgetAll();
-    ledger.apply(LedgerEntry::sweep);
+    ledger.apply(it -> it.add(new Change.Sweep()));
     assertEquals(1, ledger.state.group("g").orElseThrow().failed());
 
     long order = ledger.row("t").record().order();
-    ledger.apply(it -> it.dropFailed("t", order));
-    ledger.apply(LedgerEntry::sweep);
+    ledger.apply(it -> it.add(new Change.DropFailed("t", order)));
+    ledger.apply(it -> it.add(new Change.Sweep()));
 
     assertEquals(Optional.empty(), ledger.state.group("g"));
   }
@@ -135,7 +137,7 @@ class NewsTest {
   @Test
   void aWorkerWithOtherCodeIsAvoidedAfterARestartToo() {
     long token = ledger.start("t");
-    ledger.apply(it -> it.passOn("t", token, "other code"));
+    ledger.apply(it -> it.add(new Change.PassOn("t", token, "other code")));
 
     ledger.restart();
 

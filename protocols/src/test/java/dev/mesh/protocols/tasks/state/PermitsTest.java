@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;
@@ -47,13 +48,16 @@ class PermitsTest {
   }
 
   private static void post(StateFixture from, StateFixture to) {
-    to.apply(it -> it.deliver(letters(from, to)));
+    to.apply(it -> it.add(new Change.Deliver(letters(from, to))));
     from.apply(
-        it -> it.delivered(to.ledger.number(), to.state.mail.lastReceived(from.ledger.number())));
+        it ->
+            it.add(
+                new Change.Delivered(
+                    to.ledger.number(), to.state.mail.lastReceived(from.ledger.number()))));
   }
 
   private Verdict grant(long ticket) {
-    return home.apply(it -> it.grant(OTHER + "/" + ticket));
+    return home.apply(it -> it.add(new Change.Grant(OTHER + "/" + ticket)));
   }
 
   private Place ticket() {
@@ -93,7 +97,7 @@ class PermitsTest {
     post(other, home);
     grant(1);
     other.end(id, 0, Status.FAILED);
-    other.apply(it -> it.reopen(id));
+    other.apply(it -> it.add(new Change.Reopen(id)));
 
     post(home, other);
 
@@ -105,10 +109,11 @@ class PermitsTest {
     ids.subList(0, 3).forEach(it -> other.submit(it, ONE));
     Letter.Batch all = letters(other, home);
 
-    home.apply(it -> it.deliver(new Letter.Batch(OTHER, 2, all.letters().subList(1, 3))));
+    home.apply(
+        it -> it.add(new Change.Deliver(new Letter.Batch(OTHER, 2, all.letters().subList(1, 3)))));
     assertEquals(0, home.state.mail.lastReceived(OTHER));
-    home.apply(it -> it.deliver(all));
-    home.apply(it -> it.deliver(all));
+    home.apply(it -> it.add(new Change.Deliver(all)));
+    home.apply(it -> it.add(new Change.Deliver(all)));
 
     assertEquals(3, home.state.mail.lastReceived(OTHER));
     assertEquals(3, new LimitKey(home.state.rows, "key").tasks());
@@ -140,7 +145,7 @@ class PermitsTest {
     grant(1);
     post(home, other);
 
-    other.apply(it -> it.shelve(ids.get(0)));
+    other.apply(it -> it.add(new Change.Shelve(ids.get(0))));
     post(other, home);
     assertEquals(Line.SHELVED_PRIORITY, ticket().line().priority());
     assertTrue(ticket().position().since() > home.now + Duration.ofDays(365).toMillis());
@@ -158,7 +163,10 @@ class PermitsTest {
     long token = ledger.award("a");
     ledger.now += 400;
     ledger.apply(
-        it -> it.end("a", token, new End(Status.COMPLETED, Bytes.EMPTY, startedAt, ledger.wall())));
+        it ->
+            it.add(
+                new Change.End(
+                    "a", token, new End(Status.COMPLETED, Bytes.EMPTY, startedAt, ledger.wall()))));
 
     Set<Place> shown = new LimitKey(ledger.state.rows, "key").shown();
     assertTrue(

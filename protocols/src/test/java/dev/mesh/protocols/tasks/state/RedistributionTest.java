@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.data.KindRetention;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
@@ -44,7 +46,7 @@ class RedistributionTest {
   private void apply(Consumer<LedgerEntry> changes) {
     LedgerEntry entry = new LedgerEntry(0);
     changes.accept(entry);
-    old.apply(entry.toBytes(NOW, LedgerId.ONLY), LedgerBounds.LOTS_LEVEL, List.of());
+    old.apply(entry.toBytes(NOW, LedgerId.ONLY), Build.LEVEL_2, List.of());
   }
 
   private void submit(String id, List<String> after, Optional<Limit> limit) {
@@ -59,12 +61,16 @@ class RedistributionTest {
             new Predecessors(after, false),
             limit,
             Optional.of("g"));
-    apply(entry -> entry.submit(id, TaskContent.of(spec, Bytes.utf8(id)), Optional.empty()));
+    apply(
+        entry ->
+            entry.add(
+                new Change.Submit(id, TaskContent.of(spec, Bytes.utf8(id)), Optional.empty())));
   }
 
   private void submitAndEnd(String id, Status how) {
     submit(id, List.of(), Optional.empty());
-    apply(entry -> entry.end(id, 0, new End(how, Bytes.utf8("out"), 0, NOW.wall())));
+    apply(
+        entry -> entry.add(new Change.End(id, 0, new End(how, Bytes.utf8("out"), 0, NOW.wall()))));
   }
 
   /** Copies the old ledger, and returns the new ones as a restart finds them. */
@@ -84,17 +90,20 @@ class RedistributionTest {
   @Test
   void everyTaskAndEveryCountSurvivesTheWayThereAndBack() {
     submitAndEnd("dropped", Status.COMPLETED);
-    apply(entry -> entry.forget(2, 1));
+    apply(entry -> entry.add(new Change.Forget(2, 1)));
     for (int i = 0; i < TASKS; i++) {
       submitAndEnd("done" + i, Status.COMPLETED);
       submitAndEnd("failed" + i, Status.FAILED);
       submit("held" + i, List.of(), Optional.of(new Limit("key", TASKS, 0)));
       submit("after" + i, List.of("done" + i, "held" + i), Optional.empty());
       String held = "held" + i;
-      apply(entry -> entry.award(held, WORKER));
+      apply(entry -> entry.add(new Change.Award(held, WORKER)));
     }
-    apply(entry -> entry.suspend("held0", 1, Wait.forTime("sleep:1", 500), NOW.steady() + 500));
-    apply(entry -> entry.pause("mail", true));
+    apply(
+        entry ->
+            entry.add(
+                new Change.Suspend("held0", 1, Wait.forTime("sleep:1", 500), NOW.steady() + 500)));
+    apply(entry -> entry.add(new Change.Pause("mail", true)));
 
     List<LedgerState> three = copy(List.of(old), 3);
     LedgerState back = copy(three, 1).get(0);
@@ -122,20 +131,23 @@ class RedistributionTest {
     TaskContent child = old.find("first").orElseThrow().record().content();
     apply(
         entry -> {
-          entry.end("first", 0, new End(Status.COMPLETED, result, 0, NOW.wall()));
-          entry.award("parent", WORKER);
-          entry.record(
-              "parent",
-              1,
-              List.of(
-                  new StepCommand.StartChild("child:c", "work", false, child, Optional.empty())));
-          entry.continueAsNew("parent", 1, new Continuation(Bytes.EMPTY, List.of()));
-          entry.cancelGroup("g");
+          entry.add(new Change.End("first", 0, new End(Status.COMPLETED, result, 0, NOW.wall())));
+          entry.add(new Change.Award("parent", WORKER));
+          entry.add(
+              new Change.CarryOut(
+                  "parent",
+                  1,
+                  List.of(
+                      new StepCommand.StartChild(
+                          "child:c", "work", false, child, Optional.empty()))));
+          entry.add(
+              new Change.ContinueAsNew("parent", 1, new Continuation(Bytes.EMPTY, List.of())));
+          entry.add(new Change.CancelGroup("g"));
         });
 
     LedgerState back = copy(copy(List.of(old), 3), 1).get(0);
     LedgerEntry cancel = new LedgerEntry(0);
-    cancel.end("parent", 0, new End(Status.CANCELLED, Bytes.EMPTY, 0, NOW.wall()));
+    cancel.add(new Change.End("parent", 0, new End(Status.CANCELLED, Bytes.EMPTY, 0, NOW.wall())));
     back.apply(cancel.toBytes(back.stamp(), LedgerId.ONLY));
 
     TaskRecord next = back.openTask("next").orElseThrow();
@@ -151,7 +163,8 @@ class RedistributionTest {
     long token = ledger.start("p");
     ledger.record(
         "p", token, new StepCommand.StartChild("child:c", "work", false, child, Optional.empty()));
-    ledger.apply(it -> it.suspend("p", token, Wait.forSignal("go"), Long.MAX_VALUE));
+    ledger.apply(
+        it -> it.add(new Change.Suspend("p", token, Wait.forSignal("go"), Long.MAX_VALUE)));
     ledger.record("p:c", ledger.award("p:c"), StepCommand.Store.BEGUN);
     ledger.end("p", 0, Status.CANCELLED);
     ledger.end("p:c", 0, Status.CANCELLED);
@@ -179,9 +192,13 @@ class RedistributionTest {
 
   @Test
   void anIdStaysKnownAfterTheRetentionOfItsKind() {
-    apply(it -> it.setRetention(new KindRetention("work", KindRetention.Source.CODE, 1_000)));
+    apply(
+        it ->
+            it.add(
+                new Change.SetRetention(
+                    new KindRetention("work", KindRetention.Source.CODE, 1_000))));
     submitAndEnd("t", Status.COMPLETED);
-    apply(it -> it.dropArchived("t", 0));
+    apply(it -> it.add(new Change.DropArchived("t", 0)));
 
     LedgerState restored = copy(List.of(old), 1).get(0);
 

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
@@ -11,7 +12,6 @@ import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -20,7 +20,7 @@ class SignalsTest {
   private final StateFixture ledger = new StateFixture(LedgerBounds.DEFAULT);
 
   private Verdict queue(String name, String id, String value) {
-    return ledger.apply(it -> it.signal("t", signal(name, value), Optional.of(id)));
+    return ledger.apply(it -> it.add(new Change.QueueSignal("t", signal(name, value), id)));
   }
 
   private static Step signal(String name, String value) {
@@ -29,7 +29,8 @@ class SignalsTest {
 
   private void continueAfter(long token, String... lastTaken) {
     Continuation next = new Continuation(Bytes.EMPTY, List.of(lastTaken));
-    assertEquals(Verdict.DONE, ledger.apply(it -> it.continueAsNew("t", token, next)));
+    assertEquals(
+        Verdict.DONE, ledger.apply(it -> it.add(new Change.ContinueAsNew("t", token, next))));
   }
 
   @Test
@@ -49,7 +50,7 @@ class SignalsTest {
 
     assertEquals(Verdict.STALE, queue("a", "1", "x"));
     assertEquals(
-        Verdict.STALE, ledger.apply(it -> it.signal("t", signal("a", ""), Optional.empty())));
+        Verdict.STALE, ledger.apply(it -> it.add(new Change.Signal("t", signal("a", "")))));
   }
 
   @Test
@@ -76,7 +77,7 @@ class SignalsTest {
     ledger.apply(
         it ->
             IntStream.rangeClosed(1, 1_005)
-                .forEach(i -> it.signal("t", signal("a", ""), Optional.of("" + i))));
+                .forEach(i -> it.add(new Change.QueueSignal("t", signal("a", ""), "" + i))));
 
     continueAfter(token, "signal:a:1003");
 
@@ -92,9 +93,9 @@ class SignalsTest {
 
     assertEquals(
         Verdict.TOO_MANY,
-        ledger.apply(it -> it.signal("t", signal("a", value + "v"), Optional.empty())));
+        ledger.apply(it -> it.add(new Change.Signal("t", signal("a", value + "v")))));
     assertEquals(
-        Verdict.DONE, ledger.apply(it -> it.signal("t", signal("a", value), Optional.empty())));
+        Verdict.DONE, ledger.apply(it -> it.add(new Change.Signal("t", signal("a", value)))));
     assertEquals(Verdict.TOO_MANY, queue("b", "1", ""));
   }
 
@@ -104,11 +105,11 @@ class SignalsTest {
     ledger.submit("large");
     LedgerEntry entry = new LedgerEntry(0);
     for (int i = 0; i <= 1_000; i++) {
-      entry.signal("many", signal("s" + i, ""), Optional.empty());
+      entry.add(new Change.Signal("many", signal("s" + i, "")));
     }
-    entry.signal("large", signal("a", "v".repeat(128 * 1024 - 16)), Optional.empty());
-    entry.signal("large", signal("b", "v"), Optional.empty());
-    entry.signal("large", signal("b", ""), Optional.empty());
+    entry.add(new Change.Signal("large", signal("a", "v".repeat(128 * 1024 - 16))));
+    entry.add(new Change.Signal("large", signal("b", "v")));
+    entry.add(new Change.Signal("large", signal("b", "")));
 
     Bytes verdicts = ledger.state.apply(entry.toUnstampedBytes(ledger.wall()));
 

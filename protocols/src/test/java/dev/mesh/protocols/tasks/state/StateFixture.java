@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
@@ -62,7 +64,7 @@ final class StateFixture {
   MemoryRows disk = new MemoryRows();
   LedgerState state;
   LedgerId ledger = LedgerId.ONLY;
-  int level = LedgerBounds.LOTS_LEVEL;
+  int level = Build.LEVEL_2;
   long now = 100_000;
 
   StateFixture(LedgerBounds bounds) {
@@ -100,15 +102,16 @@ final class StateFixture {
   }
 
   Verdict submit(String id, String... after) {
-    return apply(it -> it.submit(id, task(Optional.empty(), after), Optional.empty()));
+    return apply(
+        it -> it.add(new Change.Submit(id, task(Optional.empty(), after), Optional.empty())));
   }
 
   Verdict submit(String id, Limit limit) {
-    return apply(it -> it.submit(id, task(Optional.of(limit)), Optional.empty()));
+    return apply(it -> it.add(new Change.Submit(id, task(Optional.of(limit)), Optional.empty())));
   }
 
   Verdict tryAward(String id) {
-    return apply(it -> it.award(id, WORKER));
+    return apply(it -> it.add(new Change.Award(id, WORKER)));
   }
 
   /** Awards a waiting task, and returns its fencing token. */
@@ -124,11 +127,12 @@ final class StateFixture {
   }
 
   Verdict end(String id, long token, Status how) {
-    return apply(it -> it.end(id, token, new End(how, Bytes.utf8("of " + id), 0, wall())));
+    return apply(
+        it -> it.add(new Change.End(id, token, new End(how, Bytes.utf8("of " + id), 0, wall()))));
   }
 
   Verdict record(String id, long token, StepCommand... commands) {
-    return apply(it -> it.record(id, token, List.of(commands)));
+    return apply(it -> it.add(new Change.CarryOut(id, token, List.of(commands))));
   }
 
   TaskRow row(String id) {
@@ -155,7 +159,7 @@ final class StateFixture {
     int entries = 0;
     for (; state.hasWorkLeft(); entries++) {
       assertTrue(entries < 100, "the work never ends");
-      apply(LedgerEntry::sweep);
+      apply(it -> it.add(new Change.Sweep()));
       restart();
     }
     return entries;

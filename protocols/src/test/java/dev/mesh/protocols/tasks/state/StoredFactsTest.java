@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
@@ -32,7 +32,7 @@ class StoredFactsTest {
   private void complete(String id, int resultBytes) {
     End end = new End(Status.COMPLETED, Bytes.utf8(id.repeat(resultBytes)), 0, ledger.wall());
     long token = ledger.award(id);
-    ledger.apply(it -> it.end(id, token, end));
+    ledger.apply(it -> it.add(new Change.End(id, token, end)));
     ledger.finishWork();
   }
 
@@ -44,7 +44,7 @@ class StoredFactsTest {
   void theTimeOfTheLastDroppedFailureOutlastsARestart() {
     ledger.end("t", ledger.start("t"), Status.FAILED);
     long order = ledger.row("t").record().order();
-    ledger.apply(it -> it.dropFailed("t", order));
+    ledger.apply(it -> it.add(new Change.DropFailed("t", order)));
 
     ledger.restart();
 
@@ -57,7 +57,7 @@ class StoredFactsTest {
     ledger.submit("a");
     ledger.submit("next", "a");
     long open = ledger.row("next").record().bytes();
-    ledger.apply(it -> it.boundResults(open + 10_000 + slack));
+    ledger.apply(it -> it.add(new Change.BoundResults(open + 10_000 + slack)));
     ledger.restart();
 
     complete("a", 10_000);
@@ -93,12 +93,15 @@ class StoredFactsTest {
             List.of("a", "b")
                 .forEach(
                     id ->
-                        it.end(
-                            id, 0, new End(Status.COMPLETED, Bytes.utf8(id), 0, ledger.wall()))));
+                        it.add(
+                            new Change.End(
+                                id,
+                                0,
+                                new End(Status.COMPLETED, Bytes.utf8(id), 0, ledger.wall())))));
 
     for (int entry = 0; entry < 3; entry++) {
       ledger.restart();
-      ledger.apply(LedgerEntry::sweep);
+      ledger.apply(it -> it.add(new Change.Sweep()));
     }
 
     assertEquals(List.of(), ledger.row("b10").waits().tasks());
@@ -114,7 +117,7 @@ class StoredFactsTest {
     List.of("d", "e").forEach(ledger::submit);
     ledger.end("d", 0, Status.FAILED);
     ledger.end("e", 0, Status.CANCELLED);
-    ledger.apply(it -> it.reopen("b"));
+    ledger.apply(it -> it.add(new Change.Reopen("b")));
 
     assertEquals(
         List.of(1L, 3L, 2L),
@@ -132,7 +135,10 @@ class StoredFactsTest {
     ledger.submit("waiting");
     ledger.now += 50;
     long continuedAt = ledger.wall();
-    ledger.apply(it -> it.continueAsNew("held", token, new Continuation(Bytes.EMPTY, List.of())));
+    ledger.apply(
+        it ->
+            it.add(
+                new Change.ContinueAsNew("held", token, new Continuation(Bytes.EMPTY, List.of()))));
     ledger.end("done", ledger.start("done"), Status.COMPLETED);
 
     ledger.restore();
@@ -195,7 +201,7 @@ class StoredFactsTest {
   @Test
   void aReportAfterATimeOutMarksTheTaskForACleanUp() {
     long token = ledger.start("t");
-    ledger.apply(it -> it.retry("t", token, "too slow", 0));
+    ledger.apply(it -> it.add(new Change.Retry("t", token, "too slow", 0)));
 
     ledger.record("t", token, STEP);
     ledger.end("t", 0, Status.CANCELLED);
@@ -211,36 +217,36 @@ class StoredFactsTest {
     int tasks = 0;
     for (; ledger.state.checkpointUrgency() < 1 && tasks < 1_000; tasks++) {
       String id = "t" + tasks;
-      ledger.apply(it -> it.submit(id, large, Optional.empty()));
+      ledger.apply(it -> it.add(new Change.Submit(id, large, Optional.empty())));
     }
 
     assertTrue(tasks > 10 && tasks < 200, tasks + " tasks");
-    assertEquals(tasks, ledger.state.tasks.unstoredTasks());
+    assertEquals(tasks, ledger.state.table.unstoredTasks());
     ledger.disk.store(ledger.state);
     assertTrue(ledger.state.checkpointUrgency() < 0.01);
     ledger.award("t0");
-    assertEquals(0, ledger.state.tasks.unstoredTasks());
+    assertEquals(0, ledger.state.table.unstoredTasks());
     ledger.restart();
-    assertTrue(ledger.state.tasks.heldBytes() > 200_000);
+    assertTrue(ledger.state.table.heldBytes() > 200_000);
   }
 
   @Test
   void format4ForgetsItsFailedTasksWithTheirPage() {
     ledger.applyUnstamped(
         it -> {
-          it.submit("t", StateFixture.task(Optional.empty()), Optional.empty());
-          it.end("t", 0, new End(Status.FAILED, Bytes.EMPTY, 0, ledger.wall()));
+          it.add(new Change.Submit("t", StateFixture.task(Optional.empty()), Optional.empty()));
+          it.add(new Change.End("t", 0, new End(Status.FAILED, Bytes.EMPTY, 0, ledger.wall())));
         });
     int page = ledger.state.ended.number();
     assertEquals(ledger.wall(), ledger.state.stamp().wall());
     assertTrue(ledger.row("t").record().content().hasPayload());
 
-    ledger.applyUnstamped(it -> it.forget(page, 1));
+    ledger.applyUnstamped(it -> it.add(new Change.Forget(page, 1)));
     assertTrue(ledger.state.find("t").isPresent());
     ledger.applyUnstamped(
         it -> {
-          it.endPage(page);
-          it.forget(page + 1, 1);
+          it.add(new Change.EndPage(page));
+          it.add(new Change.Forget(page + 1, 1));
         });
 
     assertEquals(Optional.empty(), ledger.state.find("t"));

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.Reply;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
@@ -160,8 +160,8 @@ public final class TaskText {
     List<String> steps = new ArrayList<>();
     List<String> untaken = new ArrayList<>();
     for (TaskView.Step it : entries) {
-      if (it.name().startsWith(StepNames.UNTAKEN)) {
-        String name = it.name().substring(StepNames.UNTAKEN.length());
+      if (EntryKind.UNTAKEN.matches(it.name())) {
+        String name = EntryKind.UNTAKEN.subjectOf(it.name());
         untaken.add(
             "%s (%s)".formatted(name.isEmpty() ? "other signals" : name, it.preview().asUtf8()));
       } else {

@@ -14,7 +14,7 @@ import dev.mesh.client.MeshClient;
 import dev.mesh.client.TaskCalls;
 import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.protocols.Plural;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.json.ForeignFields;
 import dev.mesh.task.json.ForeignFields.TagUse;
 import java.time.Duration;
@@ -243,7 +243,7 @@ public final class RunCommand implements Callable<Integer> {
   private TagUse tagUse() {
     if (tagUse == null) {
       int level = new RemoteOperator(mesh.client(patience)).upgrade().value().level();
-      tagUse = level < Build.LEVEL_2 ? TagUse.UNSUPPORTED : TagUse.IF_VALID;
+      tagUse = Behaviour.TAGS.isAt(level) ? TagUse.IF_VALID : TagUse.UNSUPPORTED;
     }
     return tagUse;
   }

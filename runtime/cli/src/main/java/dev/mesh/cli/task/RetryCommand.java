@@ -7,7 +7,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.Reply;
 import dev.mesh.client.TaskCalls;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import java.util.ArrayList;
@@ -135,9 +135,9 @@ public final class RetryCommand implements Callable<Integer> {
   private void reportStoredFailure(TaskView task) {
     task.output().steps().stream()
         .map(TaskView.Step::name)
-        .filter(it -> it.matches(StepNames.FAILED + "[^:]+"))
+        .filter(it -> it.matches(EntryKind.FAILED.entry("[^:]+")))
         .reduce((earlier, later) -> later)
-        .map(it -> it.substring(StepNames.FAILED.length()))
+        .map(it -> EntryKind.FAILED.subjectOf(it))
         .map(step -> STORED_FAILURE.formatted(task.id(), step))
         .ifPresent(mesh.console()::report);
   }

@@ -10,7 +10,7 @@ import dev.mesh.cli.client.Ports;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.persistence.machine.directory.FeatureGate;
-import dev.mesh.protocols.directory.Discard;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.Task;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,7 +48,9 @@ class DiscardTest {
     MEMBERS.forEach(name -> ports.put(name, Ports.free()));
     MEMBERS.forEach(this::start);
     MEMBERS.forEach(name -> peers.get(name).mesh());
-    until(() -> FeatureGate.get(peers.get("a").mesh().system()).level() >= Discard.LEVEL);
+    until(
+        () ->
+            FeatureGate.get(peers.get("a").mesh().system()).level() >= Behaviour.DISCARDS.level());
     peers
         .get("a")
         .mesh()

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -71,7 +71,7 @@ public record Place(ObjectNode holder, String field, String task, LargeValue val
 
   /** Returns whether an entry of a history can have a large value. */
   public static boolean mayBeLarge(String entry) {
-    return !StepNames.isReplacing(entry) && !entry.equals(StepNames.KEY);
+    return EntryKind.of(entry).mayBeLarge();
   }
 
   private static Optional<LargeValue> referredBy(JsonNode field) {

@@ -1,6 +1,6 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import java.util.Map;
 
 /** Something that a handler can wait for. Its outcome is an entry of the history. */
@@ -28,7 +28,7 @@ sealed interface Awaitable permits Awaitable.Event, Awaitable.Signal, StepWork {
 
     @Override
     public String entry() {
-      return StepNames.signal(name, number > 0 ? number : taken.getOrDefault(name, 0) + 1);
+      return EntryNames.signal(name, number > 0 ? number : taken.getOrDefault(name, 0) + 1);
     }
 
     String name() {

@@ -1,11 +1,12 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.task.steps.Cancelled;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -14,33 +15,35 @@ import java.util.stream.Stream;
  * decisions. Used by one thread at a time.
  */
 final class Cancellation {
-  private static final String STICKY = StepNames.CANCELLED + "sticky";
+  private static final String STICKY = EntryKind.CANCELLED.entry("sticky");
 
   private final RunHistory history;
   private final StepRunner steps;
   private final RunEnd end;
+  private final Supplier<HandlerRules> rules;
 
   /** The outcomes that the handler has got. */
   private final Set<Awaitable> known = new HashSet<>();
 
-  private boolean wantsSticky;
+  private boolean hasAskedForSticky;
   private boolean isSeen;
 
   /** The depth of the blocks that a cancel must not skip. */
   private int shields;
 
-  Cancellation(RunHistory history, StepRunner steps, RunEnd end) {
+  Cancellation(RunHistory history, StepRunner steps, RunEnd end, Supplier<HandlerRules> rules) {
+    this.rules = rules;
     this.end = end;
     this.history = history;
     this.steps = steps;
   }
 
   void makeSticky() {
-    wantsSticky = true;
+    hasAskedForSticky = true;
   }
 
   boolean wantsSticky() {
-    return wantsSticky;
+    return hasAskedForSticky || rules.get().hasStickyCancel();
   }
 
   boolean isShielded() {
@@ -52,12 +55,12 @@ final class Cancellation {
   }
 
   boolean isCleanup() {
-    return history.has(StepNames.CANCEL);
+    return history.has(EntryKind.CANCEL);
   }
 
   /** Returns whether a clean-up has replayed what the handler did before the cancel. */
   boolean isReached() {
-    return !history.hasUnreplayedBefore(history.positionOf(StepNames.CANCEL));
+    return !history.hasUnreplayedBefore(history.positionOf(EntryKind.CANCEL.entry()));
   }
 
   /** Returns whether the handler has yet to get the cancel. */
@@ -76,8 +79,8 @@ final class Cancellation {
   /** Throws the cancel from a new call, if it is due. */
   void deliver(String call) throws InterruptedException {
     if (isDue()) {
-      history.store(StepNames.CANCELLED, Bytes.utf8(call));
-      if (wantsSticky) {
+      history.store(EntryKind.CANCELLED.entry(), Bytes.utf8(call));
+      if (wantsSticky()) {
         history.store(STICKY, Bytes.EMPTY);
       }
       throw cancel();
@@ -88,10 +91,10 @@ final class Cancellation {
   void replay(String call) {
     if (isDue()
         && history
-            .find(StepNames.CANCELLED)
+            .find(EntryKind.CANCELLED)
             .filter(it -> it.value().asUtf8().equals(call))
             .isPresent()) {
-      history.replayCall(StepNames.CANCELLED);
+      history.replayCall(EntryKind.CANCELLED.entry());
       history.replayCall(STICKY);
       throw cancel();
     }
@@ -105,7 +108,8 @@ final class Cancellation {
       if (!step.isShielded && step.state != StepWork.State.RUNNING && !steps.isSettled(step)) {
         steps.giveUp(step);
         step.failure =
-            Optional.of(new StepWork.Failure(cancelled, history.positionOf(StepNames.CANCEL)));
+            Optional.of(
+                new StepWork.Failure(cancelled, history.positionOf(EntryKind.CANCEL.entry())));
       }
     }
     return cancelled;
@@ -134,10 +138,10 @@ final class Cancellation {
   }
 
   private boolean hasEndedBeforeCancel(Awaitable awaitable) {
-    int cancel = history.positionOf(StepNames.CANCEL);
+    int cancel = history.positionOf(EntryKind.CANCEL.entry());
     return !(awaitable instanceof Awaitable.Signal)
-        && Stream.of("", StepNames.FAILED, StepNames.ENDED)
-            .map(prefix -> history.positionOf(prefix + awaitable.entry()))
+        && Stream.of(EntryKind.STEP, EntryKind.FAILED, EntryKind.ENDED)
+            .map(kind -> history.positionOf(kind.entry(awaitable.entry())))
             .anyMatch(it -> it >= 0 && it < cancel);
   }
 

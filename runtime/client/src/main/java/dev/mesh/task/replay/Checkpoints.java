@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.WrongVersion;
@@ -17,10 +17,11 @@ import java.util.Optional;
 
 /** The checkpoints of a run's open steps. They share one note, a JSON object. Thread-safe. */
 final class Checkpoints {
-  static final int MAX_BYTES = 32 * 1024;
+  private static final int MAX_BYTES = EntryKind.CHECKPOINTS.maxNoteBytes();
 
   private static final ObjectMapper MAPPER = ExactJson.newMapper();
 
+  private final RunHistory history;
   private final Outbox outbox;
   private final RunHost host;
 
@@ -29,14 +30,15 @@ final class Checkpoints {
 
   private boolean hasWarned;
 
-  Checkpoints(Outbox outbox, RunHost host) {
+  Checkpoints(RunHistory history, Outbox outbox, RunHost host) {
+    this.history = history;
     this.outbox = outbox;
     this.host = host;
   }
 
   /** Returns the checkpoint of a step. Call this on the handler's thread. */
-  synchronized Checkpoint of(String step, RunHistory history) {
-    load(history);
+  synchronized Checkpoint of(String step) {
+    load();
     return new Checkpoint() {
       @Override
       public <T> Optional<T> load(Class<T> type) {
@@ -57,16 +59,17 @@ final class Checkpoints {
   }
 
   /** Also drops the checkpoints of the steps that have ended. */
-  private void load(RunHistory history) {
+  private void load() {
     if (byStep == null) {
       byStep = JsonNodeFactory.instance.objectNode();
       history
-          .find(StepNames.CHECKPOINTS)
+          .find(EntryKind.CHECKPOINTS)
           .ifPresent(it -> byStep.setAll((ObjectNode) parse(it.value())));
     }
     byStep
         .properties()
-        .removeIf(it -> history.has(it.getKey()) || history.has(StepNames.FAILED + it.getKey()));
+        .removeIf(
+            it -> history.has(it.getKey()) || history.has(EntryKind.FAILED.entry(it.getKey())));
   }
 
   private static JsonNode parse(Bytes note) {
@@ -90,7 +93,7 @@ final class Checkpoints {
     }
     byStep.put(step, json);
     if (host.takesNotes()) {
-      outbox.addResult(StepNames.CHECKPOINTS, note);
+      outbox.addResult(EntryKind.CHECKPOINTS.entry(), note);
     } else if (!hasWarned) {
       hasWarned = true;
       host.warn("peers of 0.3 store no checkpoints, so step '%s' may begin afresh".formatted(step));

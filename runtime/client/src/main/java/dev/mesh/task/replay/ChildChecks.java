@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.UnknownFields;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Started;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.Task;
 import java.io.IOException;
 import java.util.HashMap;
@@ -87,15 +87,16 @@ final class ChildChecks {
   }
 
   private Optional<Started.Child> storedAt(String entry) {
-    return history.find(StepNames.START + entry).map(it -> Started.Child.of(it.value()));
+    return history.find(EntryKind.START.entry(entry)).map(it -> Started.Child.of(it.value()));
   }
 
   /** Returns whether the call has moved among the other entries, or a later child has its check. */
   private boolean fitsElsewhere(StepRequest.Child asked) {
     if (positions.isEmpty()) {
-      for (int number = 1; storedAt(StepNames.RUN + number).isPresent(); number++) {
-        String entry = StepNames.RUN + number;
-        positions.put(storedAt(entry).get().check(), history.positionOf(StepNames.START + entry));
+      for (int number = 1; storedAt(EntryKind.RUN.entry("" + number)).isPresent(); number++) {
+        String entry = EntryKind.RUN.entry("" + number);
+        positions.put(
+            storedAt(entry).get().check(), history.positionOf(EntryKind.START.entry(entry)));
       }
     }
     int position = history.positionOf(asked.entry());

@@ -1,13 +1,14 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Stand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.replay.RunHistory.Entry;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.WrongVersion;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,9 @@ final class Flow {
 
   /** The marks of the signals that the handler has got and not yet acted on. */
   private final Map<String, Bytes> takenSignals = new LinkedHashMap<>();
+
+  /** The answer to each version that the handler has asked for, by its mark. */
+  private final Map<String, Boolean> versions = new HashMap<>();
 
   /** The latest wait for signals that has timed out. */
   private Optional<Stand> lapsed = Optional.empty();
@@ -104,10 +108,26 @@ final class Flow {
         .formatted(what, difference);
   }
 
+  /** Returns whether no earlier run has started a timer or a child, so that this run must. */
+  boolean isNew(String entry) throws InterruptedException {
+    String start = EntryKind.START.entry(entry);
+    cancels.checkMayStart();
+    cancels.replay(start);
+    history.replay(entry);
+    history.replayCall(start);
+    if (history.has(start) || history.has(entry)) {
+      return false;
+    } else if (EntryKind.RUN.matches(entry) && Release02Histories.mayLackFailure(history)) {
+      throw new UnstoredFailure(entry, history);
+    }
+    beginNew(start);
+    return true;
+  }
+
   /** Gives a signal its number. The history gets a mark of it when the handler goes on. */
   private void take(Awaitable.Signal signal) throws InterruptedException {
     signal.take();
-    String mark = StepNames.TAKEN + signal.entry();
+    String mark = EntryKind.TAKEN.entry(signal.entry());
     history.replayMark(signal.name(), mark);
     if (!history.has(mark) && !takenSignals.containsKey(mark)) {
       // A history of data format 4 has no marks, and only the first signal of each name.
@@ -120,7 +140,7 @@ final class Flow {
 
   /** Notes that the handler could not read a signal, so that later code skips it too. */
   void skip(Awaitable signal) {
-    takenSignals.replace(StepNames.TAKEN + signal.entry(), SKIPPED);
+    takenSignals.replace(EntryKind.TAKEN.entry(signal.entry()), SKIPPED);
   }
 
   /** Returns whether the handler has taken a signal that the history has no mark of. */
@@ -130,9 +150,14 @@ final class Flow {
 
   boolean wasSkipped(Awaitable signal) {
     return history
-        .find(StepNames.TAKEN + signal.entry())
+        .find(EntryKind.TAKEN.entry(signal.entry()))
         .filter(it -> it.value().equals(SKIPPED))
         .isPresent();
+  }
+
+  /** Notes that the handler asks for a timer without a name, see {@link RunHistory#isLateTimer}. */
+  boolean isLateTimer(String timer) {
+    return history.isLateTimer(timer, hasUnmarkedSignal());
   }
 
   /**
@@ -152,7 +177,7 @@ final class Flow {
   /** Returns the position of an outcome in the history; empty if there is none yet. */
   private Optional<Integer> positionOf(Awaitable awaitable) {
     String name = awaitable.entry();
-    Optional<Entry> stored = history.find(StepNames.FAILED + name);
+    Optional<Entry> stored = history.find(EntryKind.FAILED.entry(name));
     if (stored.isPresent()) {
       return stored.map(Entry::position);
     }
@@ -163,13 +188,13 @@ final class Flow {
           : result.or(() -> step.failure.map(StepWork.Failure::position));
     } else if (cancels.isDue()) {
       // The cancel came before any later event, and has caused the ends of the children.
-      return result.filter(it -> it < history.positionOf(StepNames.CANCEL));
+      return result.filter(it -> it < history.positionOf(EntryKind.CANCEL.entry()));
     }
     return result.or(() -> errorOf(awaitable).map(Entry::position));
   }
 
   private Optional<Entry> errorOf(Awaitable task) {
-    return history.find(StepNames.ENDED + task.entry()).filter(it -> !it.value().isEmpty());
+    return history.find(EntryKind.ENDED.entry(task.entry())).filter(it -> !it.value().isEmpty());
   }
 
   /** Returns the index of the awaitable whose outcome came first. */
@@ -206,12 +231,12 @@ final class Flow {
     if (awaitable instanceof StepWork step) {
       step.isSeen = true;
     }
-    Optional<Entry> stored = history.find(StepNames.FAILED + name);
+    Optional<Entry> stored = history.find(EntryKind.FAILED.entry(name));
     if (stored.isPresent()) {
       return Optional.of(failures.restore(name, stored.get().value()));
     } else if (history.has(name)) {
       return Optional.empty();
-    } else if (history.has(StepNames.UNKEPT + name)) {
+    } else if (history.has(EntryKind.UNKEPT.entry(name))) {
       abortOrWarn(errorOf(awaitable).orElseThrow().value().asUtf8());
     }
     Throwable failure =
@@ -243,7 +268,7 @@ final class Flow {
   Bytes get(Awaitable awaitable) throws Exception {
     cancels.checkMayAwait(awaitable);
     if (awaitable instanceof StepWork step
-        && history.hasOldUnreplayed()
+        && Release02Histories.mayLackFailure(history)
         && positionOf(step).isEmpty()) {
       steps.giveUp(step);
       throw new UnstoredFailure(step.name, history);
@@ -335,19 +360,23 @@ final class Flow {
                 Stream.of(winner), awaitables.stream().filter(Awaitable.Signal.class::isInstance))
             .map(Awaitable::entry)
             .toList();
-    if (StepNames.isTimer(winner.entry()) && awaited.size() > 1) {
+    if (EntryKind.of(winner.entry()).isTimer() && awaited.size() > 1) {
       lapsed = Optional.of(new Stand(List.of(), awaited, Optional.of(entry)));
     }
   }
 
   /** Returns whether the task has the mark of a version, which it gets unless it is beyond it. */
   boolean version(String mark) throws InterruptedException {
+    if (versions.containsKey(mark)) {
+      return versions.get(mark);
+    }
     cancels.replay(mark);
     history.replayCall(mark);
     if (!history.has(mark) && history.isReplayed() && !history.hasWaitAhead()) {
       beginNew(mark);
       history.store(mark, Bytes.EMPTY);
     }
+    versions.put(mark, history.has(mark));
     return history.has(mark);
   }
 

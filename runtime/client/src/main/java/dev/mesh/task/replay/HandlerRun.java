@@ -1,31 +1,37 @@
 package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.json.MeshJson;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.Stand;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
-import dev.mesh.task.InvalidTaskException;
+import dev.mesh.protocols.tasks.data.Repair.Action;
+import dev.mesh.protocols.tasks.ledger.Continuation;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskMetadata;
-import dev.mesh.task.steps.Cancelled;
-import dev.mesh.task.steps.WrongVersion;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
+import dev.mesh.task.steps.Vote;
+import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.KindHandler;
+import dev.mesh.workflow.Request;
+import dev.mesh.workflow.Signal;
 import java.lang.reflect.Type;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -34,21 +40,40 @@ import java.util.function.Supplier;
  * <p>Where to find each rule:
  *
  * <ul>
- *   <li>which entries each call has: {@link StepCalls}, {@link ChildCalls}; the state of a key:
- *       {@link KeyState};
+ *   <li>which entries each call has: {@link StepCalls}, {@link WaitCalls}, {@link ChildCalls},
+ *       {@link OutputCalls}; the state of a key: {@link KeyState};
+ *   <li>what typed kinds do differently: {@link HandlerRules};
  *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
  *   <li>waits and notes: {@link Waits}; cancels: {@link Cancellation};
  *   <li>when a request leaves: {@link Outbox};
  *   <li>parallel steps and their retries: {@link StepRunner};
  *   <li>failures that the handler catches: {@link StoredFailures};
- *   <li>how the run ends: {@link #run}.
+ *   <li>how the run ends: {@link RunReport}.
  * </ul>
  */
-public final class HandlerRun extends ChildCalls {
-  private static final List<StepRequest> BEGUN =
-      List.of(new StepRequest.Plain(StepCommand.Store.BEGUN));
+public final class HandlerRun implements KindHandler.Run {
 
-  private static volatile Supplier<Optional<String>> stepGuard = Optional::empty;
+  private final RunInput task;
+  private final RunHost host;
+  private final RunEnd end = new RunEnd();
+  private final Outbox outbox;
+  private final RunHistory history;
+  private final ValueTransfers values;
+  private final StoredFailures failures;
+  private final StepRunner steps;
+  private final Cancellation cancels;
+  private final ReadTypes types;
+  private final Flow flow;
+  private final CallGate gate;
+  private final CallChecks checks;
+  private final KeyState keyState;
+  private final StepCalls stepCalls;
+  private final WaitCalls waitCalls;
+  private final ChildCalls childCalls;
+  private final OutputCalls outputCalls;
+  private final RunReport report;
+
+  private volatile HandlerRules rules = HandlerRules.UNTYPED;
 
   /** The thread inside {@link #run}. Guarded by this run. */
   private Optional<Thread> thread = Optional.empty();
@@ -57,13 +82,37 @@ public final class HandlerRun extends ChildCalls {
   private volatile String id;
 
   private volatile boolean isCleanup;
-  private volatile boolean knowsAttempt;
-  private final KeyState keyState = new KeyState(history, end);
 
   public HandlerRun(RunInput task, RunHost host) {
-    super(task, host);
-
+    this.task = task;
+    this.host = host;
     this.id = task.id();
+    Supplier<HandlerRules> present = () -> rules;
+
+    outbox = new Outbox(host);
+    history = new RunHistory(task.history(), host, outbox);
+    values = new ValueTransfers(host, end::workerFailed);
+    failures = new StoredFailures(end, host, present);
+    steps = new StepRunner(history, outbox, host, failures, end, values, present);
+    cancels = new Cancellation(history, steps, end, present);
+    types = new ReadTypes(history);
+    keyState = new KeyState(history, end);
+    Waits waits = new Waits(task, host, history, outbox, steps, end, cancels, types);
+    flow = new Flow(history, steps, end, failures, cancels, waits, host);
+
+    gate = new CallGate(end, history, steps, failures);
+    checks = new CallChecks(task, host, values, end);
+    Handles handles = new Handles(gate, flow, types, values, end, present);
+    Calls calls = new Calls(gate, new CallNames(end, present), checks, handles, flow, end);
+    stepCalls =
+        new StepCalls(calls, steps, new Checkpoints(history, outbox, host), cancels, present);
+    waitCalls = new WaitCalls(calls, history);
+    childCalls =
+        new ChildCalls(calls, history, cancels, values, new ChildChecks(history, host, end));
+    outputCalls = new OutputCalls(calls, history, outbox, steps.sources, this::isOnHandlerThread);
+    report =
+        new RunReport(
+            task, host, calls, history, outbox, steps, failures, waits, keyState, present);
   }
 
   /** Calls the handler on this thread, and waits for its stage. */
@@ -73,9 +122,9 @@ public final class HandlerRun extends ChildCalls {
       failures.loadClassesWith(
           Objects.requireNonNullElse(
               Thread.currentThread().getContextClassLoader(), handler.getClass().getClassLoader()));
-      return logged(report(Outcome.SUCCESS, resultOf(handler), Optional.empty()));
+      return report.ofResult(resultOf(handler));
     } catch (Throwable failure) {
-      return logged(report(StoredFailures.unwrap(failure)));
+      return report.ofFailure(StoredFailures.unwrap(failure), isCleanup);
     } finally {
       steps.close();
       outbox.close();
@@ -83,17 +132,9 @@ public final class HandlerRun extends ChildCalls {
     }
   }
 
-  private RunOutput logged(RunOutput report) {
-    Outcome outcome = report.outcome();
-    if (rules.isPresent() && (outcome.isFailure() || outcome == Outcome.WRONG_VERSION)) {
-      host.warn("an attempt has failed: " + report.output().asUtf8());
-    }
-    return report;
-  }
-
   private Bytes resultOf(TaskHandler handler) throws Throwable {
     if (!task.history().equals(HistoryPage.EMPTY)) {
-      Optional<RunHistory.Entry> cancel = call(() -> history.find(StepNames.CANCEL));
+      Optional<RunHistory.Entry> cancel = gate.call(() -> history.find(EntryKind.CANCEL));
       id = cancel.map(it -> it.value().asUtf8()).orElse(id);
       isCleanup = cancel.isPresent();
     }
@@ -102,13 +143,13 @@ public final class HandlerRun extends ChildCalls {
     if (value == null) {
       throw new PermanentFailure(
           "the handler of kind '%s' returned null as its result".formatted(kind()));
-    } else if (value.length > maxResult()) {
+    } else if (value.length > checks.maxResult()) {
       throw new PermanentFailure(
-          RunTexts.tooLarge(value.length, maxResult()) + values.hint(value.length));
+          RunTexts.tooLarge(value.length, checks.maxResult()) + values.hint(value.length));
     }
     return end.decision().isPresent()
         ? Bytes.EMPTY
-        : values.pack(call(() -> flow.complete(Bytes.wrap(value))));
+        : values.pack(gate.call(() -> flow.complete(Bytes.wrap(value))));
   }
 
   private byte[] await(CompletionStage<byte[]> stage) throws Throwable {
@@ -134,138 +175,9 @@ public final class HandlerRun extends ChildCalls {
     return result.get();
   }
 
-  private RunOutput report(Throwable failure) {
-    if (isCleanup && StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance)) {
-      try {
-        return report(Outcome.SUCCESS, call(() -> flow.complete(Bytes.EMPTY)), Optional.empty());
-      } catch (Throwable other) {
-        return fail(other);
-      }
-    }
-    return fail(failure);
-  }
-
-  private RunOutput fail(Throwable failure) {
-    if (failures.comesAgain(failure) && !history.isReplayed()) {
-      // Other code has caught this failure, and gone on.
-      return report(Outcome.WRONG_VERSION, Bytes.utf8(flow.leftOut("fails")), Optional.empty());
-    }
-    boolean isFinal =
-        failure instanceof PermanentFailure || failure instanceof InvalidTaskException;
-    boolean isWrongVersion =
-        failure instanceof WrongVersion
-            || StoredFailures.withCauses(failure)
-                .anyMatch(
-                    it -> it instanceof UnstoredFailure || it.equals(end.unhandled().orElse(null)));
-    String error =
-        isFinal || isWrongVersion ? String.valueOf(failure.getMessage()) : host.describe(failure);
-    Outcome outcome = isFinal ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
-    return report(
-        isWrongVersion ? Outcome.WRONG_VERSION : outcome,
-        Bytes.utf8(RunTexts.shortenError(error)),
-        Optional.of(failure));
-  }
-
-  /** Returns the report of an end, unless one of the handler's calls has decided another end. */
-  private RunOutput report(Outcome ownOutcome, Bytes ownOutput, Optional<Throwable> thrown) {
-    Optional<RunEnd.Decision> decided = end.decision();
-    Outcome outcome = decided.map(RunEnd.Decision::outcome).orElse(ownOutcome);
-    Bytes output = decided.map(RunEnd.Decision::output).orElse(ownOutput);
-    Thread.interrupted(); // an interrupt that the handler has left must not cut the report short
-    if (end.isStopped() || outcome == Outcome.STEP) {
-      return lastReport();
-    } else if (!caller.compareAndSet(null, Thread.currentThread())) {
-      return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(OVERLAP), List.of());
-    }
-    try {
-      if (end.decision().isEmpty()) {
-        steps.drain();
-        outcome =
-            outcome == Outcome.FAILURE && isFinal(thrown.orElseThrow())
-                ? Outcome.PERMANENT_FAILURE
-                : outcome;
-        if (outcome != Outcome.SUCCESS) {
-          boolean isRetried = outcome == Outcome.FAILURE && host.takesNotes();
-          steps.dropUnseenFailures(
-              it ->
-                  isRetried
-                      && StoredFailures.withCauses(thrown.orElseThrow()).noneMatch(it::equals));
-        }
-      }
-      if (outcome.isFailure() && rules.isPresent()) {
-        addNotesOfKind(thrown.filter(any -> end.decision().isEmpty()));
-      }
-      List<StepRequest> requests = lastRequests(outcome, output);
-      return end.isStopped() ? lastReport() : new RunOutput(outcome, output, requests);
-    } catch (InterruptedException | CancellationException over) {
-      return lastReport();
-    } catch (PermanentFailure refusal) {
-      return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(refusal.getMessage()), List.of());
-    }
-  }
-
-  private void addNotesOfKind(Optional<Throwable> thrown) throws InterruptedException {
-    if (!host.takesNotes()) {
-      host.warn("peers of 0.3 know only the task's own retries, and not those of its kind");
-      return;
-    }
-    for (StepRequest note : rules.orElseThrow().notesFor(task, thrown)) {
-      outbox.add(note);
-    }
-  }
-
-  /** Returns whether a retry would end the same way, because the failure is stored for good. */
-  private boolean isFinal(Throwable failure) throws InterruptedException {
-    boolean mayUndo = host.takesNotes() && !flow.hasUnmarkedSignal();
-    return failures.comesAgain(failure) && !(mayUndo && failures.undo(failure, history));
-  }
-
-  private List<StepRequest> lastRequests(Outcome outcome, Bytes output)
-      throws InterruptedException {
-    boolean isEnd = outcome == Outcome.SUCCESS || outcome.isFailure();
-    Optional<Stand> timeOut =
-        isEnd && host.takesNotes() && end.decision().isEmpty()
-            ? flow.withdrawTimeOut()
-            : Optional.empty();
-    history.addTags();
-    history.addState();
-    Optional<StepRequest> nextState = keyState.change();
-    if (nextState.isPresent() && (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED)) {
-      outbox.add(nextState.get());
-    }
-    if (timeOut.isPresent()) {
-      history.note(timeOut.get());
-    } else if (outcome != Outcome.SUCCESS
-        && outcome.isAnsweredWithTask()
-        && (waits.hasRunStep() || history.hasUndone())) {
-      // A step that has failed is no longer open, so that a fix may replace it.
-      history.note(history.standWith(steps.working()));
-    }
-    List<StepRequest> requests =
-        new ArrayList<>(outbox.takeRest(output.length(), outcome != Outcome.SUCCESS));
-    if (waits.hasUnknownStep() && requests.stream().noneMatch(StepRequest::showsSteps)) {
-      requests.addAll(0, BEGUN);
-    }
-    return requests;
-  }
-
-  /**
-   * Tells the ledger that no step of a stopped run works any more, so that a clean-up may begin.
-   */
-  private RunOutput lastReport() {
-    return outbox.isBegunStored() && !steps.hasThreads()
-        ? new RunOutput(Outcome.STEP, Bytes.EMPTY, BEGUN)
-        : stoppedReport();
-  }
-
   /** Returns the report of a run that was stopped. Any thread may call this at any time. */
   public RunOutput stoppedReport() {
-    List<StepRequest> marks = new ArrayList<>(waits.hasUnknownStep() ? BEGUN : List.of());
-    boolean isAbandoned = thread().filter(it -> !it.equals(Thread.currentThread())).isPresent();
-    if (!marks.isEmpty() && host.takesNotes() && (isAbandoned || steps.hasThreads())) {
-      marks.add(new StepRequest.Plain(StepCommand.Store.WORKING)); // the clean-up must still wait
-    }
-    return new RunOutput(Outcome.STEP, Bytes.EMPTY, marks);
+    return report.ofStop(thread().filter(it -> !it.equals(Thread.currentThread())).isPresent());
   }
 
   // ---- for the worker
@@ -283,9 +195,12 @@ public final class HandlerRun extends ChildCalls {
   }
 
   /** Returns the thread that runs the handler now. */
-  @Override
   public synchronized Optional<Thread> thread() {
     return thread;
+  }
+
+  private boolean isOnHandlerThread() {
+    return thread().equals(Optional.of(Thread.currentThread()));
   }
 
   private synchronized void enter() {
@@ -313,29 +228,22 @@ public final class HandlerRun extends ChildCalls {
    * Sets a check for the steps of all typed kinds in this JVM, which says where a step must not be.
    */
   public static void guardSteps(Supplier<Optional<String>> obstacle) {
-    stepGuard = obstacle;
-  }
-
-  @Override
-  Optional<String> obstacleToStep() {
-    return stepGuard.get();
+    StepCalls.guard = obstacle;
   }
 
   @Override
   public void follow(Kind<?, ?> kind) {
-    rules = Optional.of(new KindRules(kind));
-    failures.hasCauses = true;
-    steps.warnsOfRetries = true;
-    stickyCancel();
-    if (host.takesNotes()) {
-      rules.get().announce(history, outbox);
-      try {
-        host.declareRetention(kind.retention());
-      } catch (InterruptedException e) {
-        throw end.workerFailed("declare the retention of its kind", e);
-      }
-    } else {
-      rules.get().warnOfLevel1(host);
+    KindPolicy policy = new KindPolicy(kind);
+    rules = HandlerRules.typed(policy);
+    if (!host.takesNotes()) {
+      policy.warnOfLevel1(host);
+      return;
+    }
+    policy.announce(history, outbox);
+    try {
+      host.declareRetention(kind.retention());
+    } catch (InterruptedException e) {
+      throw end.workerFailed("declare the retention of its kind", e);
     }
   }
 
@@ -364,14 +272,14 @@ public final class HandlerRun extends ChildCalls {
   @Override
   @SuppressWarnings("TypeParameterUnusedInFormals")
   public <T> T payloadAs(Type type) {
-    T payload = super.payloadAs(type);
+    T payload = KindHandler.Run.super.payloadAs(type);
     if (types.hasChanged(types.use(type))) {
       try {
         UnknownFields.checkNoneIsRenamed(payload(), payload);
       } catch (IllegalArgumentException e) {
         throw end.wrongVersion("the handler cannot use its payload: " + e.getMessage());
       }
-    } else if (rules.isPresent()
+    } else if (rules.warnsOfSpelling()
         && task.attempt() == 1
         && LargeValue.lengthBehind(task.payload()) == 0) {
       UnknownFields.mismatch(payload(), payload)
@@ -382,27 +290,18 @@ public final class HandlerRun extends ChildCalls {
 
   @Override
   public <T> Optional<T> keyState(TypeReference<T> type) {
-    return quietCall(() -> keyState.read(type.getType()));
+    return gate.quietCall(() -> keyState.read(type.getType()));
   }
 
   @Override
   public void setKeyState(Object value) {
-    quietCall(
-        () -> {
-          keyState.write(value);
-          return value;
-        });
+    gate.quietRun(() -> keyState.write(value));
   }
 
   @Override
   public int attempt() {
-    knowsAttempt = true;
+    gate.allowOtherWay(); // a handler that knows its attempt may depend on it
     return task.attempt();
-  }
-
-  @Override
-  boolean knowsAttempt() {
-    return knowsAttempt;
   }
 
   @Override
@@ -433,7 +332,184 @@ public final class HandlerRun extends ChildCalls {
   @Override
   public boolean cancelled() {
     // A clean-up step must not take the cancel for its own, so only the code between steps sees it.
-    boolean isBetweenSteps = caller.get() == null && !steps.isOnStepThread();
-    return end.isStopped() || (isCleanup && isBetweenSteps && cancels.isReached());
+    return end.isStopped() || (isCleanup && gate.isBetweenCalls() && cancels.isReached());
+  }
+
+  // ---- steps
+
+  @Override
+  public byte[] step(String name, Callable<byte[]> work) throws Exception {
+    return stepCalls.run(name, work);
+  }
+
+  @Override
+  public <T> T step(String name, Class<T> type, Callable<T> work) throws Exception {
+    return start(Step.of(name, type, work)).get();
+  }
+
+  @Override
+  public void step(String name, Expression work) throws Exception {
+    step(
+        name,
+        () -> {
+          StepWork.valueOf(work.evaluate());
+          return new byte[0];
+        });
+  }
+
+  @Override
+  public <T> Pending<T> start(Step<T> step) {
+    return stepCalls.start(step);
+  }
+
+  @Override
+  public void giveUp(Pending<?> pending) {
+    stepCalls.giveUp(pending);
+  }
+
+  // ---- waits
+
+  @Override
+  public void sleep(Duration duration) {
+    waitCalls.sleep(duration);
+  }
+
+  @Override
+  public Pending<Void> timer(String name, Duration duration) {
+    return waitCalls.timer(name, duration);
+  }
+
+  @Override
+  public byte[] signal(String name) {
+    return waitCalls.signal(name);
+  }
+
+  @Override
+  public Optional<byte[]> signal(String name, Duration timeout) {
+    return waitCalls.signal(name, timeout);
+  }
+
+  @Override
+  public <T> Optional<T> signal(Signal<T> signal, Duration timeout) throws Exception {
+    return waitCalls.signal(signal, timeout);
+  }
+
+  @Override
+  public Pending<byte[]> nextSignal(String name) {
+    return waitCalls.nextSignal(name);
+  }
+
+  @Override
+  public <Q, A> Pending<Request.Taken<Q, A>> nextRequest(Request<Q, A> request) {
+    return waitCalls.nextRequest(request);
+  }
+
+  @Override
+  public void reply(Pending<?> signal, byte[] value) {
+    waitCalls.reply(signal, value);
+  }
+
+  @Override
+  public <T> List<T> all(List<? extends Pending<? extends T>> pending) throws Exception {
+    return waitCalls.all(pending);
+  }
+
+  @Override
+  public <P extends Pending<?>> P first(String name, List<P> pending) {
+    return waitCalls.first(name, pending);
+  }
+
+  // ---- other tasks
+
+  @Override
+  public byte[] run(Task child) {
+    return childCalls.run(child);
+  }
+
+  @Override
+  public Pending<byte[]> start(String name, Task child) {
+    return childCalls.start(name, false, child);
+  }
+
+  @Override
+  public Pending<byte[]> startDetached(String name, Task child) {
+    return childCalls.start(name, true, child);
+  }
+
+  @Override
+  public Pending<Vote.Result> startVote(String name, Vote vote) {
+    return childCalls.startVote(name, vote);
+  }
+
+  @Override
+  public String childId(String name) {
+    return childCalls.childId(name);
+  }
+
+  @Override
+  public Pending<byte[]> resultOf(String other) {
+    return childCalls.resultOf(other);
+  }
+
+  // ---- what others see
+
+  @Override
+  public void publish(Object state) {
+    outputCalls.publish(state);
+  }
+
+  @Override
+  public void tag(String name, String value) {
+    outputCalls.tag(name, value);
+  }
+
+  @Override
+  public void emit(byte[] chunk) {
+    outputCalls.emit(chunk);
+  }
+
+  @Override
+  public Consumer<String> emitter() {
+    return outputCalls.emitter();
+  }
+
+  // ---- the life of a workflow
+
+  @Override
+  public boolean version(String name) {
+    return gate.quietCall(() -> flow.version(EntryKind.VERSION.entry(Task.checkStep(name))));
+  }
+
+  @Override
+  public void uncancellable(Action calls) throws Exception {
+    // If the history has more, the calls either replay it or stop the run by themselves.
+    if (end.unhandled().isPresent() && history.isReplayed()) {
+      throw end.wrongVersion(end.unhandled().get().getMessage());
+    }
+    cancels.shield(1);
+    try {
+      calls.run();
+    } finally {
+      cancels.shield(-1);
+    }
+  }
+
+  @Override
+  public void stickyCancel() {
+    cancels.makeSticky();
+  }
+
+  @Override
+  @SuppressWarnings("TypeParameterUnusedInFormals")
+  public <T> T continueAsNew(Object payload) throws Exception {
+    Bytes next =
+        Bytes.wrap(payload instanceof byte[] bytes ? bytes.clone() : MeshJson.write(payload));
+    checks.checkSize("the new payload", next, checks.maxResult());
+    return gate.call(
+        () -> {
+          flow.prepareContinuation();
+          Continuation continuation = new Continuation(values.pack(next), waitCalls.lastTaken());
+          throw end.leave(Outcome.CONTINUED, continuation.toBytes());
+        });
   }
 }

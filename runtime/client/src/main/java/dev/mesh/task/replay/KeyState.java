@@ -3,7 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
@@ -23,7 +23,7 @@ final class KeyState {
 
   private Bytes stored() {
     return history
-        .find(StepNames.KEY)
+        .find(EntryKind.KEY)
         .orElseThrow(
             () ->
                 end.refuse(
@@ -67,6 +67,6 @@ final class KeyState {
   /** Returns the request that must go with a result, if the state has changed. */
   Optional<StepRequest> change() {
     return next.filter(it -> !it.equals(stored()))
-        .map(it -> Outbox.store(StepNames.NEXT_KEY_STATE, it));
+        .map(it -> Outbox.store(EntryKind.NEXT_KEY_STATE.entry(), it));
   }
 }

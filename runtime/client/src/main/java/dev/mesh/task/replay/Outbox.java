@@ -1,8 +1,9 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -115,7 +116,7 @@ final class Outbox {
     if (isClosed) {
       throw new CancellationException("this run of the handler has ended, and emits nothing more");
     }
-    StepRequest chunk = store(StepNames.chunk(++chunks, step), data);
+    StepRequest chunk = store(EntryNames.chunk(++chunks, step), data);
     gathered.add(chunk);
     bytes += chunk.bytes();
     if (gathered.size() == 1) {
@@ -247,7 +248,7 @@ final class Outbox {
       }
       batch.add(it);
     }
-    boolean hasNote = batch.stream().anyMatch(it -> it.entry().equals(StepNames.NOTE));
+    boolean hasNote = batch.stream().anyMatch(it -> EntryKind.NOTE.matches(it.entry()));
     if (!hasNote && (!batch.isEmpty() || !withOthers)) {
       batch.addAll(0, start);
     }
@@ -259,7 +260,7 @@ final class Outbox {
     rider.ifPresent(batch::add);
     // Without a note, a refused report would pass for the last one, and let a clean-up begin.
     if (!hasNote && start.isEmpty() && host.takesNotes()) {
-      batch.add(store(StepNames.WORKING, Bytes.EMPTY));
+      batch.add(store(EntryKind.WORKING.entry(), Bytes.EMPTY));
     }
     return batch;
   }
@@ -273,7 +274,7 @@ final class Outbox {
   @SuppressWarnings("ReferenceEquality") // an equal request may have been added since
   private synchronized void forget(List<StepRequest> sent) {
     // The first step may have begun while a batch of chunks was under way.
-    if (sent.stream().anyMatch(it -> it.entry().equals(StepNames.NOTE))) {
+    if (sent.stream().anyMatch(it -> EntryKind.NOTE.matches(it.entry()))) {
       start = List.of();
     }
     for (StepRequest it : sent) {

@@ -1,7 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -55,7 +55,7 @@ final class ReadTypes {
 
   private List<String> earlier() {
     return history
-        .find(StepNames.TYPES)
+        .find(EntryKind.TYPES)
         .map(it -> List.of(it.value().asUtf8().split(" ")))
         .orElse(List.of());
   }

@@ -2,21 +2,20 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.ledger.Attempts;
 import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.Stand;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Checks the report of a program outside the mesh, so that it cannot write the entries of the
@@ -33,33 +32,16 @@ public final class ReportChecks {
   private static final Pattern FIRST_SIGNAL = Pattern.compile("^(signal:[^:]+):1$");
   private static final String SIGNALS = "a signal (signal:NAME, then signal:NAME:2)";
 
-  /** The notes, each with its maximum size in bytes. */
-  private static final Map<String, Integer> NOTES =
-      Map.of(
-          StepNames.NOTE,
-          Stand.MAX_BYTES,
-          StepNames.TYPES,
-          2 * 1024,
-          StepNames.WORKING,
-          270,
-          StepNames.POLICY,
-          270,
-          StepNames.FAILURE,
-          KindRules.MAX_FAILURE_BYTES,
-          StepNames.CHECKPOINTS,
-          Checkpoints.MAX_BYTES,
-          StepNames.NEXT_KEY_STATE,
-          Steps.MAX_VALUE_BYTES,
-          StepNames.UNDO,
-          270);
-
   /** So many bytes of notes do not count for the size of a report. */
   private static final int FREE_NOTE_BYTES =
-      Stand.MAX_BYTES
-          + 8 * 1024
-          + KindRules.MAX_FAILURE_BYTES
-          + Checkpoints.MAX_BYTES
-          + Steps.MAX_VALUE_BYTES;
+      8 * 1024
+          + Stream.of(
+                  EntryKind.NOTE,
+                  EntryKind.FAILURE,
+                  EntryKind.CHECKPOINTS,
+                  EntryKind.NEXT_KEY_STATE)
+              .mapToInt(EntryKind::maxNoteBytes)
+              .sum();
 
   private ReportChecks() {}
 
@@ -104,7 +86,7 @@ public final class ReportChecks {
           && it.isNote()) {
         checkNote(it, takesNotes);
         require(
-            !it.name().equals(StepNames.POLICY) || Attempts.ofNote(it.value()).isPresent(),
+            !EntryKind.POLICY.matches(it.name()) || Attempts.ofNote(it.value()).isPresent(),
             "the policy '%.100s' is not RETRIES TIMEOUT FIRST LONGEST; give 0 to 100 retries, and the times in ms",
             it.value().asUtf8());
         noteBytes += it.isChunk() ? 0 : request.bytes();
@@ -135,14 +117,16 @@ public final class ReportChecks {
   }
 
   private static boolean isEvent(String entry) {
-    return SIGNAL.matcher(entry).matches() || StepNames.isTimer(entry) || StepNames.isChild(entry);
+    return SIGNAL.matcher(entry).matches()
+        || EntryKind.of(entry).isTimer()
+        || EntryKind.of(entry).isChild();
   }
 
   private static void checkReply(String entry, boolean takesNotes) {
-    if (entry.startsWith(StepNames.REPLY)) {
+    if (EntryKind.REPLY.matches(entry)) {
       checkName(
           entry,
-          SIGNAL.matcher(entry.substring(StepNames.REPLY.length())).matches(),
+          SIGNAL.matcher(EntryKind.REPLY.subjectOf(entry)).matches(),
           "the reply to " + SIGNALS);
       require(
           takesNotes,
@@ -154,7 +138,7 @@ public final class ReportChecks {
   private static void checkNote(StepCommand.Store note, boolean takesNotes) {
     checkName(
         note.name(),
-        NOTES.containsKey(note.name()) || StepNames.isChunk(note.name()) || note.isTag(),
+        note.isChunk() ? EntryNames.isChunk(note.name()) : note.kind() != EntryKind.UNKNOWN_NOTE,
         "a note");
     require(
         takesNotes,
@@ -168,7 +152,7 @@ public final class ReportChecks {
       Tags.refusal(note.addTo(Tags.NONE).all()).ifPresent(why -> require(false, "%s", why));
       return;
     }
-    int max = note.isChunk() ? StreamEvent.MAX_CHUNK_BYTES : NOTES.get(note.name());
+    int max = note.kind().maxNoteBytes();
     require(
         note.value().length() <= max,
         "'%s' has %d bytes, more than %d; %s",
@@ -180,14 +164,16 @@ public final class ReportChecks {
 
   private static void check(StepRequest request) {
     if (request instanceof StepRequest.Child it) {
-      checkName(it.name(), StepNames.isChild(it.name()), "a child, such as child:pay or run:1");
+      checkName(
+          it.name(), EntryKind.of(it.name()).isChild(), "a child, such as child:pay or run:1");
       Task.checkStep(it.name().substring(it.name().indexOf(':') + 1));
       require(
           CHECK.matcher(it.check()).matches(),
           "the check of '%s' is not 1 to 120 letters, digits, '.', '_', '/' or '-'",
           it.name());
     } else if (((StepRequest.Plain) request).command() instanceof StepCommand.StartTimer it) {
-      checkName(it.name(), StepNames.isTimer(it.name()), "a timer, such as timer:late or sleep:1");
+      checkName(
+          it.name(), EntryKind.of(it.name()).isTimer(), "a timer, such as timer:late or sleep:1");
       require(
           it.millis() >= 0 && it.millis() <= MAX_MILLIS,
           "timer '%s' takes %d ms; choose 0 to 1,000 years",
@@ -202,8 +188,10 @@ public final class ReportChecks {
     } else {
       StepCommand.Store it = (StepCommand.Store) ((StepRequest.Plain) request).command();
       checkName(
-          it.name(), StepNames.isStoredByHandler(it.name()), "an entry that a handler may store");
-      int max = it.name().equals(StepNames.STATE) ? Steps.MAX_STATE_BYTES : Steps.MAX_VALUE_BYTES;
+          it.name(),
+          EntryKind.of(it.name()).isStoredByHandler(),
+          "an entry that a handler may store");
+      int max = EntryKind.STATE.matches(it.name()) ? Steps.MAX_STATE_BYTES : Steps.MAX_VALUE_BYTES;
       require(
           it.value().length() <= max,
           "'%s' has %d bytes, more than %d; store it elsewhere and return its name",

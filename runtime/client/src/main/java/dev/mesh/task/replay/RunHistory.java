@@ -2,10 +2,10 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Tags;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
 import dev.mesh.protocols.tasks.ledger.Stand;
-import dev.mesh.protocols.tasks.ledger.Started;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -100,21 +100,24 @@ final class RunHistory {
       String name = step.name();
       Entry known = entries.get(name);
       if (known == null
-          || name.startsWith(StepNames.ENDED)
-          || name.startsWith(StepNames.CAUSE)
-          || name.equals(StepNames.RETRIED)) {
+          || EntryKind.ENDED.matches(name)
+          || EntryKind.CAUSE.matches(name)
+          || EntryKind.RETRIED.matches(name)) {
         entries.put(name, new Entry(positions++, step.result()));
-      } else if (name.startsWith(StepNames.START)) {
+      } else if (EntryKind.START.matches(name)) {
         entries.put(name, new Entry(known.position(), step.result()));
       }
-      if (isOfEarlierRuns && StepNames.mustBeReplayed(name) && !isOldWait(name)) {
+      if (isOfEarlierRuns
+          && EntryKind.of(name).has(Trait.REPLAYED)
+          && !Release02Histories.isMadeUp(this, name)) {
         unreplayed.add(name);
-      } else if (isOfEarlierRuns && name.equals(StepNames.NOTE)) {
+      } else if (isOfEarlierRuns && EntryKind.NOTE.matches(name)) {
         Stand stand = Stand.fromBytes(step.result());
         openSteps.addAll(stand.working());
         openWait = Set.copyOf(stand.awaited());
       }
-      if (StepNames.authorOf(name) == StepNames.Author.HANDLER && !name.equals(StepNames.STATE)) {
+      if (EntryKind.of(name).author() == EntryKind.Author.HANDLER
+          && !EntryKind.STATE.matches(name)) {
         outbox.markBegunStored();
       }
     }
@@ -122,33 +125,20 @@ final class RunHistory {
     isCut = isOfEarlierRuns && page.isCut();
   }
 
-  /**
-   * Returns whether the ledger has made an entry from a wait or a failed child of data format 4.
-   * That format had no such entry, so a handler could run a step before it again, or pass it by.
-   */
-  private boolean isOldWait(String name) {
-    if (!has(StepNames.UPGRADED)) {
-      return false;
-    }
-    String start = name.startsWith(StepNames.START) ? name : StepNames.START + name;
-    return start.startsWith(StepNames.START + StepNames.RUN)
-        ? find(start)
-            .filter(it -> !ChildChecks.hasPayload(Started.Child.of(it.value())))
-            .isPresent()
-        : name.startsWith(StepNames.SLEEP) && !has(start);
-  }
-
-  /** Returns whether the handler has yet to come across an entry of data format 4. */
-  boolean hasOldUnreplayed() {
-    return find(StepNames.UPGRADED).filter(it -> hasUnreplayedBefore(it.position())).isPresent();
-  }
-
   Optional<Entry> find(String name) {
     return Optional.ofNullable(entries.get(name));
   }
 
+  Optional<Entry> find(EntryKind kind) {
+    return find(kind.entry());
+  }
+
   boolean has(String name) {
     return entries.containsKey(name);
+  }
+
+  boolean has(EntryKind kind) {
+    return has(kind.entry());
   }
 
   boolean isEmpty() {
@@ -171,8 +161,8 @@ final class RunHistory {
   void replay(String name) {
     if (!isReplayed()) {
       unreplayed.remove(name);
-      unreplayed.remove(StepNames.START + name);
-      unreplayed.remove(StepNames.FAILED + name);
+      unreplayed.remove(EntryKind.START.entry(name));
+      unreplayed.remove(EntryKind.FAILED.entry(name));
       openSteps.remove(name);
     }
   }
@@ -188,16 +178,15 @@ final class RunHistory {
 
   /** Returns whether an entry belongs to a wait for this signal that has a time-out. */
   private static boolean isOfWaitFor(String signal, String entry) {
-    return entry.startsWith(StepNames.START + StepNames.TIMER + signal + ":")
-        || entry.startsWith(StepNames.FIRST + signal + ":");
+    return entry.startsWith(EntryKind.START.entry(EntryKind.TIMER.entry(signal + ":")))
+        || entry.startsWith(EntryKind.FIRST.entry(signal + ":"));
   }
 
   /** Notes that the handler has taken a signal, whose mark the history may have. */
   void replayMark(String signal, String mark) {
-    // Data format 4 had no marks, so they were stored wherever the task was at the upgrade.
     boolean isMoved =
         unreplayed.contains(mark)
-            && !has(StepNames.UPGRADED)
+            && Release02Histories.hasMarksInPlace(this)
             && (movedSignals.containsKey(signal) || isBehind(mark) || isAhead(mark));
     int before = reached;
     replayCall(mark);
@@ -211,7 +200,7 @@ final class RunHistory {
   private boolean isAhead(String mark) {
     // A failure is stored before the marks, and that of a predecessor needs no earlier call.
     return hasUnreplayedBefore(positionOf(mark))
-        && !unreplayed.iterator().next().startsWith(StepNames.FAILED + StepNames.AFTER);
+        && EntryKind.FAILED.kindOfSubject(unreplayed.iterator().next()) != EntryKind.AFTER;
   }
 
   /** Notes that the handler has seen the entry at a position. */
@@ -232,11 +221,11 @@ final class RunHistory {
    */
   boolean isLateTimer(String timer, boolean isAfterNewSignal) {
     String series = timer.substring(0, timer.lastIndexOf(':'));
-    String start = StepNames.START + timer;
+    String start = EntryKind.START.entry(timer);
     boolean isLate =
         has(start)
             && (isBehind(start)
-                || (isAfterNewSignal && !has(StepNames.UPGRADED))
+                || (isAfterNewSignal && Release02Histories.hasMarksInPlace(this))
                 || Objects.equals(lateTimers.get(series), reached));
     if (isLate) {
       lateTimers.put(series, reached);
@@ -323,7 +312,7 @@ final class RunHistory {
     String entry = request.entry();
     outbox.add(request);
     entries.put(entry, new Entry(positions++, value));
-    if (StepNames.isCall(entry)) {
+    if (EntryKind.isCall(entry)) {
       lastCall = entry;
       awaited = List.of();
     }
@@ -337,7 +326,7 @@ final class RunHistory {
   /** Asks the ledger to remove stored failures, from that of a step on. */
   void undo(String step, List<String> failures) throws InterruptedException {
     failures.forEach(entries::remove);
-    outbox.add(Outbox.store(StepNames.UNDO, Bytes.utf8(step)));
+    outbox.add(Outbox.store(EntryKind.UNDO.entry(), Bytes.utf8(step)));
     awaited = List.of(step);
     hasUndone = true;
   }
@@ -357,7 +346,7 @@ final class RunHistory {
 
   void note(Stand stand) throws InterruptedException {
     if (host.takesNotes()) {
-      outbox.add(Outbox.store(StepNames.NOTE, stand.toBytes()));
+      outbox.add(Outbox.store(EntryKind.NOTE.entry(), stand.toBytes()));
     }
   }
 
@@ -378,7 +367,7 @@ final class RunHistory {
   void addTags() throws InterruptedException {
     if (isReplayed()) {
       for (Map.Entry<String, String> tag : tags.entrySet()) {
-        outbox.add(Outbox.store(StepNames.TAG + tag.getKey(), Bytes.utf8(tag.getValue())));
+        outbox.add(Outbox.store(EntryKind.TAG.entry(tag.getKey()), Bytes.utf8(tag.getValue())));
       }
       tags.clear();
     }
@@ -400,8 +389,8 @@ final class RunHistory {
   void addState() throws InterruptedException {
     if (published.isPresent()
         && isReplayed()
-        && !published.equals(find(StepNames.STATE).map(Entry::value))) {
-      store(StepNames.STATE, published.get());
+        && !published.equals(find(EntryKind.STATE).map(Entry::value))) {
+      store(EntryKind.STATE.entry(), published.get());
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 
 /** The texts that a run leaves in its task, whether a peer or an outside program has run it. */
 public final class RunTexts {
@@ -30,6 +30,6 @@ public final class RunTexts {
 
   /** Returns the name of an entry as the handler knows it. */
   static String plain(String entry) {
-    return entry.startsWith(StepNames.START) ? entry.substring(StepNames.START.length()) : entry;
+    return EntryKind.START.matches(entry) ? EntryKind.START.subjectOf(entry) : entry;
   }
 }

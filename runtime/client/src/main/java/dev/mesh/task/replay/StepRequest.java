@@ -1,7 +1,8 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.task.Task;
 
 /** What a handler adds to its history. A peer converts a child to a {@link StepCommand}, too. */
@@ -15,13 +16,13 @@ public sealed interface StepRequest {
   /** Returns the name of the entry that the request adds. */
   default String entry() {
     return this instanceof Child it
-        ? StepNames.START + it.name()
+        ? EntryKind.START.entry(it.name())
         : ((Plain) this).command().entry();
   }
 
   /** Returns whether the entry shows the ledger that the handler uses steps. */
   default boolean showsSteps() {
-    return !StepNames.isReplacing(entry());
+    return !EntryKind.of(entry()).has(Trait.REPLACING);
   }
 
   /** Returns the approximate size in a message. */

@@ -2,7 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.StepWork.State;
 import dev.mesh.task.steps.Cancelled;
@@ -28,6 +28,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Runs the steps of one run, and retries them. Other threads only do the work of parallel steps:
@@ -55,6 +56,7 @@ final class StepRunner {
   private final StoredFailures failures;
   private final RunEnd runEnd;
   private final ValueTransfers values;
+  private final Supplier<HandlerRules> rules;
   final ChunkSources sources = new ChunkSources();
   private final List<StepWork> all = new ArrayList<>();
   private final Deque<StepWork> queued = new ArrayDeque<>();
@@ -73,15 +75,15 @@ final class StepRunner {
 
   volatile HandlerRun.StepAdvice advice = (step, work) -> work.call();
 
-  volatile boolean warnsOfRetries;
-
   StepRunner(
       RunHistory history,
       Outbox outbox,
       RunHost host,
       StoredFailures failures,
       RunEnd runEnd,
-      ValueTransfers values) {
+      ValueTransfers values,
+      Supplier<HandlerRules> rules) {
+    this.rules = rules;
     this.values = values;
     this.history = history;
     this.outbox = outbox;
@@ -98,9 +100,9 @@ final class StepRunner {
   void add(StepWork step) {
     all.add(step);
     history.replay(step.name);
-    while (history.has(StepNames.START + step.retryTimer(step.retried + 1))) {
+    while (history.has(EntryKind.START.entry(step.retryTimer(step.retried + 1)))) {
       history.replay(step.retryTimer(++step.retried));
-      step.forgiven += isBeforeRetry(StepNames.START + step.retryTimer(step.retried)) ? 1 : 0;
+      step.forgiven += isBeforeRetry(EntryKind.START.entry(step.retryTimer(step.retried))) ? 1 : 0;
     }
     while (history.has(step.unseenEntry(step.unseen + 1))) {
       history.replay(step.unseenEntry(++step.unseen));
@@ -112,12 +114,12 @@ final class StepRunner {
   }
 
   private boolean isBeforeRetry(String entry) {
-    return history.positionOf(entry) < history.positionOf(StepNames.RETRIED);
+    return history.positionOf(entry) < history.positionOf(EntryKind.RETRIED.entry());
   }
 
   /** Returns whether the outcome of a step is stored for good. */
   boolean isSettled(StepWork step) {
-    return history.has(step.name) || history.has(StepNames.FAILED + step.name);
+    return history.has(step.name) || history.has(EntryKind.FAILED.entry(step.name));
   }
 
   private Optional<RunHistory.Entry> unseenFailure(StepWork step) {
@@ -381,7 +383,7 @@ final class StepRunner {
     Duration pause = step.backoff.after(++step.retried - step.forgiven);
     String note = RunTexts.shortenProgress("'%s': %s".formatted(step.name, host.describe(failure)));
     history.startTimer(step.retryTimer(step.retried), pause.toMillis(), note);
-    if (warnsOfRetries) {
+    if (rules.get().warnsOfFailures()) {
       host.warn("a step has failed, and is retried in %d ms: %s".formatted(pause.toMillis(), note));
     }
     enqueue(step);

@@ -1,7 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Backoff;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -54,7 +54,7 @@ final class StepWork implements Awaitable {
 
   Optional<Failure> failure = Optional.empty();
 
-  /** The number of the step's entries {@link StepNames#UNSEEN}. */
+  /** The number of the step's entries {@link EntryKind#UNSEEN}. */
   int unseen;
 
   StepWork(String name, Callable<byte[]> body, int retries, Backoff backoff) {
@@ -71,11 +71,11 @@ final class StepWork implements Awaitable {
 
   /** Returns the entry of the timer before a retry, which is counted from 1. */
   String retryTimer(int retry) {
-    return StepNames.RETRY + name + ":" + retry;
+    return EntryKind.RETRY.entry(name + ":" + retry);
   }
 
   String unseenEntry(int number) {
-    return StepNames.UNSEEN + name + ":" + number;
+    return EntryKind.UNSEEN.entry(name + ":" + number);
   }
 
   /** Returns what the work of a step has returned, or the value of that stage when it has one. */

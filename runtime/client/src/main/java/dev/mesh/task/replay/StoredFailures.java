@@ -1,7 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.UnreadableFailure;
@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -29,14 +30,13 @@ final class StoredFailures {
   /** The failures that every later run gets, too. */
   private final Map<String, Throwable> stored = new HashMap<>();
 
-  /** Whether a failed child gives the handler its own exception. */
-  boolean hasCauses;
-
   private final RunEnd end;
   private final RunHost host;
+  private final Supplier<HandlerRules> rules;
   private ClassLoader loader = StoredFailures.class.getClassLoader();
 
-  StoredFailures(RunEnd end, RunHost host) {
+  StoredFailures(RunEnd end, RunHost host, Supplier<HandlerRules> rules) {
+    this.rules = rules;
     this.end = end;
     this.host = host;
   }
@@ -50,7 +50,9 @@ final class StoredFailures {
   Throwable ofTask(String name, String why, RunHistory history) {
 
     Optional<Throwable> cause =
-        hasCauses ? KindRules.causeOf(name, history, loader) : Optional.empty();
+        rules.get().passesExceptions()
+            ? KindPolicy.causeOf(name, history, loader)
+            : Optional.empty();
     return cause.orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why));
   }
 
@@ -65,7 +67,7 @@ final class StoredFailures {
 
   void storeSeen(RunHistory history) throws InterruptedException {
     for (Map.Entry<String, Throwable> it : seen.entrySet()) {
-      history.store(StepNames.FAILED + it.getKey(), toJson(it.getValue()));
+      history.store(EntryKind.FAILED.entry(it.getKey()), toJson(it.getValue()));
       stored.put(it.getKey(), it.getValue());
     }
     seen.clear();
@@ -105,13 +107,13 @@ final class StoredFailures {
     String step =
         stored.keySet().stream()
             .filter(it -> chain.contains(stored.get(it)))
-            .min(Comparator.comparingInt(it -> history.positionOf(StepNames.FAILED + it)))
+            .min(Comparator.comparingInt(it -> history.positionOf(EntryKind.FAILED.entry(it))))
             .orElseThrow();
-    int from = history.positionOf(StepNames.FAILED + step);
+    int from = history.positionOf(EntryKind.FAILED.entry(step));
     List<String> since = history.names((name, entry) -> entry.position() >= from && isTrace(name));
     boolean hasOnlyPaused =
         history.isReplayed()
-            && since.stream().allMatch(it -> it.matches(StepNames.FAILED + "[^:]*"));
+            && since.stream().allMatch(it -> EntryKind.FAILED.kindOfSubject(it) == EntryKind.STEP);
     if (hasOnlyPaused) {
       history.undo(step, since);
     }
@@ -120,12 +122,10 @@ final class StoredFailures {
 
   /** Returns whether an entry shows that the handler has done more than start a timer. */
   private static boolean isTrace(String name) {
-    boolean isPause =
-        name.startsWith(StepNames.START + StepNames.SLEEP)
-            || name.startsWith(StepNames.START + StepNames.TIMER);
-    return StepNames.authorOf(name) == StepNames.Author.HANDLER
-        && StepNames.mustBeReplayed(name)
-        && !isPause;
+    EntryKind started = EntryKind.START.kindOfSubject(name);
+    return EntryKind.of(name).isActOfHandler()
+        && started != EntryKind.SLEEP
+        && started != EntryKind.TIMER;
   }
 
   static Stream<Throwable> withCauses(Throwable failure) {

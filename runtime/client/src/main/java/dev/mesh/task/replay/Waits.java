@@ -3,8 +3,8 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Stand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import java.util.List;
@@ -34,15 +34,23 @@ final class Waits {
 
   private volatile boolean hasRunStep;
 
-  Waits(StepCalls run) {
-    this.task = run.task;
-    this.host = run.host;
-    this.history = run.history;
-    this.outbox = run.outbox;
-    this.steps = run.steps;
-    this.end = run.end;
-    this.cancels = run.cancels;
-    this.types = run.types;
+  Waits(
+      RunInput task,
+      RunHost host,
+      RunHistory history,
+      Outbox outbox,
+      StepRunner steps,
+      RunEnd end,
+      Cancellation cancels,
+      ReadTypes types) {
+    this.task = task;
+    this.host = host;
+    this.history = history;
+    this.outbox = outbox;
+    this.steps = steps;
+    this.end = end;
+    this.cancels = cancels;
+    this.types = types;
   }
 
   boolean hasRunStep() {
@@ -56,7 +64,7 @@ final class Waits {
 
   void noteTypes() {
     if (host.takesNotes()) {
-      types.takeNote().ifPresent(it -> outbox.addRider(Outbox.store(StepNames.TYPES, it)));
+      types.takeNote().ifPresent(it -> outbox.addRider(Outbox.store(EntryKind.TYPES.entry(), it)));
     }
   }
 
@@ -104,14 +112,14 @@ final class Waits {
             && LargeValue.referredBy(task.payload()).isEmpty();
     if (!isFirst) {
       if (!hasRunStep && !outbox.isBegunStored()) {
-        history.store(StepNames.BEGUN, Bytes.EMPTY);
+        history.store(EntryKind.BEGUN.entry(), Bytes.EMPTY);
       }
       history.note(stand);
     } else if (host.takesNotes()) {
       outbox.addStart(
           List.of(
-              Outbox.store(StepNames.BEGUN, Bytes.EMPTY),
-              Outbox.store(StepNames.NOTE, stand.toBytes())));
+              Outbox.store(EntryKind.BEGUN.entry(), Bytes.EMPTY),
+              Outbox.store(EntryKind.NOTE.entry(), stand.toBytes())));
     }
   }
 

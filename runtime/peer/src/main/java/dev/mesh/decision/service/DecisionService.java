@@ -24,10 +24,11 @@ import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.DecisionAnswer;
 import dev.mesh.protocols.decision.DecisionChanges;
 import dev.mesh.protocols.decision.Motion;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.statemachine.inmemory.ServiceGroup;
 import dev.mesh.task.Tasks;
+import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
 import java.time.Instant;
@@ -88,7 +89,8 @@ public final class DecisionService implements Decisions {
     this.gossip = new GossipProtocol(system, parent, environment, delivery);
     this.pbft =
         environment.pbft().map(service -> new PbftProtocol(system, service, peer.self(), delivery));
-    VoteKind votes = new VoteKind(this, () -> FeatureGate.get(system).level() >= Build.LEVEL_2);
+    VoteKind votes =
+        new VoteKind(this, () -> Behaviour.VOTES.isAt(FeatureGate.get(system).level()));
     environment
         .tasks()
         .thenAccept(

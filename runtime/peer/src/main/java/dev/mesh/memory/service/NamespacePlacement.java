@@ -7,7 +7,7 @@ import dev.mesh.persistence.Slices;
 import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.StableHash;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +29,7 @@ record NamespacePlacement(
   static GroupId groupOf(String namespace, Directory mesh) {
     int groups = mesh.slicedGroups();
     // Pekko's slices give names that differ only in their last characters the same group.
-    return mesh.levels().origin() < Build.LEVEL_2
+    return !Behaviour.HASHED_NAMESPACES.isAt(mesh.levels().origin())
         ? Slices.groupOf("memory/" + namespace, groups)
         : new GroupId(1 + Math.floorMod(StableHash.of(namespace), groups));
   }

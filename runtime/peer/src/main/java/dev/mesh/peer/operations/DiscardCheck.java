@@ -4,6 +4,7 @@ import dev.mesh.groups.admin.GroupOverview;
 import dev.mesh.groups.admin.GroupOverview.Member;
 import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.protocols.Quorum;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.ReplicaStop;
@@ -54,10 +55,10 @@ public final class DiscardCheck {
       throw refusal(
           "only %d of %d replicas of %s answer, and the others may have gone on, so nothing was done; start them first"
               .formatted(answering, voters.size(), group.group().describe()));
-    } else if (mesh.levels().current() < Discard.LEVEL) {
+    } else if (!mesh.levels().has(Behaviour.DISCARDS)) {
       throw refusal(
           "a discard needs feature level %d, and the mesh is at level %d, so nothing was done; run this build at all peers and end a hold with 'mesh upgrade --release', or restart with a corrected build"
-              .formatted(Discard.LEVEL, mesh.levels().current()));
+              .formatted(Behaviour.DISCARDS.level(), mesh.levels().current()));
     }
     return discard;
   }

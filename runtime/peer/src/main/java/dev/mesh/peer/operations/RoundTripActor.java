@@ -11,7 +11,7 @@ import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.heartbeat.HeartbeatSettings;
 import dev.mesh.protocols.heartbeat.ObserverRings;
@@ -114,7 +114,7 @@ public final class RoundTripActor extends AbstractBehavior<RoundTripActor.Comman
 
   private Behavior<Command> onTick() {
     Directory directory = peer.state().directory();
-    if (directory.isFounded() && directory.levels().current() >= Build.LEVEL_2) {
+    if (directory.isFounded() && directory.levels().has(Behaviour.LEADER_POLICY)) {
       List<PeerId> judges = directory.groups().get(GroupId.META).members().voters();
       updateSubjects();
       measure(judges);

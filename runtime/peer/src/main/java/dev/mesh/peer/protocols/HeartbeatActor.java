@@ -15,7 +15,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.clock.ClockAgreement;
 import dev.mesh.protocols.clock.ClockMessage;
 import dev.mesh.protocols.clock.MeshTime;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.heartbeat.FailureDetector;
@@ -161,7 +161,7 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   private Behavior<Command> onUpdated(Updated updated) {
     if (updated.update() instanceof DirectoryChanged it) {
       registry = it.directory().peers().keySet();
-      if (it.directory().levels().current() >= Build.LEVEL_2) {
+      if (it.directory().levels().has(Behaviour.LINK_GRADES)) {
         handle(new Input.GradesAllowed(System.nanoTime()));
       }
       afterClockStep(clocks.updatePeers(registry, MeshClock.ownClocks()));

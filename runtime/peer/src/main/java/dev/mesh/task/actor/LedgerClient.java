@@ -2,7 +2,7 @@ package dev.mesh.task.actor;
 
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Stages;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.FeatureLevels;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Answer.Refused;
@@ -65,9 +65,10 @@ public final class LedgerClient {
    *
    * @param feature what the calls are about, in the plural
    */
-  public <T> CompletionStage<T> atLevel2(String feature, Supplier<CompletionStage<T>> calls) {
+  public <T> CompletionStage<T> needing(
+      Behaviour behaviour, String feature, Supplier<CompletionStage<T>> calls) {
     // A peer without a majority may not know the level.
-    return level() >= Build.LEVEL_2
+    return behaviour.isAt(level())
         ? calls.get()
         : CompletableFuture.failedStage(
             refusal()

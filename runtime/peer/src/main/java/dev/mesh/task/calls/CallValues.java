@@ -2,9 +2,9 @@ package dev.mesh.task.calls;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
@@ -46,7 +46,7 @@ record CallValues(
   }
 
   private Optional<LargeValue> referredBy(Bytes value) {
-    return LargeValue.referredBy(value).filter(any -> ledgers.level() >= Build.LEVEL_2);
+    return LargeValue.referredBy(value).filter(any -> Behaviour.LARGE_VALUES.isAt(ledgers.level()));
   }
 
   /** Returns whether a value is a reference that the callers must not see. */
@@ -148,7 +148,7 @@ record CallValues(
         task.output().steps().stream()
             .map(
                 it ->
-                    it.name().equals(StepNames.STATE)
+                    EntryKind.STATE.matches(it.name())
                         ? it
                         : new TaskView.Step(it.name(), it.time(), it.peer(), preview(it.preview())))
             .toList();

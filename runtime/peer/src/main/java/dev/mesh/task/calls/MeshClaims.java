@@ -7,7 +7,7 @@ import dev.mesh.lock.service.LockService;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
@@ -181,11 +181,11 @@ final class MeshClaims implements StepClaims {
 
   private Run runOf(AwardedTask award, String session) {
     runs.add(award.id(), award.token(), session, MeshClock.monotonicMillis());
-    return new Run(task(award), new HistoryPage(award.steps(), award.isCut()), isAtLevel2());
+    return new Run(task(award), new HistoryPage(award.steps(), award.isCut()), takesNotes());
   }
 
-  private boolean isAtLevel2() {
-    return ledgers.level() >= Build.LEVEL_2;
+  private boolean takesNotes() {
+    return Behaviour.NOTES.isAt(ledgers.level());
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {
@@ -352,7 +352,7 @@ final class MeshClaims implements StepClaims {
   }
 
   private CompletionStage<Optional<TaskView>> send(String id, long token, RunOutput report) {
-    RunOutput checked = ReportChecks.check(report, isAtLevel2());
+    RunOutput checked = ReportChecks.check(report, takesNotes());
     List<Result> parts = commands.resultOf(Task.checkId(id), token, checked).parts();
     CompletionStage<?> stored = CompletableFuture.completedStage(null);
     for (Result part : parts.subList(0, parts.size() - 1)) {
@@ -398,7 +398,7 @@ final class MeshClaims implements StepClaims {
   @Override
   public CompletionStage<Void> giveBack(String id, long token) {
     checkToken(token);
-    if (!isAtLevel2()) {
+    if (!Behaviour.CLEANUP_WAITS.isAt(ledgers.level())) {
       throw new InvalidTaskException(
           "peers of 0.3 cannot take task '%s' back; let its lease end".formatted(id));
     }

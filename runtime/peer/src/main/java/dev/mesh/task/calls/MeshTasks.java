@@ -3,8 +3,9 @@ package dev.mesh.task.calls;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
@@ -185,9 +186,9 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
   @Override
   public CompletionStage<TaskView> cancelIfOpen(String id) {
     int level = ledgers.level();
-    if (level >= Build.LEVEL_3) {
+    if (Behaviour.CANCEL_IF_OPEN.isAt(level)) {
       return change(id, number -> new Call.CancelIfOpen(number, id));
-    } else if (level == Build.BASE_LEVEL) {
+    } else if (!Behaviour.CANCEL_OF_FAILED.isAt(level)) {
       // There, every cancel spares a failed task. The read covers a rise that is not known here
       // yet.
       return get(id)
@@ -207,13 +208,15 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
 
   @Override
   public CompletionStage<TaskView> skip(String id) {
-    return ledgers.atLevel2("keys", () -> change(id, number -> new Call.Skip(number, id)));
+    return ledgers.needing(
+        Behaviour.KEYS, "keys", () -> change(id, number -> new Call.Skip(number, id)));
   }
 
   @Override
   public CompletionStage<KeyStatus> key(String name) {
     int ledger = ledgers.ledgerOf(Task.checkKey(name));
-    return ledgers.atLevel2(
+    return ledgers.needing(
+        Behaviour.KEYS,
         "keys",
         () ->
             ledgers

@@ -3,6 +3,7 @@ package dev.mesh.task.calls;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.Repair;
@@ -42,8 +43,10 @@ public final class RepairCalls {
   private CompletionStage<Answer> call(String id, Function<Long, Call> make) {
     LedgerClient ledgers = values.ledgers();
     int ledger = ledgers.ledgerOf(Task.checkId(id));
-    return ledgers.atLevel2(
-        "whole histories and repairs", () -> ledgers.call(ledger, make, Duration.ZERO));
+    return ledgers.needing(
+        Behaviour.ARCHIVE,
+        "whole histories and repairs",
+        () -> ledgers.call(ledger, make, Duration.ZERO));
   }
 
   CompletionStage<TaskHistory> history(String id, int from) {

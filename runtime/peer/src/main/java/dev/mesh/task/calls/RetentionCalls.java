@@ -1,6 +1,7 @@
 package dev.mesh.task.calls;
 
 import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.KindRetention;
@@ -39,8 +40,10 @@ record RetentionCalls(LedgerClient ledgers) {
   CompletionStage<Void> store(KindRetention retention) {
     Task.checkKind(retention.kind());
     return ledgers
-        .atLevel2(
-            FEATURE, () -> ledgers.callAll(number -> new Call.SetRetention(number, retention)))
+        .needing(
+            Behaviour.ARCHIVE,
+            FEATURE,
+            () -> ledgers.callAll(number -> new Call.SetRetention(number, retention)))
         .exceptionallyCompose(failure -> CompletableFuture.failedStage(explain(retention, failure)))
         .thenRun(() -> {});
   }
@@ -58,7 +61,7 @@ record RetentionCalls(LedgerClient ledgers) {
   /** Returns the shortest retention of each kind, in case the ledgers differ. */
   CompletionStage<List<RetentionRule>> get() {
     return ledgers
-        .atLevel2(FEATURE, () -> ledgers.callAll(Call.GetRetentions::new))
+        .needing(Behaviour.ARCHIVE, FEATURE, () -> ledgers.callAll(Call.GetRetentions::new))
         .thenApply(RetentionCalls::merge);
   }
 

@@ -2,6 +2,7 @@ package dev.mesh.task.calls;
 
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.ledger.Trace;
@@ -44,7 +45,8 @@ public final class SignalCalls {
   CompletionStage<Optional<Bytes>> request(
       String id, String name, String requestId, byte[] value, Duration wait) {
     return ledgers
-        .atLevel2("replies", () -> deliver(id, name, Optional.of(requestId), value))
+        .needing(
+            Behaviour.REQUESTS, "replies", () -> deliver(id, name, Optional.of(requestId), value))
         .thenCompose(
             sent ->
                 ledgers.call(
@@ -77,7 +79,8 @@ public final class SignalCalls {
       return CompletableFuture.failedStage(refusal.get());
     }
     return ledgers
-        .atLevel2(
+        .needing(
+            Behaviour.REQUESTS,
             "signals that start a task",
             () -> start(task, name, signalId, Bytes.wrap(value.clone())))
         .thenApply(Answer.Found.class::cast)

@@ -4,6 +4,7 @@ import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.ListKey;
@@ -107,7 +108,8 @@ final class TaskReads {
               .formatted(after));
     }
     return ledgers
-        .atLevel2(
+        .needing(
+            Behaviour.STREAMS,
             "streams",
             () ->
                 ledgers.call(
@@ -157,7 +159,8 @@ final class TaskReads {
   private CompletionStage<List<TaskDetails>> list(TaskSearch search, Call.Filter first) {
     return search.tags().isEmpty() && !search.hasState()
         ? list(first, Call.ListTasks::new, new ArrayList<>())
-        : ledgers.atLevel2(
+        : ledgers.needing(
+            Behaviour.TAGS,
             "lists by tags or with states",
             () ->
                 list(

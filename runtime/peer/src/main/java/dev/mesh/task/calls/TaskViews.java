@@ -5,9 +5,10 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -99,8 +100,8 @@ public final class TaskViews {
   private static List<String> awaitedSignals(TaskRecord task) {
     return task.steps().unfinishedWait().filter(any -> task.end().isEmpty()).stream()
         .flatMap(wait -> wait.entries().stream())
-        .filter(entry -> entry.startsWith(StepNames.SIGNAL))
-        .map(StepNames::signalOf)
+        .filter(entry -> EntryKind.SIGNAL.matches(entry))
+        .map(EntryNames::signalOf)
         .toList();
   }
 
@@ -146,7 +147,8 @@ public final class TaskViews {
   /** Returns the task that a signal was sent to, or throws if the signal came too late. */
   public static TaskView signalled(Answer.Found answer, String name, Optional<String> signalId) {
     TaskView task = of(answer.task(), true);
-    String entry = signalId.map(it -> StepNames.sent(name, it)).orElse(Steps.Step.signalName(name));
+    String entry =
+        signalId.map(it -> EntryNames.sent(name, it)).orElse(Steps.Step.signalName(name));
     if (task.status().terminal() && !answer.task().record().steps().has(entry)) {
       throw new TasksException(
           TasksException.Code.CONFLICT,
@@ -158,7 +160,7 @@ public final class TaskViews {
 
   private static Optional<String> whySuperseded(TaskRecord task) {
     return task.steps()
-        .find(StepNames.SUPERSEDED)
+        .find(EntryKind.SUPERSEDED)
         .map(it -> "task '%s' runs in its place".formatted(it.result().asUtf8()));
   }
 
@@ -186,7 +188,7 @@ public final class TaskViews {
     return task.steps().finished().isEmpty()
         ? List.of()
         : task.steps().previews(LedgerBounds.DEFAULT).stream()
-            .filter(it -> !it.name().startsWith(StepNames.SENT))
+            .filter(it -> !EntryKind.SENT.matches(it.name()))
             .map(TaskViews::step)
             .toList();
   }

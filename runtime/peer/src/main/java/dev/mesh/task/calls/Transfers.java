@@ -2,6 +2,7 @@ package dev.mesh.task.calls;
 
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.LargeValue;
@@ -90,7 +91,7 @@ final class Transfers {
                   .formatted(id, length, LargeValue.MAX_BYTES)));
     }
     return ledgers
-        .atLevel2("large values", () -> kindOf(id, kind))
+        .needing(Behaviour.LARGE_VALUES, "large values", () -> kindOf(id, kind))
         .thenCompose(known -> uploads.run(1, () -> putAs.apply(known)));
   }
 
@@ -117,7 +118,8 @@ final class Transfers {
   CompletionStage<Bytes> readPiece(String id, LargeValue value, int index) {
     int ledger = ledgers.ledgerOf(Task.checkId(id));
     return ledgers
-        .atLevel2(
+        .needing(
+            Behaviour.LARGE_VALUES,
             "large values",
             () -> ledgers.call(ledger, number -> new Call.GetPiece(number, value, index), PACING))
         .thenApply(answer -> ((Answer.Value) answer).bytes());

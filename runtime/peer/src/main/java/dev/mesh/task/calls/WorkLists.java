@@ -1,6 +1,6 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.ledger.Serial;
@@ -144,7 +144,7 @@ public final class WorkLists {
   }
 
   private CompletionStage<List<Answer.Backlogs>> backlogs() {
-    return ledgers.level() < Build.LEVEL_2
+    return !Behaviour.KEYS.isAt(ledgers.level())
         ? CompletableFuture.completedStage(List.of())
         : ledgers
             .callAll(Call.GetBacklogs::new)

@@ -1,9 +1,9 @@
 package dev.mesh.task.service;
 
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.WorkerReport.Result;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.StepNames;
 import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
@@ -26,7 +26,7 @@ public record StepCommands(
   public static StepCommands of(TaskSettings settings, IntSupplier level) {
     return new StepCommands(
         task -> settings.refusal(task, level.getAsInt()),
-        () -> level.getAsInt() >= LedgerBounds.LOTS_LEVEL);
+        () -> Behaviour.NOTES.isAt(level.getAsInt()));
   }
 
   public Result resultOf(String id, long token, RunOutput report) {
@@ -47,7 +47,7 @@ public record StepCommands(
 
   private StepCommand of(String parent, StepRequest.Child child) {
     try {
-      Task task = child.task().id(StepNames.childId(parent, child.name()));
+      Task task = child.task().id(EntryNames.childId(parent, child.name()));
       Optional<TasksException> why = refusal.apply(task);
       if (why.isPresent()) {
         throw why.get();

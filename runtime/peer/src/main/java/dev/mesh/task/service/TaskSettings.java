@@ -3,7 +3,7 @@ package dev.mesh.task.service;
 import com.typesafe.config.Config;
 import dev.mesh.persistence.CheckedConfig;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.ledger.Serial;
@@ -82,19 +82,20 @@ public record TaskSettings(
         sizeRefusal("the payload of task", task.id(), task.payload(), level);
     if (tooLarge.isPresent()) {
       return tooLarge;
-    } else if (level < Build.LEVEL_2 && !TaskContents.store(task.metadata()).isEmpty()) {
+    } else if (!Behaviour.TASK_METADATA.isAt(level)
+        && !TaskContents.store(task.metadata()).isEmpty()) {
       return Optional.of(
           new InvalidTaskException(
               "task '%s' has %s, which peers of 0.3 cannot store; finish the upgrade first"
                   .formatted(task.id(), TaskContents.store(task.metadata()).asUtf8())));
-    } else if (level < Build.LEVEL_2
+    } else if (!Behaviour.LARGE_VALUES.isAt(level)
         && task.peer().agreement().isPresent()
         && LargeValue.isNeededFor(task.payload())) {
       return Optional.of(
           new InvalidTaskException(
               "the payload of task '%s' refers to a large value, which peers of 0.3 do not know; finish the upgrade first"
                   .formatted(task.id())));
-    } else if (level < Build.LEVEL_2
+    } else if (!Behaviour.KEYS.isAt(level)
         && Stream.concat(Stream.of(task.id()), task.relations().after().stream())
             .anyMatch(it -> Serial.keyOf(it).isPresent())) {
       return Optional.of(
@@ -110,7 +111,7 @@ public record TaskSettings(
    * {@code what} and {@code name}.
    */
   public Optional<TasksException> sizeRefusal(String what, String name, Bytes value, int level) {
-    boolean hasPieces = level >= Build.LEVEL_2;
+    boolean hasPieces = Behaviour.LARGE_VALUES.isAt(level);
     int bytes = Math.max(value.length(), hasPieces ? LargeValue.lengthBehind(value) : 0);
     if (bytes <= (hasPieces ? maxPayload : maxInline())) {
       return Optional.empty();

@@ -5,8 +5,8 @@ import dev.mesh.groups.admin.GroupOverview.Member;
 import dev.mesh.groups.admin.GroupOverview.MemberRole;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Directory;
-import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.InitialDirectory;
 import dev.mesh.protocols.directory.ReplicaStop;
 import java.util.List;
@@ -20,7 +20,7 @@ final class Replicas {
   static final PeerId C = new PeerId("c");
   static final GroupId LEDGER = new GroupId(2);
   static final Directory MESH =
-      InitialDirectory.directory(List.of(A, B, C), 1).startingAt(Discard.LEVEL);
+      InitialDirectory.directory(List.of(A, B, C), 1).startingAt(Behaviour.DISCARDS.level());
 
   private static final OptionalLong NONE = OptionalLong.empty();
 

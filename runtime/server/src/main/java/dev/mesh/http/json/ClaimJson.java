@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.Steps;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.json.runs.Claiming;
@@ -25,7 +25,7 @@ public final class ClaimJson {
   /** How many further pages of histories one answer may read for the results of predecessors. */
   private static final int MAX_PAGES = 16;
 
-  private static final String ENDED_AFTER = StepNames.ENDED + StepNames.AFTER;
+  private static final String ENDED_AFTER = EntryKind.ENDED.entry(EntryKind.AFTER.entry());
 
   private ClaimJson() {}
 
@@ -68,7 +68,7 @@ public final class ClaimJson {
   private static long largeInputBytes(StepClaims.Run run) {
     return LargeValue.lengthBehind(run.task().payload())
         + run.history().entries().stream()
-            .filter(it -> it.name().startsWith(StepNames.AFTER))
+            .filter(it -> EntryKind.AFTER.matches(it.name()))
             .mapToLong(Steps.Step::largeBytes)
             .sum();
   }
@@ -101,7 +101,7 @@ public final class ClaimJson {
   private static boolean mayLackPredecessors(HistoryPage history) {
     return history.isCut()
         && history.entries().stream()
-            .noneMatch(it -> StepNames.authorOf(it.name()) == StepNames.Author.HANDLER);
+            .noneMatch(it -> EntryKind.of(it.name()).author() == EntryKind.Author.HANDLER);
   }
 
   /** A read that fails is no error, because the worker holds the task and can read on itself. */
@@ -125,8 +125,8 @@ public final class ClaimJson {
     Map<String, Claiming.Predecessor> byId = new LinkedHashMap<>();
     for (Steps.Step entry : history.entries()) {
       Optional<Bytes> value = Optional.of(entry.result());
-      if (entry.name().startsWith(StepNames.AFTER)) {
-        String id = entry.name().substring(StepNames.AFTER.length());
+      if (EntryKind.AFTER.matches(entry.name())) {
+        String id = EntryKind.AFTER.subjectOf(entry.name());
         byId.put(id, new Claiming.Predecessor(id, value, Optional.empty()));
       } else if (entry.name().startsWith(ENDED_AFTER)) {
         String id = entry.name().substring(ENDED_AFTER.length());

@@ -7,7 +7,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.route.Call;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.ledger.Trace;
 import dev.mesh.task.Task;
@@ -131,7 +131,7 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
 
   /** Returns whether the mesh was once at level 1, where it has ignored the fields of level 2. */
   private static boolean mayHaveTasksOf03(Tasks tasks) {
-    return tasks instanceof StoredValues it && it.firstLevel() < Build.LEVEL_2;
+    return tasks instanceof StoredValues it && !Behaviour.TASK_METADATA.isAt(it.firstLevel());
   }
 
   private Bytes rounded() {

@@ -5,7 +5,7 @@ import dev.mesh.persistence.Extensions;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Stages;
 import dev.mesh.persistence.machine.directory.FeatureGate;
-import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
@@ -87,7 +87,8 @@ public final class ScheduleClient implements Extension {
   /** A peer without a majority may not know the level, and refuses the write anyway. */
   private Optional<TasksException> levelRefusal(
       Environment peer, String name, Definition definition) {
-    if (FeatureGate.get(system).level() >= Build.LEVEL_2 || peer.readOnly().get().isPresent()) {
+    if (Behaviour.TASK_METADATA.isAt(FeatureGate.get(system).level())
+        || peer.readOnly().get().isPresent()) {
       return Optional.empty();
     }
     return Job.decode(definition.job())

@@ -3,7 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Attempts;
-import dev.mesh.protocols.tasks.ledger.StepNames;
+import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.UnreadableFailure;
 import dev.mesh.task.steps.Step;
@@ -16,8 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** What a typed kind adds to a run's history: its policy, and the exception for a parent. */
-record KindRules(Kind<?, ?> kind) {
-  static final int MAX_FAILURE_BYTES = 8 * 1024;
+record KindPolicy(Kind<?, ?> kind) {
 
   /** A run that ends sooner needs no report of its kind's time-out. */
   private static final long POLICY_LINGER_MILLIS = 50;
@@ -48,9 +47,9 @@ record KindRules(Kind<?, ?> kind) {
 
   /** Tells the ledger the kind's time-out, or that it no longer has the noted one. */
   void announce(RunHistory history, Outbox outbox) {
-    Optional<Bytes> noted = history.find(StepNames.POLICY).map(RunHistory.Entry::value);
+    Optional<Bytes> noted = history.find(EntryKind.POLICY).map(RunHistory.Entry::value);
     if (noted.map(it -> !it.equals(policy())).orElse(kind.timeout().isPresent())) {
-      outbox.addLater(StepNames.POLICY, policy(), POLICY_LINGER_MILLIS);
+      outbox.addLater(EntryKind.POLICY.entry(), policy(), POLICY_LINGER_MILLIS);
     }
   }
 
@@ -68,17 +67,18 @@ record KindRules(Kind<?, ?> kind) {
                         task.token()
                             + " "
                             + FailureEntries.write(it, RunTexts::shortenError).asUtf8()))
-            .filter(it -> it.length() <= MAX_FAILURE_BYTES)
-            .map(it -> Outbox.store(StepNames.FAILURE, it));
-    return Stream.concat(Stream.of(Outbox.store(StepNames.POLICY, policy())), failure).toList();
+            .filter(it -> it.length() <= EntryKind.FAILURE.maxNoteBytes())
+            .map(it -> Outbox.store(EntryKind.FAILURE.entry(), it));
+    return Stream.concat(Stream.of(Outbox.store(EntryKind.POLICY.entry(), policy())), failure)
+        .toList();
   }
 
   /** Returns the exception of a failed child, if the history has it and this code knows it. */
   static Optional<Throwable> causeOf(String child, RunHistory history, ClassLoader loader) {
-    int ended = history.positionOf(StepNames.ENDED + child);
+    int ended = history.positionOf(EntryKind.ENDED.entry(child));
     try {
       return history
-          .find(StepNames.CAUSE + child)
+          .find(EntryKind.CAUSE.entry(child))
           .filter(it -> it.position() == ended - 1)
           .map(it -> FailureEntries.read(it.value(), loader));
     } catch (UnreadableFailure ofOtherProgram) {

@@ -1,0 +1,117 @@
+package dev.mesh.protocols.directory;
+
+import static dev.mesh.protocols.directory.Build.BASE_LEVEL;
+import static dev.mesh.protocols.directory.Build.LEVEL_2;
+import static dev.mesh.protocols.directory.Build.LEVEL_3;
+
+/**
+ * What a mesh does only from some feature level on. Each constant says what happens below its
+ * level. Code asks for a behaviour, and never compares a level with a number.
+ *
+ * <p>The whole algorithms of old releases are in classes whose names begin with {@code Release02}
+ * or {@code Release03}.
+ */
+public enum Behaviour {
+  // ---- level 1, which only the ledger's entries from release 0.2 lack
+
+  /** A task watches its predecessors by letters. Before, its waits follow from its record. */
+  WATCHES(BASE_LEVEL),
+  /** A kind has totals and a last hour. Before, nothing is counted. */
+  STATISTICS(BASE_LEVEL),
+  /** The ledger counts the starts of a rate limit. Before, only the leader did. */
+  COUNTED_RATES(BASE_LEVEL),
+
+  // ---- level 2, release 0.4: the ledger
+
+  /** Work that grows with a fan-out goes in lots. Before, one entry does most of it. */
+  WORK_IN_LOTS(LEVEL_2),
+  /** A history has notes, and the ledger notes each wait. Before, notes are refused. */
+  NOTES(LEVEL_2),
+  /** A clean-up waits for stopped runs and for its children. Before, it waits for a fixed time. */
+  CLEANUP_WAITS(LEVEL_2),
+  /** A signal to a stopped task goes to its clean-up. Before, it is refused. */
+  SIGNALS_TO_CLEANUP(LEVEL_2),
+  /** A cancel lets a failed workflow clean up. Before, it spares every failed task. */
+  CANCEL_OF_FAILED(LEVEL_2),
+  /** A signal stays beside its id, so that it can get a reply. Before, the two may part. */
+  REQUESTS(LEVEL_2),
+  /** An ended task counts the signals that it has not taken. Before, it does not show them. */
+  UNTAKEN_SIGNALS(LEVEL_2),
+  /** A failed child shows that its parent has gone on. Before, it has no such mark. */
+  HANDLED_FAILURES(LEVEL_2),
+  /** A task that gets further forgets its lost workers. Before, all of them count. */
+  PROGRESS_CLEARS_LOSSES(LEVEL_2),
+  /** A manual retry gives steps their retries back. Before, they stay used up. */
+  FRESH_RETRIES(LEVEL_2),
+  /** A child is never taken for another task with its usual id. Before, the id decides. */
+  TRUE_CHILD_IDS(LEVEL_2),
+  /** A task learns of each failed predecessor. Before, it knows only the first. */
+  ALL_FAILED_PREDECESSORS(LEVEL_2),
+  /** Successors share a large result, and learn if it is not kept. Before, each gets a copy. */
+  SHARED_RESULTS(LEVEL_2),
+  /** A task that continues as new goes to the end of its line. Before, it keeps its rank. */
+  REQUEUE_ON_CONTINUE(LEVEL_2),
+  /** A task that no worker can run leaves its limit to others. Before, it may block them. */
+  SHELVED_PERMITS(LEVEL_2),
+  /** The ledger keeps large values. Before, a reference to one is plain data. */
+  LARGE_VALUES(LEVEL_2),
+  /** Tasks have tags, and lists find them. Before, tags are refused. */
+  TAGS(LEVEL_2),
+  /** Tasks have streams of chunks and replies. Before, these are refused. */
+  STREAMS(LEVEL_2),
+  /** Tasks have keys, tenants and several limits. Before, these are refused. */
+  KEYS(LEVEL_2),
+  /** Ended tasks can keep their whole histories and be repaired. Before, they keep previews. */
+  ARCHIVE(LEVEL_2),
+  /** An answer has the code of a task's wait. Before, it has only the text. */
+  WAIT_CODES(LEVEL_2),
+
+  // ---- level 2, release 0.4: the peers
+
+  /** Handlers can ask for votes. Before, no peer runs that kind. */
+  VOTES(LEVEL_2),
+  /** Tasks and schedules have the fields that release 0.4 has added. Before, they are refused. */
+  TASK_METADATA(LEVEL_2),
+  /** A directory has discards. Before, they are refused. */
+  DISCARDS(LEVEL_2),
+  /** Leaders follow pins, and leave weak and drained peers. Before, they are only balanced. */
+  LEADER_POLICY(LEVEL_2),
+  /** Heartbeats carry the grades of links. Before, they have none. */
+  LINK_GRADES(LEVEL_2),
+  /** A leader sends several chunks of a snapshot at once. Before, it waits for each. */
+  PIPELINED_SNAPSHOTS(LEVEL_2),
+  /** A backup has all groups at one instant. Before, it copies them one by one. */
+  BACKUP_AT_ONE_INSTANT(LEVEL_2),
+  /** A mesh that is founded at this level spreads its namespaces by a hash. Before, by slices. */
+  HASHED_NAMESPACES(LEVEL_2),
+
+  // ---- level 3, release 0.5
+
+  /** A cancel can spare a failed workflow. Before, there is no such call. */
+  CANCEL_IF_OPEN(LEVEL_3),
+  /** A task with a key names its caller's previous call. Before, it names only that task. */
+  KEY_ORDER_BY_CALL(LEVEL_3),
+  /** An award ends the wait for a start time. Before, a clock that jumps back revives it. */
+  AWARD_ENDS_START_TIME(LEVEL_3),
+  /** A retry that was logged behind a discard is stale. Before, it opens the emptied task. */
+  NO_RETRY_AFTER_DISCARD(LEVEL_3),
+  /** A cancelled workflow keeps a history that its previews would cut. Before, it may lose it. */
+  ARCHIVE_OF_CANCELLED(LEVEL_3),
+  /** A keyed child whose answer is owed does not start again. Before, a restore may start it. */
+  OWED_CHILD_STARTS_ONCE(LEVEL_3);
+
+  private final int level;
+
+  Behaviour(int level) {
+    this.level = level;
+  }
+
+  /** Returns the first level that has this behaviour. */
+  public int level() {
+    return level;
+  }
+
+  public boolean isAt(int featureLevel) {
+    return featureLevel >= level;
+  }
+}

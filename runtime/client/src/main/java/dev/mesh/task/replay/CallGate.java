@@ -1,0 +1,107 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import java.lang.reflect.UndeclaredThrowableException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Lets the calls of a handler through one after the other, and none once the run has ended. The
+ * parts of a run that are not thread-safe are used only behind this gate.
+ */
+final class CallGate {
+  static final String OVERLAP =
+      "the handler uses its steps on two threads at once, or inside a step; use one step after the"
+          + " other, or let start() run them in parallel";
+
+  /** A call without a result. */
+  interface Action {
+    void run() throws Exception;
+  }
+
+  private final RunEnd end;
+  private final RunHistory history;
+  private final StepRunner steps;
+  private final StoredFailures failures;
+
+  /** The thread that is inside a call now. */
+  private final AtomicReference<Thread> caller = new AtomicReference<>();
+
+  private volatile boolean mayLeaveOpenSteps;
+
+  CallGate(RunEnd end, RunHistory history, StepRunner steps, StoredFailures failures) {
+    this.end = end;
+    this.history = history;
+    this.steps = steps;
+    this.failures = failures;
+  }
+
+  /** Lets the handler leave out the steps that an earlier run was in. */
+  void allowOtherWay() {
+    mayLeaveOpenSteps = true;
+  }
+
+  /** Runs a call of the handler. */
+  <T> T call(Callable<T> body) throws Exception {
+    Thread thread = Thread.currentThread();
+    boolean isAfterOtherThread =
+        end.decision()
+            .flatMap(RunEnd.Decision::thread)
+            .filter(it -> !it.equals(thread))
+            .isPresent();
+    if (isAfterOtherThread || steps.isOnStepThread() || !caller.compareAndSet(null, thread)) {
+      throw end.refuse(OVERLAP);
+    }
+    try {
+      end.checkGoesOn();
+      history.load();
+      if (mayLeaveOpenSteps) {
+        history.forgetOpenSteps();
+      }
+      return body.call();
+    } catch (InterruptedException | CancellationException e) {
+      end.checkGoesOn();
+      if (!failures.isOfStep(e)) {
+        // The ledger may or may not have the latest requests, so the run cannot go on.
+        throw end.leave(
+            e instanceof InterruptedException ? Outcome.FAILURE : Outcome.STEP,
+            Bytes.utf8("the handler was interrupted"));
+      }
+      throw e;
+    } finally {
+      caller.set(null);
+    }
+  }
+
+  /** Runs a call that gives the handler no failure of a step. */
+  <T> T quietCall(Callable<T> body) {
+    try {
+      return call(body);
+    } catch (RuntimeException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new UndeclaredThrowableException(e);
+    }
+  }
+
+  /** Works like {@link #quietCall} for a call without a result. */
+  void quietRun(Action body) {
+    quietCall(
+        () -> {
+          body.run();
+          return body;
+        });
+  }
+
+  /** Keeps the gate for this thread, and returns false if a call is under way. */
+  boolean close() {
+    return caller.compareAndSet(null, Thread.currentThread());
+  }
+
+  /** Returns whether the handler's own code runs now, outside all calls and steps. */
+  boolean isBetweenCalls() {
+    return caller.get() == null && !steps.isOnStepThread();
+  }
+}

@@ -1,0 +1,35 @@
+package dev.mesh.task.replay;
+
+import java.util.Optional;
+
+/**
+ * The rules in which the handler of a typed kind differs from a plain one. Plain handlers keep the
+ * rules of release 0.3.
+ *
+ * @param policy the retries and the time-out of the kind, which its steps and its task inherit
+ * @param numbersRepeatedNames whether the second use of a name becomes {@code NAME.2}. Otherwise it
+ *     fails the task
+ * @param keepsBytesAndTexts whether bytes and plain texts travel as they are. Otherwise every value
+ *     with a type is JSON
+ * @param guardsSteps whether a framework may refuse a step, see {@link HandlerRun#guardSteps}
+ * @param passesExceptions whether a failed child gives its parent its own exception
+ * @param hasStickyCancel whether the cancel is sticky although the handler has not asked for that
+ * @param warnsOfFailures whether each failed attempt and each retry of a step is logged
+ * @param warnsOfSpelling whether a field of the payload that its type lacks is logged
+ */
+record HandlerRules(
+    Optional<KindPolicy> policy,
+    boolean numbersRepeatedNames,
+    boolean keepsBytesAndTexts,
+    boolean guardsSteps,
+    boolean passesExceptions,
+    boolean hasStickyCancel,
+    boolean warnsOfFailures,
+    boolean warnsOfSpelling) {
+  static final HandlerRules UNTYPED =
+      new HandlerRules(Optional.empty(), false, false, false, false, false, false, false);
+
+  static HandlerRules typed(KindPolicy policy) {
+    return new HandlerRules(Optional.of(policy), true, true, true, true, true, true, true);
+  }
+}

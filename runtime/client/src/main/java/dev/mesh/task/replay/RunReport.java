@@ -1,0 +1,210 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.ledger.Stand;
+import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.WrongVersion;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.function.Supplier;
+
+/** Makes the last report of a run: its outcome, and the requests that go with it. */
+final class RunReport {
+  private static final List<StepRequest> BEGUN =
+      List.of(new StepRequest.Plain(StepCommand.Store.BEGUN));
+
+  private final RunInput task;
+  private final RunHost host;
+  private final RunHistory history;
+  private final Outbox outbox;
+  private final StepRunner steps;
+  private final StoredFailures failures;
+  private final Waits waits;
+  private final KeyState keyState;
+  private final Supplier<HandlerRules> rules;
+  private final CallGate gate;
+  private final Flow flow;
+  private final RunEnd end;
+
+  RunReport(
+      RunInput task,
+      RunHost host,
+      Calls calls,
+      RunHistory history,
+      Outbox outbox,
+      StepRunner steps,
+      StoredFailures failures,
+      Waits waits,
+      KeyState keyState,
+      Supplier<HandlerRules> rules) {
+    this.task = task;
+    this.host = host;
+    this.history = history;
+    this.outbox = outbox;
+    this.steps = steps;
+    this.failures = failures;
+    this.waits = waits;
+    this.keyState = keyState;
+    this.rules = rules;
+    this.gate = calls.gate();
+    this.flow = calls.flow();
+    this.end = calls.end();
+  }
+
+  RunOutput ofResult(Bytes result) {
+    return logged(report(Outcome.SUCCESS, result, Optional.empty()));
+  }
+
+  /** Returns the report of a handler that has thrown. A clean-up that throws its cancel is done. */
+  RunOutput ofFailure(Throwable failure, boolean isCleanup) {
+    if (isCleanup && StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance)) {
+      try {
+        return ofResult(gate.call(() -> flow.complete(Bytes.EMPTY)));
+      } catch (Throwable other) {
+        return logged(fail(other));
+      }
+    }
+    return logged(fail(failure));
+  }
+
+  private RunOutput logged(RunOutput report) {
+    Outcome outcome = report.outcome();
+    if (rules.get().warnsOfFailures()
+        && (outcome.isFailure() || outcome == Outcome.WRONG_VERSION)) {
+      host.warn("an attempt has failed: " + report.output().asUtf8());
+    }
+    return report;
+  }
+
+  private RunOutput fail(Throwable failure) {
+    if (failures.comesAgain(failure) && !history.isReplayed()) {
+      // Other code has caught this failure, and gone on.
+      return report(Outcome.WRONG_VERSION, Bytes.utf8(flow.leftOut("fails")), Optional.empty());
+    }
+    boolean isFinal =
+        failure instanceof PermanentFailure || failure instanceof InvalidTaskException;
+    boolean isWrongVersion =
+        failure instanceof WrongVersion
+            || StoredFailures.withCauses(failure)
+                .anyMatch(
+                    it -> it instanceof UnstoredFailure || it.equals(end.unhandled().orElse(null)));
+    String error =
+        isFinal || isWrongVersion ? String.valueOf(failure.getMessage()) : host.describe(failure);
+    Outcome outcome = isFinal ? Outcome.PERMANENT_FAILURE : Outcome.FAILURE;
+    return report(
+        isWrongVersion ? Outcome.WRONG_VERSION : outcome,
+        Bytes.utf8(RunTexts.shortenError(error)),
+        Optional.of(failure));
+  }
+
+  /** Returns the report of an end, unless one of the handler's calls has decided another end. */
+  private RunOutput report(Outcome ownOutcome, Bytes ownOutput, Optional<Throwable> thrown) {
+    Optional<RunEnd.Decision> decided = end.decision();
+    Outcome outcome = decided.map(RunEnd.Decision::outcome).orElse(ownOutcome);
+    Bytes output = decided.map(RunEnd.Decision::output).orElse(ownOutput);
+    Thread.interrupted(); // an interrupt that the handler has left must not cut the report short
+    if (end.isStopped() || outcome == Outcome.STEP) {
+      return lastReport();
+    } else if (!gate.close()) {
+      return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(CallGate.OVERLAP), List.of());
+    }
+    try {
+      if (end.decision().isEmpty()) {
+        steps.drain();
+        outcome =
+            outcome == Outcome.FAILURE && isFinal(thrown.orElseThrow())
+                ? Outcome.PERMANENT_FAILURE
+                : outcome;
+        if (outcome != Outcome.SUCCESS) {
+          boolean isRetried = outcome == Outcome.FAILURE && host.takesNotes();
+          steps.dropUnseenFailures(
+              it ->
+                  isRetried
+                      && StoredFailures.withCauses(thrown.orElseThrow()).noneMatch(it::equals));
+        }
+      }
+      if (outcome.isFailure() && rules.get().policy().isPresent()) {
+        addNotesOfKind(thrown.filter(any -> end.decision().isEmpty()));
+      }
+      List<StepRequest> requests = lastRequests(outcome, output);
+      return end.isStopped() ? lastReport() : new RunOutput(outcome, output, requests);
+    } catch (InterruptedException | CancellationException over) {
+      return lastReport();
+    } catch (PermanentFailure refusal) {
+      return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(refusal.getMessage()), List.of());
+    }
+  }
+
+  private void addNotesOfKind(Optional<Throwable> thrown) throws InterruptedException {
+    if (!host.takesNotes()) {
+      host.warn("peers of 0.3 know only the task's own retries, and not those of its kind");
+      return;
+    }
+    for (StepRequest note : rules.get().policy().orElseThrow().notesFor(task, thrown)) {
+      outbox.add(note);
+    }
+  }
+
+  /** Returns whether a retry would end the same way, because the failure is stored for good. */
+  private boolean isFinal(Throwable failure) throws InterruptedException {
+    boolean mayUndo = host.takesNotes() && !flow.hasUnmarkedSignal();
+    return failures.comesAgain(failure) && !(mayUndo && failures.undo(failure, history));
+  }
+
+  private List<StepRequest> lastRequests(Outcome outcome, Bytes output)
+      throws InterruptedException {
+    boolean isEnd = outcome == Outcome.SUCCESS || outcome.isFailure();
+    Optional<Stand> timeOut =
+        isEnd && host.takesNotes() && end.decision().isEmpty()
+            ? flow.withdrawTimeOut()
+            : Optional.empty();
+    history.addTags();
+    history.addState();
+    Optional<StepRequest> nextState = keyState.change();
+    if (nextState.isPresent() && (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED)) {
+      outbox.add(nextState.get());
+    }
+    if (timeOut.isPresent()) {
+      history.note(timeOut.get());
+    } else if (outcome != Outcome.SUCCESS
+        && outcome.isAnsweredWithTask()
+        && (waits.hasRunStep() || history.hasUndone())) {
+      // A step that has failed is no longer open, so that a fix may replace it.
+      history.note(history.standWith(steps.working()));
+    }
+    List<StepRequest> requests =
+        new ArrayList<>(outbox.takeRest(output.length(), outcome != Outcome.SUCCESS));
+    if (waits.hasUnknownStep() && requests.stream().noneMatch(StepRequest::showsSteps)) {
+      requests.addAll(0, BEGUN);
+    }
+    return requests;
+  }
+
+  /**
+   * Tells the ledger that no step of a stopped run works any more, so that a clean-up may begin.
+   */
+  private RunOutput lastReport() {
+    return outbox.isBegunStored() && !steps.hasThreads()
+        ? new RunOutput(Outcome.STEP, Bytes.EMPTY, BEGUN)
+        : ofStop(false);
+  }
+
+  /**
+   * Returns the report of a run that was stopped. Any thread may call this at any time.
+   *
+   * @param isAbandoned whether the handler still runs on another thread
+   */
+  RunOutput ofStop(boolean isAbandoned) {
+    List<StepRequest> marks = new ArrayList<>(waits.hasUnknownStep() ? BEGUN : List.of());
+    if (!marks.isEmpty() && host.takesNotes() && (isAbandoned || steps.hasThreads())) {
+      marks.add(new StepRequest.Plain(StepCommand.Store.WORKING)); // the clean-up must still wait
+    }
+    return new RunOutput(Outcome.STEP, Bytes.EMPTY, marks);
+  }
+}
