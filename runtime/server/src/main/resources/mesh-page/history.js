@@ -9,7 +9,7 @@ import { download } from './values.js';
 
 const PAGE = 200;
 
-/** Matches the entries that stand for a call of the handler, and captures the call. StepNames.java lists the entries. */
+/** Matches the entries that stand for a call of the handler, and captures the call. EntryKind.java lists the entries. */
 const CALL = /^(?:failed:)?([^:]+)$|^(?:start|taken):((?:child|run|timer|sleep|signal):.+)$/;
 
 /** The entries are read only on demand, so that no row moves under the pointer. */

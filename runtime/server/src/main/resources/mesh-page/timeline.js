@@ -53,7 +53,7 @@ function ofHistory(event, index, history) {
     : { time, title: badge(note ?? status) };
 }
 
-/** Puts an entry of the history into words. StepNames.java lists the entries. */
+/** Puts an entry of the history into words. EntryKind.java lists the entries. */
 function ofStep(id, { name, peer, preview = '' }, childOf) {
   const [, prefix = '', rest] = /^(?:([^:]*):)?(.*)$/.exec(name);
   const where = peer && ` at ${peer}`;

@@ -1,14 +1,14 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.ListKey;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListKey;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskDetails;
@@ -142,12 +142,12 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
           Answer.History page =
               (Answer.History) kit.call(number -> new Call.ReadHistory(number, id, from));
           return new TaskHistory(
-              page.steps().stream().map(this::entryOf).toList(),
-              Optional.of(from + page.steps().size()).filter(any -> page.isCut()));
+              page.entries().stream().map(this::entryOf).toList(),
+              Optional.of(from + page.entries().size()).filter(any -> page.isCut()));
         });
   }
 
-  private TaskHistory.Entry entryOf(Steps.Step step) {
+  private TaskHistory.Entry entryOf(HistoryEntry step) {
     TaskView.Step shown = TaskViews.step(step);
     boolean isAlwaysSmall = !EntryKind.of(step.name()).mayBeLarge();
     return new TaskHistory.Entry(

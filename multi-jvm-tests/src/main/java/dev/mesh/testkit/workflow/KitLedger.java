@@ -6,19 +6,19 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Moment;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
-import dev.mesh.protocols.tasks.ledger.Attempts;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
-import dev.mesh.protocols.tasks.ledger.Position;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.spec.Attempts;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Moment;
+import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.task.actor.LedgerClient;
 import java.util.ArrayList;
@@ -181,7 +181,7 @@ class KitLedger {
   private static long timeoutAt(TaskRecord held) {
     Attempts own = held.content().readSpec().attempts();
     long timeout =
-        held.steps()
+        held.history()
             .find(EntryKind.POLICY)
             .flatMap(it -> Attempts.ofNote(it.result()))
             .map(own::orElse)

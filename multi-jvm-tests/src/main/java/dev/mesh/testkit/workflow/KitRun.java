@@ -2,16 +2,16 @@ package dev.mesh.testkit.workflow;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.replay.HistoryPage;
@@ -77,7 +77,7 @@ final class KitRun implements RunHost {
   private Answer report(RunOutput output) {
     Result result =
         commands.resultOf(
-            task.id(), task.token(), KitVotes.withStandIns(check.withChunksOfOneRun(output)));
+            task.id(), task.token(), KitVotes.withPlainKinds(check.withChunksOfOneRun(output)));
     Answer answer = ledger.call(number -> new Call.Finish(number, result));
     if (answer instanceof Answer.Refused refused && refused.reason() == Answer.Reason.INVALID) {
       failAttempt(refused.message());
@@ -101,8 +101,8 @@ final class KitRun implements RunHost {
         .filter(it -> it.accepts(task.token()));
   }
 
-  Steps history() {
-    return held().map(TaskRecord::steps).orElse(Steps.NONE);
+  History history() {
+    return held().map(TaskRecord::history).orElse(History.NONE);
   }
 
   Optional<Throwable> failure() {
@@ -133,7 +133,7 @@ final class KitRun implements RunHost {
   public HistoryPage read(int from) {
     Answer answer = ledger.call(it -> new Call.ReadSteps(it, task.id(), task.token(), from));
     Answer.History page = (Answer.History) accepted(answer);
-    return new HistoryPage(page.steps(), page.isCut());
+    return new HistoryPage(page.entries(), page.isCut());
   }
 
   private static Answer accepted(Answer answer) {

@@ -34,15 +34,15 @@ final class KitVotes {
 
   private KitVotes() {}
 
-  /** Returns a report whose votes have the kind of this stand-in. */
-  static RunOutput withStandIns(RunOutput report) {
+  /** Returns a report whose votes have the plain kind of this class. */
+  static RunOutput withPlainKinds(RunOutput report) {
     return new RunOutput(
         report.outcome(),
         report.output(),
-        report.requests().stream().map(KitVotes::standIn).toList());
+        report.requests().stream().map(KitVotes::plainKindFor).toList());
   }
 
-  private static StepRequest standIn(StepRequest request) {
+  private static StepRequest plainKindFor(StepRequest request) {
     return request instanceof StepRequest.Child it && it.task().kind().equals(Vote.KIND)
         ? new StepRequest.Child(
             it.name(), it.check(), it.isDetached(), Task.of(KIND).payload(it.task().payload()))

@@ -2,11 +2,11 @@ package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
@@ -110,7 +110,7 @@ final class KitWorker {
     boolean isReported = false;
     while (!isReported) {
       KitRun run = new KitRun(task, ledger, commands, check);
-      effort += EFFORT_OF_RUN + run.history().finished().size();
+      effort += EFFORT_OF_RUN + run.history().entries().size();
       runs.push(run);
       try {
         isReported = run.run(handler);

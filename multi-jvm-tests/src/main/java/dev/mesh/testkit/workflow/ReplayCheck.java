@@ -1,13 +1,13 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind.Trait;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
 import java.util.ArrayList;
@@ -62,10 +62,10 @@ final class ReplayCheck {
     this.isOn = isOn;
   }
 
-  void beginRun(Steps history) {
+  void beginRun(History history) {
     if (isOn) {
       long before = events;
-      events = history.finished().stream().filter(it -> isEvent(it.name())).count();
+      events = history.entries().stream().filter(it -> isEvent(it.name())).count();
       // A signal or a timer that the last run did not know may rightly lead to another move.
       expected = expected.filter(any -> events == before);
       stepBeforeReplay = lastStep.orElse("");
@@ -155,7 +155,8 @@ final class ReplayCheck {
   private static String describe(RunOutput end) {
     return switch (end.outcome()) {
       case SUCCESS -> "returned '%s'".formatted(shown(end.output()));
-      case SUSPENDED -> "waited for " + new TreeSet<>(Steps.Wait.fromBytes(end.output()).entries());
+      case SUSPENDED ->
+          "waited for " + new TreeSet<>(History.Wait.fromBytes(end.output()).entries());
       case CONTINUED ->
           "continued with '%s'".formatted(shown(Continuation.fromBytes(end.output()).payload()));
       default -> "failed (%s)".formatted(end.output().asUtf8());

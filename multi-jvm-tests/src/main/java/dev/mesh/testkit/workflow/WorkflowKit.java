@@ -1,10 +1,10 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
-import dev.mesh.protocols.tasks.state.Cleanups;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;

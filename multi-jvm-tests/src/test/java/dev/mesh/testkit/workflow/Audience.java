@@ -3,10 +3,10 @@ package dev.mesh.testkit.workflow;
 import static dev.mesh.testkit.workflow.Oracle.require;
 
 import dev.mesh.json.JsonValues;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;

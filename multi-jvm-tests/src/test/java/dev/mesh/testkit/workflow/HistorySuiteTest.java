@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.testkit.workflow.Story.Run;
 import dev.mesh.testkit.workflow.Story.Work;
 import java.io.IOException;
@@ -112,7 +112,7 @@ class HistorySuiteTest {
       Map<String, Integer> fails = new TreeMap<>();
       run.all(Work.class).filter(it -> it.code > 0).forEach(it -> fails.put(it.step.id(), it.code));
       List<String> history =
-          play.histories.get(run).finished().stream()
+          play.histories.get(run).entries().stream()
               .filter(
                   it -> !EntryKind.TYPES.matches(it.name()) && !EntryKind.SENT.matches(it.name()))
               .map(it -> SuiteRun.textOf(it.name(), it.result()))

@@ -3,15 +3,15 @@ package dev.mesh.testkit.workflow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.json.MeshJson;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.data.KindRetention;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskStatus;
@@ -90,7 +90,7 @@ final class Play extends KitLedger {
   final Story story = new Story();
 
   /** The history with which each run has begun. */
-  final Map<Run, Steps> histories = new HashMap<>();
+  final Map<Run, History> histories = new HashMap<>();
 
   /** The large values in these histories, by name and without their padding. */
   final Map<String, String> values = new HashMap<>();
@@ -286,8 +286,8 @@ final class Play extends KitLedger {
             !held.id().equals(task.id()),
             isDeployed && part.equals(Interpreter.ROOT));
     story.runs.add(run);
-    histories.put(run, held.steps());
-    SuiteRun.largeValuesIn(held.steps())
+    histories.put(run, held.history());
+    SuiteRun.largeValuesIn(held.history())
         .forEach(
             it ->
                 values.computeIfAbsent(

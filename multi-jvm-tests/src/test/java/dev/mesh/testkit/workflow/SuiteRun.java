@@ -4,12 +4,12 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TasksException;
@@ -97,8 +97,8 @@ record SuiteRun(
     };
   }
 
-  static Stream<LargeValue> largeValuesIn(Steps history) {
-    return history.finished().stream().flatMap(it -> LargeValue.referredBy(it.result()).stream());
+  static Stream<LargeValue> largeValuesIn(History history) {
+    return history.entries().stream().flatMap(it -> LargeValue.referredBy(it.result()).stream());
   }
 
   private static boolean isFailure(String name, Bytes value) {
@@ -117,10 +117,10 @@ record SuiteRun(
         + (failure instanceof PermanentFailure ? text.replace("declined", "permanent") : text);
   }
 
-  private static Step entryOf(String text) {
+  private static HistoryEntry entryOf(String text) {
     String[] parts = text.split("=", 2);
     Bytes value = Bytes.utf8(parts[1]);
-    return new Step(
+    return new HistoryEntry(
         parts[0],
         0,
         isFailure(parts[0], value) ? FailureEntries.write(failureOf(parts[1]), it -> it) : value);
@@ -137,7 +137,7 @@ record SuiteRun(
 
   /** A mesh in memory, in which nothing else happens. */
   private final class Host implements RunHost, Interpreter.World {
-    private final List<Step> entries = history.stream().map(SuiteRun::entryOf).toList();
+    private final List<HistoryEntry> entries = history.stream().map(SuiteRun::entryOf).toList();
     private final List<String> trace = new ArrayList<>();
     private final Map<String, String> stored = new HashMap<>(values);
 

@@ -8,25 +8,26 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.IdHash;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.Stamp;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.IdHash;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.Predecessors;
+import dev.mesh.protocols.tasks.spec.Stamp;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.List;
 import java.util.Map;
@@ -79,11 +80,11 @@ class LedgerMigrationTest {
   }
 
   private static TaskRecord asReleased(TaskRecord task) {
-    Steps steps = task.steps();
-    List<Steps.Step> entries =
-        steps.finished().stream().filter(it -> !EntryKind.UPGRADED.matches(it.name())).toList();
+    History history = task.history();
+    List<HistoryEntry> entries =
+        history.entries().stream().filter(it -> !EntryKind.UPGRADED.matches(it.name())).toList();
     return task.withData(
-        task.content().payload(), new Steps(entries, steps.awaits(), steps.until()));
+        task.content().payload(), new History(entries, history.awaits(), history.until()));
   }
 
   /** Lets a task finish a step, fall asleep, and get a signal. */
@@ -96,8 +97,9 @@ class LedgerMigrationTest {
                     id, token, List.of(new StepCommand.Store("pay", Bytes.EMPTY)))));
     apply(
         entry ->
-            entry.add(new Change.Suspend(id, token, Steps.Wait.forSignal("go"), Long.MAX_VALUE)));
-    apply(entry -> entry.add(new Change.Signal(id, Steps.Step.signal("other", NOW, Bytes.EMPTY))));
+            entry.add(new Change.Suspend(id, token, History.Wait.forSignal("go"), Long.MAX_VALUE)));
+    apply(
+        entry -> entry.add(new Change.Signal(id, HistoryEntry.signal("other", NOW, Bytes.EMPTY))));
   }
 
   private void put(int table, Bytes name, BinaryWriter value) {
@@ -216,9 +218,9 @@ class LedgerMigrationTest {
     assertEquals(List.of(), state.find("blocked").orElseThrow().waits().tasks());
     assertEquals(List.of("held"), state.find("waits").orElseThrow().waits().tasks());
     assertEquals(2_000, state.find("failed").orElseThrow().record().content().payload().length());
-    assertTrue(state.openTask("retried").orElseThrow().steps().has(EntryKind.UPGRADED));
-    assertTrue(state.find("failed").orElseThrow().record().steps().has(EntryKind.UPGRADED));
-    assertFalse(state.openTask("held").orElseThrow().steps().has(EntryKind.UPGRADED));
+    assertTrue(state.openTask("retried").orElseThrow().history().has(EntryKind.UPGRADED));
+    assertTrue(state.find("failed").orElseThrow().record().history().has(EntryKind.UPGRADED));
+    assertFalse(state.openTask("held").orElseThrow().history().has(EntryKind.UPGRADED));
     assertTrue(state.isKnown("dropped"));
     assertFalse(state.hasPermitFor(state.find("retried").orElseThrow(), NOW));
     assertEquals(List.of("mail"), state.paused());

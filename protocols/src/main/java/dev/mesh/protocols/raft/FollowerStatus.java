@@ -67,7 +67,7 @@ public record FollowerStatus(
    *
    * @param lastIndex the last entry of the leader's log
    */
-  public boolean canStandIn(long lastIndex) {
+  public boolean canTakeOver(long lastIndex) {
     return matchIndex == lastIndex
         || lag.map(it -> it.isInReach() && it.millis().orElse(Long.MAX_VALUE) <= MAX_BEHIND_MILLIS)
             .orElse(isCaughtUp);

@@ -5,16 +5,16 @@
  * follow a task:
  *
  * <ol>
- *   <li>{@link dev.mesh.protocols.tasks.LedgerCalls} sends the task to the leader of the ledger;
- *   <li>the {@code Desk} that runs at that leader, in the package {@code desk}, chooses a worker
- *       and writes both the task and its award (the assignment to that worker) into the log;
- *   <li>{@link dev.mesh.protocols.tasks.Worker} runs the task and reports its result;
+ *   <li>{@code caller.LedgerCalls} sends the task to the leader of the ledger;
+ *   <li>the {@code desk.Desk} that runs at that leader chooses a worker, and writes both the task
+ *       and its award (the assignment to that worker) into the log;
+ *   <li>every replica applies these changes to its {@code state.LedgerState};
+ *   <li>{@code worker.Worker} runs the task and reports its result;
  *   <li>the desk writes the result to the log, and then answers the caller.
  * </ol>
  *
- * <p>The package {@code ledger} has the entries of the log, and {@code state} what follows from
- * them, with {@code ended} for the ended tasks and {@code rows} for the disk. This package has the
- * messages, and the parts that every peer has: its calls and its worker.
+ * <p>The packages below this one are floors: each uses only lower ones. The README of this module
+ * shows them, and {@code FloorsTest} holds their order.
  *
  * <p>All classes here are pure state machines: the host passes in messages, the time and committed
  * entries, and carries out the returned effects. {@code TaskSimulationTest} runs them together

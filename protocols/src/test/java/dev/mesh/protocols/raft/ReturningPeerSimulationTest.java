@@ -80,7 +80,7 @@ class ReturningPeerSimulationTest {
           assertEquals(0, run.oracle.count("snapshots"));
 
           run.maxKeptBytes = ENOUGH_DISK;
-          run.until(() -> run.status().canStandIn(run.leader.raft().lastIndex()));
+          run.until(() -> run.status().canTakeOver(run.leader.raft().lastIndex()));
           assertEquals(2, run.oracle.count("snapshots"));
           return run.oracle.trace();
         });
@@ -95,7 +95,7 @@ class ReturningPeerSimulationTest {
     assertTrue(run.leader.keptBytes() > 0);
     run.pass(10_000);
     assertEquals(0, run.leader.keptBytes());
-    assertFalse(run.status().canStandIn(run.leader.raft().lastIndex()));
+    assertFalse(run.status().canTakeOver(run.leader.raft().lastIndex()));
   }
 
   /** A group of three, just after the start of a follower that the log no longer reaches. */
@@ -200,7 +200,7 @@ class ReturningPeerSimulationTest {
       longestQueueMillis =
           Math.max(longestQueueMillis, network.queuedMillis(leader.id(), late.id()));
       newestAt.put(leader.raft().lastIndex(), events.now());
-      if (status().canStandIn(leader.raft().lastIndex())) {
+      if (status().canTakeOver(leader.raft().lastIndex())) {
         Map.Entry<Long, Long> held = newestAt.floorEntry(late.raft().lastIndex());
         assertTrue(
             held != null && events.now() - held.getValue() <= 6_500,
@@ -223,7 +223,7 @@ class ReturningPeerSimulationTest {
     }
 
     long finishWithOneSnapshot() {
-      until(() -> status().canStandIn(leader.raft().lastIndex()));
+      until(() -> status().canTakeOver(leader.raft().lastIndex()));
       until(() -> leader.keptBytes() == 0);
       assertEquals(1, oracle.count("snapshots"));
       return oracle.trace();

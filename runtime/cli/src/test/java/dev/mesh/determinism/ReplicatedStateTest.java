@@ -54,6 +54,7 @@ class ReplicatedStateTest {
   private static final List<String> LANDMARKS =
       List.of(
           "/Outcomes",
+"/Release02Rules",
           "/DirectoryRules",
           "/LockTable",
           "/DecisionTable",
@@ -87,7 +88,8 @@ class ReplicatedStateTest {
     return MACHINES.stream().anyMatch(it -> it.isAssignableFrom(owner))
         || (EventSourcedBehavior.class.isAssignableFrom(owner)
             && List.of("emptyState", "eventHandler").contains(method.code().name))
-        || SHARED_VALUES.stream().anyMatch(method.owner().name::startsWith);
+        || (method.owner().name.startsWith("dev/mesh/protocols/tasks/") && method.code().name.equals("readFrom")) // derived forms call these
+ || SHARED_VALUES.stream().anyMatch(method.owner().name::startsWith);
   }
 
   private static List<ClassNode> productClasses() throws IOException, URISyntaxException {

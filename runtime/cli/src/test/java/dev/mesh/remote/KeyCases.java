@@ -12,7 +12,7 @@ import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.mcp.TestAgent;
-import dev.mesh.protocols.tasks.state.StandIns;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
@@ -194,7 +194,7 @@ abstract class KeyCases extends RemoteFixture {
     Map<String, String> remedies =
         alerts(Alert.FAILURES).stream().collect(Collectors.toMap(Alert::subject, Alert::remedy));
     assertHas("'mesh retry ID' names the way", remedies.get("called"));
-    assertFalse(remedies.containsKey(StandIns.KIND));
+    assertFalse(remedies.containsKey(ChildProxies.KIND));
 
     isBroken.set(false);
     String failed = mesh.search(TaskSearch.all().idPrefix("callee~")).tasks().get(0).view().id();

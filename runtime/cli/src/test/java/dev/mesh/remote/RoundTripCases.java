@@ -20,7 +20,7 @@ import dev.mesh.client.worker.WorkerOptions;
 import dev.mesh.mcp.TestAgent;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;

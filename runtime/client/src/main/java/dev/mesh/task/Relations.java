@@ -1,6 +1,6 @@
 package dev.mesh.task;
 
-import dev.mesh.protocols.tasks.ledger.Trace;
+import dev.mesh.protocols.tasks.spec.Trace;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;

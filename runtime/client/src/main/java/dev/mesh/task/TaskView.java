@@ -2,7 +2,7 @@ package dev.mesh.task;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.mesh.task;
 
-import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;

@@ -28,7 +28,7 @@ import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.protocols.reputation.ReputationRecorder;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.actor.LedgerClient;

@@ -5,7 +5,7 @@ import dev.mesh.client.operator.Alerts;
 import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
-import dev.mesh.protocols.tasks.state.StandIns;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.schedule.rules.LateSchedule;
@@ -197,13 +197,13 @@ public final class AlertRules {
 
   /**
    * Finds the kinds with tasks that have failed lately, and have not been run again. Leaves out the
-   * stand-ins, which repeat the failures of keyed children.
+   * proxies, which repeat the failures of keyed children.
    */
   public static Alerts ofFailures(FailureSample sample, Instant now) {
     Instant since = now.minus(NEW_FAILURE);
     return Alerts.first(
         sample.tasks().stream()
-            .filter(it -> it.ended().isAfter(since) && !it.kind().equals(StandIns.KIND))
+            .filter(it -> it.ended().isAfter(since) && !it.kind().equals(ChildProxies.KIND))
             .collect(Collectors.groupingBy(FailedTask::kind, TreeMap::new, Collectors.toList()))
             .values()
             .stream()

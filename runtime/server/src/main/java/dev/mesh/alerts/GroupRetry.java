@@ -2,8 +2,8 @@ package dev.mesh.alerts;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
-import dev.mesh.protocols.tasks.HandledFailures;
-import dev.mesh.protocols.tasks.RetryOrder;
+import dev.mesh.protocols.tasks.caller.HandledFailures;
+import dev.mesh.protocols.tasks.caller.RetryOrder;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;

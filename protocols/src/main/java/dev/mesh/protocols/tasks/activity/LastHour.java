@@ -2,9 +2,9 @@ package dev.mesh.protocols.tasks.activity;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
-import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,10 +1,10 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.tasks.heads.Queues;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -7,16 +7,16 @@ import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.heads.Queues;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.Line;
-import dev.mesh.protocols.tasks.ledger.Place;
-import dev.mesh.protocols.tasks.ledger.Position;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.spec.Line;
+import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskLists;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -204,7 +204,7 @@ final class Chores {
   }
 
   private void onTimer(Line line, TaskRow task, AfterCommit then) {
-    if (line.equals(Line.DEADLINES) || isBeingCancelled(task) || task.isStandIn()) {
+    if (line.equals(Line.DEADLINES) || isBeingCancelled(task) || task.isProxy()) {
       Status how = line.equals(Line.DEADLINES) ? Status.EXPIRED : Status.CANCELLED;
       stop(task, how, plus(task.weight() - LedgerBounds.TOUCH_BYTES, then));
     } else if (line.isForRevisits()) {

@@ -3,19 +3,19 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Preview;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Call.Claim;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.activity.RecentClaims;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
-import dev.mesh.protocols.tasks.ledger.Place;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Preview;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.Claim;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -180,7 +180,7 @@ final class Claims {
 
   /** A program may get the large values of a task with its claim. */
   private long largeBytesOf(String id) {
-    return state.belongings().values().mayHaveAny()
+    return state.attachments().values().mayHaveAny()
         ? state.openTask(id).map(TaskRecord::largeBytes).orElse(0L)
         : 0;
   }

@@ -1,9 +1,9 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.state.Cleanups;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -6,27 +6,27 @@ import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.LedgerCalls;
-import dev.mesh.protocols.tasks.Moment;
-import dev.mesh.protocols.tasks.Orders;
-import dev.mesh.protocols.tasks.WorkerReport;
+import dev.mesh.protocols.tasks.caller.LedgerCalls;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.heads.Queues;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
-import dev.mesh.protocols.tasks.ledger.Line;
-import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskFaultException;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders;
+import dev.mesh.protocols.tasks.messages.WorkerReport;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Line;
+import dev.mesh.protocols.tasks.spec.Moment;
+import dev.mesh.protocols.tasks.spec.Stamp;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -132,7 +132,7 @@ public final class Desk {
   private final CallHandler calls;
   private final Forgetting forgetting;
   private final KindReport kinds;
-  private final Post post;
+  private final MailSender mailSender;
   private final WorkerAccounts workers = new WorkerAccounts();
   private final Drafts drafts;
   private final Endings endings;
@@ -178,7 +178,7 @@ public final class Desk {
             this, state, new Parts(queues, queue, awards, results, chores, shares, replies));
     forgetting = new Forgetting(this, state, settings, shares, ledger.count());
     kinds = new KindReport(state, queues, shares, forgetting, awards);
-    post = new Post(this, state, chores);
+    mailSender = new MailSender(this, state, chores);
   }
 
   /** Ends the desk of a replica that no longer leads. */
@@ -197,7 +197,7 @@ public final class Desk {
         && !state.hasWorkLeft()
         && chores.isIdle()
         && calls.isIdle()
-        && post.isIdle()
+        && mailSender.isIdle()
         && uploads.isIdle();
   }
 
@@ -273,7 +273,7 @@ public final class Desk {
    * give way to them.
    */
   public void updateFreeDisk(long bytes) {
-    shares.updateFreeDisk(bytes + state.belongings().space().allKept() * ledger.count());
+    shares.updateFreeDisk(bytes + state.attachments().space().allKept() * ledger.count());
   }
 
   // ---- entries
@@ -326,10 +326,6 @@ public final class Desk {
     return drafts.isDue(sinceLastNanos);
   }
 
-  /** Returns the number of entries in the log that are not committed yet. */
-  public int uncommittedEntries() {
-    return drafts.proposed();
-  }
 
   /**
    * Runs the follow-up actions of the oldest proposed entry. Call this when that entry is committed
@@ -344,7 +340,7 @@ public final class Desk {
   /** Returns the answers, orders and other work that have accumulated since the last call. */
   public Output takeOutput() {
     return new Output(
-        replies.takeAnswers(), workers.takeOrders(), replies.takeReads(), post.take());
+        replies.takeAnswers(), workers.takeOrders(), replies.takeReads(), mailSender.take());
   }
 
   /** Returns the rules that have thrown since the last call, for the log. */
@@ -379,7 +375,7 @@ public final class Desk {
     } else if (call instanceof Call.GetActivity it) {
       replies.answer(caller, kinds.answer(it, workers.present(), calls.claims(), clock.stamp()));
     } else if (call instanceof Call.Deliver it) {
-      post.receive(it, answer -> replies.answer(caller, answer));
+      mailSender.receive(it, answer -> replies.answer(caller, answer));
     } else {
       calls.receive(caller, call);
     }
@@ -387,7 +383,7 @@ public final class Desk {
 
   /** Processes the answer of another ledger to letters from this one. */
   public void delivered(int otherLedger, Answer.Delivered answer) {
-    post.delivered(otherLedger, answer.lastLetter());
+    mailSender.delivered(otherLedger, answer.lastLetter());
   }
 
   // ---- workers

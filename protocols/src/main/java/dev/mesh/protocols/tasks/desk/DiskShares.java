@@ -1,9 +1,9 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.Tenant;
 import dev.mesh.protocols.tasks.ledger.TenantUse;
-import dev.mesh.protocols.tasks.state.KindTable;
+import dev.mesh.protocols.tasks.spec.Tenant;
+import dev.mesh.protocols.tasks.table.KindTable;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

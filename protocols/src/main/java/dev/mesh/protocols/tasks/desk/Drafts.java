@@ -1,13 +1,13 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
-import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -11,7 +11,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -59,10 +59,10 @@ final class Endings {
     // A report of the run may be committed before a cancel, a deadline or a time-out.
     boolean mayReport = end.status() != Status.COMPLETED && task.award().isPresent();
     boolean hasSteps =
-        hasNewSteps || mayReport || row.unreadBytes() > 0 || !task.steps().finished().isEmpty();
+        hasNewSteps || mayReport || row.unreadBytes() > 0 || !task.history().entries().isEmpty();
     long copied =
         end.status() == Status.FAILED || end.status() == Status.COMPLETED
-            ? task.steps().sharedBytes()
+            ? task.history().sharedBytes()
             : 0;
     Draft draft =
         desk.drafts()

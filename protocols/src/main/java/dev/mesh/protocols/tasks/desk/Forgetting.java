@@ -1,15 +1,15 @@
 package dev.mesh.protocols.tasks.desk;
 
-import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.state.Failures;
-import dev.mesh.protocols.tasks.state.KindTable;
+import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.stores.Space;
+import dev.mesh.protocols.tasks.table.Failures;
+import dev.mesh.protocols.tasks.table.KindTable;
+import dev.mesh.protocols.tasks.values.Space;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -139,7 +139,7 @@ final class Forgetting {
    * room.
    */
   private boolean dropArchived() {
-    Space space = state.belongings().space();
+    Space space = state.attachments().space();
     long lot = state.bounds().backgroundBytes();
     workLeft = lot;
     for (String kind : space.kept().keySet()) {
@@ -163,7 +163,7 @@ final class Forgetting {
 
   private void drop(String kind, Space.Shelf shelf, Predicate<Space.Item> mustGo) {
     state
-        .belongings()
+        .attachments()
         .space()
         .visit(
             kind,
@@ -200,7 +200,7 @@ final class Forgetting {
         state.failures().oldest((int) Math.min(state.bounds().lot(), all.total(Counter.FAILED)))) {
       if (work > 0 && (excess > 0 || it.at() <= desk.now() - settings.failedRetentionMillis())) {
         long own =
-            LedgerBounds.TOUCH_BYTES + it.bytes() + state.belongings().streams().bytesOf(it.id());
+            LedgerBounds.TOUCH_BYTES + it.bytes() + state.attachments().streams().bytesOf(it.id());
         work -= own;
         excess -= it.bytes();
         hasDropped = true;

@@ -1,12 +1,12 @@
 package dev.mesh.protocols.tasks.desk;
 
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,7 +15,7 @@ final class NameChecks {
   private NameChecks() {}
 
   /** Returns why a report would lose signals or a state, or would let its task wait for ever. */
-  static Optional<String> refusal(Steps history, Result result) {
+  static Optional<String> refusal(History history, Result result) {
     if (!history.has(EntryKind.KEY)
         && result.commands().stream().anyMatch(it -> EntryKind.NEXT_KEY_STATE.matches(it.name()))) {
       return Optional.of(
@@ -42,7 +42,7 @@ final class NameChecks {
     return Optional.empty();
   }
 
-  private static boolean mayCome(String entry, Steps history, Result result) {
+  private static boolean mayCome(String entry, History history, Result result) {
     String start = EntryKind.START.entry(entry);
     return EntryKind.SIGNAL.matches(entry)
         || history.has(start)

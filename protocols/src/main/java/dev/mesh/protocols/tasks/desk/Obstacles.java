@@ -1,21 +1,22 @@
 package dev.mesh.protocols.tasks.desk;
 
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.Stamp;
-import dev.mesh.protocols.tasks.ledger.Started;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.ledger.Tries;
-import dev.mesh.protocols.tasks.state.Holds;
-import dev.mesh.protocols.tasks.state.KeyRows;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.Seat;
-import dev.mesh.protocols.tasks.state.StandIns;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.Seat;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import dev.mesh.protocols.tasks.workflows.Holds;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,10 +37,10 @@ final class Obstacles {
         Math.max(task.spec().notBefore(), retryAt > now.steady() ? retryAt + now.offset() : 0);
     Optional<Holds.Tally> holds =
         state.holds().on(task.id()).filter(any -> task.record().award().isEmpty());
-    if (task.isStandIn()) {
+    if (task.isProxy()) {
       return Optional.of(
           "it stands in for "
-              + StandIns.childOf(task.record())
+              + ChildProxies.childOf(task.record())
                   .map("task '%s'"::formatted)
                   .orElse("a child with a key"));
     } else if (task.isAbandoned()) {
@@ -55,7 +56,7 @@ final class Obstacles {
       return Optional.of(
           task.kind().equals(Call.Wanted.VOTE_KIND)
               ? "it waits for votes"
-              : handlerWaits(task.record().steps(), now));
+              : handlerWaits(task.record().history(), now));
     } else if (retryAt > now.steady() && holds.isPresent()) {
       return Optional.of(cleanupWaits(holds.get(), Instant.ofEpochMilli(earliest)));
     } else if (earliest > now.wall()) {
@@ -127,24 +128,24 @@ final class Obstacles {
             task.spec().after().anyEnd() ? "end" : "complete");
   }
 
-  private static String handlerWaits(Steps steps, Stamp now) {
-    List<String> entries = steps.awaits().map(Wait::entries).orElseThrow();
+  private static String handlerWaits(History history, Stamp now) {
+    List<String> entries = history.awaits().map(Wait::entries).orElseThrow();
     if (entries.contains(Wait.ROOM)) {
       return "its handler waits for room on the disk for a child (mesh.tasks.max-open-bytes)";
     }
-    List<String> events = entries.stream().flatMap(it -> event(it, steps).stream()).toList();
+    List<String> events = entries.stream().flatMap(it -> event(it, history).stream()).toList();
     String named = String.join(" or ", events.subList(0, Math.min(MAX_NAMED, events.size())));
     String more = events.size() > MAX_NAMED ? " or " + (events.size() - MAX_NAMED) + " more" : "";
     String until =
-        steps.until() == Long.MAX_VALUE
+        history.until() == Long.MAX_VALUE
             ? ""
-            : " until " + Instant.ofEpochMilli(steps.until() + now.offset());
+            : " until " + Instant.ofEpochMilli(history.until() + now.offset());
     return "its handler " + (events.isEmpty() ? "sleeps" : "waits for " + named + more) + until;
   }
 
   /** Describes an awaited entry; empty for a plain timer. In a list, a history may be missing. */
-  private static Optional<String> event(String entry, Steps steps) {
-    Optional<Steps.Step> start = steps.find(EntryKind.START.entry(entry));
+  private static Optional<String> event(String entry, History history) {
+    Optional<HistoryEntry> start = history.find(EntryKind.START.entry(entry));
     if (EntryKind.SIGNAL.matches(entry)) {
       return Optional.of("the signal '%s'".formatted(EntryNames.signalOf(entry)));
     } else if (EntryKind.of(entry).isChild()) {

@@ -1,9 +1,6 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
@@ -11,9 +8,12 @@ import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.RepairPlanner;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.Optional;
 
 /** Handles the calls that read a whole history, repair a task, or set the retention of a kind. */

@@ -1,19 +1,19 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.ended.Archive;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.Requests;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.TaskRow;
-import dev.mesh.protocols.tasks.stores.Chunks;
-import dev.mesh.protocols.tasks.stores.EventLog;
-import dev.mesh.protocols.tasks.stores.Streams.Channel;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.values.Chunks;
+import dev.mesh.protocols.tasks.values.EventLog;
+import dev.mesh.protocols.tasks.values.Streams.Channel;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -93,7 +93,7 @@ final class Readers {
       replies.find(caller, call, id);
       return true;
     }
-    EventLog log = state.belongings().streams().open(id, Channel.CHUNKS, "");
+    EventLog log = state.attachments().streams().open(id, Channel.CHUNKS, "");
     // A number beyond the end is that of an earlier task with this id.
     long after = call.after() < 0 || call.after() > log.last() ? 0 : call.after();
     boolean hasGap = after != call.after() || after + 1 < log.first();
@@ -112,7 +112,7 @@ final class Readers {
   private boolean answerReply(PeerId caller, Call.GetReply call, boolean isOver) {
     String sent = EntryNames.sent(call.name(), call.signalId());
     Optional<TaskRecord> open = state.openTask(call.id());
-    if (open.filter(it -> Requests.isUnanswered(it.steps(), sent)).isPresent()) {
+    if (open.filter(it -> Requests.isUnanswered(it.history(), sent)).isPresent()) {
       if (isOver) {
         replies.find(caller, call, call.id());
       }
@@ -120,7 +120,7 @@ final class Readers {
     }
     Optional<StreamEvent> reply =
         state
-            .belongings()
+            .attachments()
             .streams()
             .find(call.id(), Channel.REPLIES)
             .flatMap(it -> it.latestOf(sent));

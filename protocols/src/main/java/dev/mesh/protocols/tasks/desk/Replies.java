@@ -1,16 +1,16 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Answer.TaskView;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Answer.TaskView;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.Lookup;
 import dev.mesh.protocols.tasks.state.TaskLists;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -57,8 +57,8 @@ final class Replies {
 
   /** Answers with a page of a history, with at least one entry if there is one. */
   void history(PeerId caller, Call call, TaskRecord task, int from) {
-    List<Step> all = task.steps().finished();
-    List<Step> page = task.steps().page(from, 2 * state.bounds().pageBytes());
+    List<HistoryEntry> all = task.history().entries();
+    List<HistoryEntry> page = task.history().page(from, 2 * state.bounds().pageBytes());
     page = page.isEmpty() && from < all.size() ? List.of(all.get(from)) : page;
     boolean isCut = from + page.size() < all.size();
     answer(

@@ -5,30 +5,30 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.Orders.StepId;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.desk.Desk.RunCounts;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
-import dev.mesh.protocols.tasks.ledger.Attempts;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind.Author;
+import dev.mesh.protocols.tasks.history.EntryKind.Trait;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryKind.Author;
-import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
-import dev.mesh.protocols.tasks.state.Cleanups;
+import dev.mesh.protocols.tasks.messages.Orders.StepId;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.Attempts;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -144,7 +144,7 @@ final class Results {
     Optional<String> missing =
         task == null
             ? Optional.empty()
-            : ValueChecks.missingValue(result, task.record().steps(), desk.uploads());
+            : ValueChecks.missingValue(result, task.record().history(), desk.uploads());
     if (task == null && !usesSteps) {
       then.run(Verdict.STALE);
     } else if (task == null) {
@@ -192,7 +192,7 @@ final class Results {
                     ? Stream.of(note.value())
                     : Stream.of())
         .findFirst()
-        .or(() -> task.record().steps().find(EntryKind.POLICY).map(Step::result))
+        .or(() -> task.record().history().find(EntryKind.POLICY).map(HistoryEntry::result))
         .flatMap(Attempts::ofNote)
         .map(own::orElse)
         .orElse(own);
@@ -237,16 +237,16 @@ final class Results {
   }
 
   private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
-    Steps steps = task.record().steps();
+    History history = task.record().history();
     List<StepCommand> commands =
         result.commands().stream()
-            .filter(it -> EntryKind.of(it.name()).has(Trait.REPLACING) || !steps.has(it.entry()))
+            .filter(it -> EntryKind.of(it.name()).has(Trait.REPLACING) || !history.has(it.entry()))
             .toList();
     List<StepCommand> counted =
         commands.stream()
             .filter(it -> !it.isNote() && !it.equals(StepCommand.Store.BEGUN))
             .toList();
-    if (result.outcome() != Outcome.SUCCESS && !fit(steps, counted)) {
+    if (result.outcome() != Outcome.SUCCESS && !fit(history, counted)) {
       String error =
           "the history is full at '%s': a task can have %s steps with %s bytes; store large results elsewhere, or continue the task as new"
               .formatted(
@@ -284,16 +284,16 @@ final class Results {
   }
 
   /** A published state takes the place of the previous one, and {@code begun:} takes no room. */
-  private boolean fit(Steps steps, List<StepCommand> commands) {
-    Optional<Step> replaced =
-        steps.find(EntryKind.STATE).filter(any -> commands.stream().anyMatch(Results::isState));
-    int marks = steps.has(EntryKind.BEGUN) ? 1 : 0;
+  private boolean fit(History history, List<StepCommand> commands) {
+    Optional<HistoryEntry> replaced =
+        history.find(EntryKind.STATE).filter(any -> commands.stream().anyMatch(Results::isState));
+    int marks = history.has(EntryKind.BEGUN) ? 1 : 0;
     int entries = commands.size() - (replaced.isPresent() ? 1 : 0) - marks;
     int bytes =
         commands.stream().mapToInt(StepCommand::entryBytes).sum()
-            - replaced.map(Step::bytes).orElse(0)
+            - replaced.map(HistoryEntry::bytes).orElse(0)
             - marks * EntryKind.BEGUN.entry().length();
-    return commands.isEmpty() || steps.hasRoom(Author.HANDLER, entries, bytes, state.bounds());
+    return commands.isEmpty() || history.hasRoom(Author.HANDLER, entries, bytes, state.bounds());
   }
 
   /** Writes commands in as many changes as their size and their work need. */
@@ -323,7 +323,7 @@ final class Results {
 
   private long workOf(TaskRow task, StepCommand command) {
     Optional<TaskRow> marked =
-        state.children().judgedBy(task.record().steps(), command).flatMap(state::findBrief);
+        state.children().judgedBy(task.record().history(), command).flatMap(state::findBrief);
     return command instanceof StepCommand.StartChild it
         ? Submissions.workOf(it.content()) + it.notification().map(Submissions::workOf).orElse(0L)
         : (long) command.encodedBytes() + marked.map(TaskRow::weight).orElse(0);

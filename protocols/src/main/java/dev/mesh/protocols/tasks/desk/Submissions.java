@@ -3,23 +3,23 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.spec.Predecessors;
+import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.StandIns;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -161,7 +161,7 @@ final class Submissions {
           new Answer.Refused(
               call.number(),
               Reason.KEY_FULL,
-              StandIns.whyFull(spec.serial().get().key(), state.bounds())));
+              ChildProxies.whyFull(spec.serial().get().key(), state.bounds())));
     } else if (spec.tenant()
         .filter(it -> !shares.hasRoom(state.tenants().get(kind, it.name()), bytes))
         .isPresent()) {

@@ -1,9 +1,9 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.ArrayList;
 import java.util.HashMap;

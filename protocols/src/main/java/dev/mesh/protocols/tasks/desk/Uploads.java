@@ -3,19 +3,19 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.Lookup;
-import dev.mesh.protocols.tasks.state.TaskRow;
-import dev.mesh.protocols.tasks.stores.Account;
-import dev.mesh.protocols.tasks.stores.LargeValues;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.values.Account;
+import dev.mesh.protocols.tasks.values.LargeValues;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -62,7 +62,7 @@ final class Uploads {
   Uploads(Desk desk, LedgerState state, DiskShares shares, Replies replies) {
     this.desk = desk;
     this.state = state;
-    this.values = state.belongings().values();
+    this.values = state.attachments().values();
     this.shares = shares;
     this.replies = replies;
   }

@@ -1,13 +1,13 @@
 package dev.mesh.protocols.tasks.desk;
 
-import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.data.Tags;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,7 +17,7 @@ final class ValueChecks {
 
   private static int largeBytes(StepCommand command) {
     return command instanceof StepCommand.Store it && !it.isReply()
-        ? new Step(it.name(), 0, it.value()).largeBytes()
+        ? new HistoryEntry(it.name(), 0, it.value()).largeBytes()
         : 0;
   }
 
@@ -25,7 +25,7 @@ final class ValueChecks {
    * Returns why a report cannot be stored: it refers to a large value that the ledger does not
    * have.
    */
-  static Optional<String> missingValue(Result result, Steps history, Uploads uploads) {
+  static Optional<String> missingValue(Result result, History history, Uploads uploads) {
     for (StepCommand command : result.commands()) {
       Optional<String> why = Optional.empty();
       if (command instanceof StepCommand.StartChild it) {
@@ -49,7 +49,7 @@ final class ValueChecks {
    */
   static Optional<String> excess(TaskRow task, List<StepCommand> commands, LedgerBounds bounds) {
     Tags tags = task.spec().tags();
-    long bytes = task.record().steps().largeBytes();
+    long bytes = task.record().history().largeBytes();
     for (StepCommand command : commands) {
       int more = largeBytes(command);
       bytes += more;

@@ -1,10 +1,10 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.TaskView;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.TaskView;
+import dev.mesh.protocols.tasks.messages.Call;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

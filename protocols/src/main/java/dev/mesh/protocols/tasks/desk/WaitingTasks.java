@@ -10,7 +10,7 @@ import dev.mesh.protocols.placement.PlacementRule;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.heads.LineHeads;
-import dev.mesh.protocols.tasks.ledger.Place;
+import dev.mesh.protocols.tasks.spec.Place;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

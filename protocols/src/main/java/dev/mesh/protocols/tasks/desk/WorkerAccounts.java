@@ -1,9 +1,9 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Orders;
-import dev.mesh.protocols.tasks.WorkerReport;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Orders;
+import dev.mesh.protocols.tasks.messages.WorkerReport;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.Map;
 
 /**

@@ -2,24 +2,24 @@ package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.LedgerCalls;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
+import dev.mesh.protocols.tasks.caller.LedgerCalls;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.state.Cleanups;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.StandIns;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.Optional;
 
 /** Handles the calls that read or extend the history of a task. */
@@ -66,7 +66,7 @@ final class WorkflowCalls {
         new Change.SignalOrStart(
             id,
             call.content(),
-            Step.signal(signal.name(), desk.wall(), signal.value()),
+            HistoryEntry.signal(signal.name(), desk.wall(), signal.value()),
             signal.signalId().orElseThrow()));
     draft.then(
         verdict -> {
@@ -132,7 +132,7 @@ final class WorkflowCalls {
     String entry =
         call.signalId()
             .map(it -> EntryNames.sent(call.name(), it))
-            .orElse(Step.signalName(call.name()));
+            .orElse(HistoryEntry.signalName(call.name()));
     Cleanups cleanups = state.cleanups();
     return cleanups
         .findOpen(call.id())
@@ -148,8 +148,8 @@ final class WorkflowCalls {
     if (missing.isPresent()) {
       replies.refuse(caller, call, Reason.INVALID, missing.get());
       return;
-    } else if (task.filter(TaskRow::isStandIn).isPresent()) {
-      String child = StandIns.childOf(state.find(call.id()).orElseThrow().record()).orElse("");
+    } else if (task.filter(TaskRow::isProxy).isPresent()) {
+      String child = ChildProxies.childOf(state.find(call.id()).orElseThrow().record()).orElse("");
       replies.refuse(
           caller,
           call,
@@ -163,7 +163,7 @@ final class WorkflowCalls {
     }
     parts.shares().addUncommitted(kind, bytes);
     Draft draft = task.map(it -> desk.drafts().latest(it, bytes)).orElseGet(desk::draft);
-    Step signal = Step.signal(call.name(), desk.wall(), call.value());
+    HistoryEntry signal = HistoryEntry.signal(call.name(), desk.wall(), call.value());
     draft.entry.add(
         call.signalId()
             .<Change>map(it -> new Change.QueueSignal(call.id(), signal, it))
@@ -181,7 +181,7 @@ final class WorkflowCalls {
    */
   private boolean hasRoom(TaskRow task, Call.Signal call) {
     return parts.shares().hasRoom(task.kind(), call.value().length(), 1)
-        || task.record().steps().unfinishedWait().stream()
+        || task.record().history().unfinishedWait().stream()
             .flatMap(wait -> wait.entries().stream())
             .anyMatch(
                 it -> EntryKind.SIGNAL.matches(it) && EntryNames.signalOf(it).equals(call.name()));
@@ -224,11 +224,11 @@ final class WorkflowCalls {
         runOf(result.id(), result.token())
             .flatMap(
                 it ->
-                    NameChecks.refusal(it.record().steps(), result)
+                    NameChecks.refusal(it.record().history(), result)
                         .or(
                             () ->
                                 ValueChecks.missingValue(
-                                    result, it.record().steps(), desk.uploads())));
+                                    result, it.record().history(), desk.uploads())));
     if (refusal.isPresent()) {
       replies.refuse(caller, call, Reason.INVALID, refusal.get());
       return;
@@ -270,7 +270,7 @@ final class WorkflowCalls {
   /** Answers with a page of the history, which has all timers that are over. */
   void read(PeerId caller, Call.ReadSteps call) {
     Optional<TaskRow> task =
-        runOf(call.id(), call.token()).filter(it -> it.record().steps().hasDueTimer(desk.now()));
+        runOf(call.id(), call.token()).filter(it -> it.record().history().hasDueTimer(desk.now()));
     if (task.isPresent()) {
       Draft draft = desk.drafts().latest(task.get(), 0);
       draft.entry.add(new Change.CarryOut(call.id(), call.token(), parts.results().noEntries()));

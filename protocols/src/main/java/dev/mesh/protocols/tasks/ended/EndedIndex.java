@@ -1,6 +1,6 @@
 package dev.mesh.protocols.tasks.ended;
 
-import dev.mesh.protocols.tasks.ledger.IdHash;
+import dev.mesh.protocols.tasks.spec.IdHash;
 import java.util.Arrays;
 
 /**

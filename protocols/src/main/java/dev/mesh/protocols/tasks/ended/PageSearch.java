@@ -1,10 +1,10 @@
 package dev.mesh.protocols.tasks.ended;
 
-import dev.mesh.protocols.tasks.Answer.TaskView;
-import dev.mesh.protocols.tasks.Call.Filter;
-import dev.mesh.protocols.tasks.Call.Phase;
-import dev.mesh.protocols.tasks.ListKey;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer.TaskView;
+import dev.mesh.protocols.tasks.messages.Call.Filter;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ListKey;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.mesh.protocols.tasks.ended;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.Tries;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 
 /**
  * The room that an ended task takes on a page of {@link EndedTasks}. The log names pages by number,
@@ -28,12 +28,12 @@ final class PageWeight {
     for (Tries.Note note : ended.tries().notes()) {
       weight += NOTE + of(note.peer().value()) + of(note.text());
     }
-    for (Steps.Step step : ended.steps().finished()) {
+    for (HistoryEntry step : ended.history().entries()) {
       weight += STEP + of(step.name()) + step.result().length() + of(step.peer());
     }
     return weight
         + ended
-            .steps()
+            .history()
             .awaits()
             .map(it -> WAIT + of(it.step()) + of(it.task().orElse("")))
             .orElse(0);

@@ -1,7 +1,7 @@
 package dev.mesh.protocols.tasks.heads;
 
-import dev.mesh.protocols.tasks.Moment;
-import dev.mesh.protocols.tasks.ledger.Stamp;
+import dev.mesh.protocols.tasks.spec.Moment;
+import dev.mesh.protocols.tasks.spec.Stamp;
 
 /**
  * The leader's two clocks, see {@link Stamp}. The steady clock follows the wall clock at a fixed

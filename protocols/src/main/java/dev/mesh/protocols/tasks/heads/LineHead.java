@@ -1,8 +1,8 @@
 package dev.mesh.protocols.tasks.heads;
 
-import dev.mesh.protocols.tasks.ledger.Line;
-import dev.mesh.protocols.tasks.ledger.Position;
-import dev.mesh.protocols.tasks.state.Lines;
+import dev.mesh.protocols.tasks.spec.Line;
+import dev.mesh.protocols.tasks.spec.Position;
+import dev.mesh.protocols.tasks.table.Lines;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package dev.mesh.protocols.tasks.heads;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.Line;
-import dev.mesh.protocols.tasks.ledger.Place;
+import dev.mesh.protocols.tasks.spec.Line;
+import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.state.Lines;
+import dev.mesh.protocols.tasks.table.Lines;
 import java.util.EnumMap;
 import java.util.Map;
 

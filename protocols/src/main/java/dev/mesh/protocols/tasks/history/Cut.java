@@ -1,11 +1,6 @@
 package dev.mesh.protocols.tasks.history;
 
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
-import dev.mesh.protocols.tasks.ledger.Started;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.history.EntryKind.Trait;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,7 +15,7 @@ import java.util.Set;
  * @param again the calls that are cut off, oldest first
  * @param orphans the attached children among them that have no outcome
  */
-public record Cut(Steps history, List<String> again, List<String> orphans) {
+public record Cut(History history, List<String> again, List<String> orphans) {
   /** The kinds whose prefix a user may leave out of a call's name. */
   private static final List<EntryKind> SHORT_NAMES =
       List.of(EntryKind.STEP, EntryKind.CHILD, EntryKind.TIMER, EntryKind.SIGNAL);
@@ -30,12 +25,12 @@ public record Cut(Steps history, List<String> again, List<String> orphans) {
    *
    * @param entry any entry of the call; empty text for the beginning
    */
-  public static Optional<Cut> at(Steps history, String entry) {
+  public static Optional<Cut> at(History history, String entry) {
     if (entry.isEmpty()) {
       return Optional.of(at(history, 0));
     }
     List<String> calls =
-        history.finished().stream()
+        history.entries().stream()
             .map(it -> it.kind().isActOfHandler() ? callOf(it.name()) : "")
             .toList();
     return SHORT_NAMES.stream()
@@ -45,12 +40,12 @@ public record Cut(Steps history, List<String> again, List<String> orphans) {
         .map(it -> at(history, calls.indexOf(it)));
   }
 
-  private static Cut at(Steps history, int cut) {
-    List<Step> kept = new ArrayList<>();
+  private static Cut at(History history, int cut) {
+    List<HistoryEntry> kept = new ArrayList<>();
     Set<String> again = new LinkedHashSet<>();
     List<String> orphans = new ArrayList<>();
-    for (int i = 0; i < history.finished().size(); i++) {
-      Step step = history.finished().get(i);
+    for (int i = 0; i < history.entries().size(); i++) {
+      HistoryEntry step = history.entries().get(i);
       String name = step.name();
       if (i >= cut && step.kind().isActOfHandler()) {
         again.add(callOf(name));
@@ -63,11 +58,11 @@ public record Cut(Steps history, List<String> again, List<String> orphans) {
       }
     }
     again.removeIf(it -> EntryKind.FIRST.matches(it) || EntryKind.CANCELLED.matches(it));
-    return new Cut(Steps.of(kept), List.copyOf(again), orphans);
+    return new Cut(History.of(kept), List.copyOf(again), orphans);
   }
 
   /** Returns the child that an entry has started, unless the history has its outcome. */
-  public static Optional<Started.Child> openChild(Steps history, Step entry) {
+  public static Optional<Started.Child> openChild(History history, HistoryEntry entry) {
     return Optional.of(entry)
         .filter(it -> Started.Child.isStoredIn(it) && !history.hasOutcome(Started.nameOf(it)))
         .map(Started.Child::of);
@@ -77,7 +72,7 @@ public record Cut(Steps history, List<String> again, List<String> orphans) {
    * Returns whether an entry tells the end of a timer or a child that was started from a position
    * on.
    */
-  private static boolean isOutcomeFrom(Steps history, int position, String name) {
+  private static boolean isOutcomeFrom(History history, int position, String name) {
     String event = subjectOf(name);
     int start = history.positionOf(EntryKind.START.entry(event));
     return (EntryKind.of(event).isTimer() || EntryKind.of(event).isChild())

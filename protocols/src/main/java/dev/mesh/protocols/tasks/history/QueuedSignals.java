@@ -1,9 +1,5 @@
 package dev.mesh.protocols.tasks.history;
 
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -30,13 +26,14 @@ public final class QueuedSignals {
    * @param keepsPairs whether each id stays in front of its signal, see {@link Requests}; at level
    *     1, all ids come last
    */
-  public static List<Step> left(Steps steps, List<String> lastTaken, boolean keepsPairs) {
-    List<Step> all = steps.finished();
+  public static List<HistoryEntry> left(
+      History history, List<String> lastTaken, boolean keepsPairs) {
+    List<HistoryEntry> all = history.entries();
     Set<String> unreached = new LinkedHashSet<>(lastTaken);
     Set<String> taking = new LinkedHashSet<>(lastTaken.stream().map(EntryNames::signalOf).toList());
     Map<String, Integer> numbers = new LinkedHashMap<>();
-    Map<Integer, Step> left = keepsPairs ? new TreeMap<>() : new LinkedHashMap<>();
-    for (int i : positions(steps, EntryKind.SIGNAL)) {
+    Map<Integer, HistoryEntry> left = keepsPairs ? new TreeMap<>() : new LinkedHashMap<>();
+    for (int i : positions(history, EntryKind.SIGNAL)) {
       String name = EntryNames.signalOf(all.get(i).name());
       if (!taking.contains(name)) {
         left.put(i, numbered(all.get(i), numbers.merge(name, 1, Integer::sum)));
@@ -44,7 +41,7 @@ public final class QueuedSignals {
         taking.remove(name);
       }
     }
-    int[] ids = positions(steps, EntryKind.SENT);
+    int[] ids = positions(history, EntryKind.SENT);
     int firstKept = ids.length - left.size() - KEPT_IDS;
     for (int i = 0; i < ids.length; i++) {
       if (i >= firstKept || (keepsPairs && left.containsKey(ids[i] + 1))) {
@@ -55,11 +52,11 @@ public final class QueuedSignals {
   }
 
   /** Returns the latest ids alone, for the next task under the same id. */
-  public static List<Step> latestIds(Steps steps) {
-    int[] ids = positions(steps, EntryKind.SENT);
+  public static List<HistoryEntry> latestIds(History history) {
+    int[] ids = positions(history, EntryKind.SENT);
     return Arrays.stream(ids)
         .skip(Math.max(0, ids.length - KEPT_IDS))
-        .mapToObj(steps.finished()::get)
+        .mapToObj(history.entries()::get)
         .toList();
   }
 
@@ -67,10 +64,10 @@ public final class QueuedSignals {
    * Returns a history without an untaken signal, and without a wait that this signal has won. Its
    * id stays known.
    */
-  public static Steps without(Steps steps, String signal) {
-    List<Step> kept = new ArrayList<>();
+  public static History without(History history, String signal) {
+    List<HistoryEntry> kept = new ArrayList<>();
     int number = 0;
-    for (Step step : steps.finished()) {
+    for (HistoryEntry step : history.entries()) {
       boolean isItsWin =
           EntryKind.FIRST.matches(step.name()) && step.result().asUtf8().equals(signal);
       if (!isItsWin && !step.name().equals(signal)) {
@@ -79,17 +76,17 @@ public final class QueuedSignals {
         kept.add(isInQueue ? numbered(step, ++number) : step);
       }
     }
-    return new Steps(kept, steps.awaits(), steps.until());
+    return new History(kept, history.awaits(), history.until());
   }
 
-  private static int[] positions(Steps steps, EntryKind kind) {
-    return IntStream.range(0, steps.finished().size())
-        .filter(i -> steps.finished().get(i).kind() == kind)
+  private static int[] positions(History history, EntryKind kind) {
+    return IntStream.range(0, history.entries().size())
+        .filter(i -> history.entries().get(i).kind() == kind)
         .toArray();
   }
 
-  private static Step numbered(Step signal, int number) {
-    return new Step(
+  private static HistoryEntry numbered(HistoryEntry signal, int number) {
+    return new HistoryEntry(
         EntryNames.signal(EntryNames.signalOf(signal.name()), number),
         signal.at(),
         signal.result());

@@ -4,8 +4,13 @@ import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.forms.Code;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.spec.Stamp;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.List;
 import java.util.Optional;
 
@@ -118,11 +123,11 @@ public sealed interface Change {
 
   /** Stores the first signal of a name. */
   @Code(12)
-  record Signal(String id, Step signal) implements OfTask {}
+  record Signal(String id, HistoryEntry signal) implements OfTask {}
 
   /** Stores a signal behind the others of its name, once for each {@code signalId}. */
   @Code(24)
-  record QueueSignal(String id, Step signal, String signalId) implements OfTask {}
+  record QueueSignal(String id, HistoryEntry signal, String signalId) implements OfTask {}
 
   // ---- retention
 
@@ -220,7 +225,7 @@ public sealed interface Change {
 
   /** Queues a signal, and first adds its task if no open one has the id. */
   @Code(38)
-  record SignalOrStart(String id, TaskContent content, Step signal, String signalId)
+  record SignalOrStart(String id, TaskContent content, HistoryEntry signal, String signalId)
       implements OfTask {}
 
   /** Stores a piece of a large value, which counts for a kind until a task uses it. */
@@ -249,7 +254,7 @@ public sealed interface Change {
 
   /** Stores a finished step. */
   @Code(10)
-  record Release02Step(String id, long token, Step step) implements OfTask {}
+  record Release02Step(String id, long token, HistoryEntry step) implements OfTask {}
 
   /** Opens a failed task again from the record that the leader has read. */
   @Code(6)

@@ -5,6 +5,8 @@ import dev.mesh.protocols.BinaryReader.MalformedException;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.UnreadableCommandException;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Stamp;
 
 /**
  * One entry of the ledger's log: a batch of {@link Change}s from the leader's scheduler ({@code

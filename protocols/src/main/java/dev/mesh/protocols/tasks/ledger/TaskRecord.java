@@ -5,9 +5,14 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -33,7 +38,7 @@ public record TaskRecord(
     long submittedAt,
     Optional<Award> award,
     Tries tries,
-    Steps steps,
+    History history,
     Optional<End> end) {
 
   /** The approximate size of a record in memory, without the parts of variable length. */
@@ -155,13 +160,13 @@ public record TaskRecord(
 
   /** Returns the approximate size of this record, in memory and in binary form. */
   public int bytes() {
-    int sum = bytes(id, content) + steps.bytes() + tries.bytes();
+    int sum = bytes(id, content) + history.bytes() + tries.bytes();
     return sum + end.map(how -> how.output().length()).orElse(0);
   }
 
   /** Returns the size of the large values in the payload, the history and the result. */
   public long largeBytes() {
-    return (long) steps.largeBytes()
+    return (long) history.largeBytes()
         + LargeValue.lengthBehind(content.payload())
         + LargeValue.lengthBehind(result());
   }
@@ -172,7 +177,9 @@ public record TaskRecord(
         ? List.of()
         : Stream.concat(
                 Stream.of(content.payload(), result()),
-                steps.finished().stream().filter(it -> it.largeBytes() > 0).map(Step::result))
+                history.entries().stream()
+                    .filter(it -> it.largeBytes() > 0)
+                    .map(HistoryEntry::result))
             .flatMap(it -> LargeValue.referredBy(it).stream())
             .toList();
   }
@@ -189,7 +196,7 @@ public record TaskRecord(
   /** Returns the record with its next award. */
   public TaskRecord awarded(WorkerId worker, long token, long now) {
     if (award.isEmpty()) {
-      return with(Optional.of(new Award(worker, token, 1, now, Award.State.HELD)), tries, steps);
+      return with(Optional.of(new Award(worker, token, 1, now, Award.State.HELD)), tries, history);
     }
     Award last = award.get();
     boolean wakes = last.state() == Award.State.SUSPENDED && !tries.hasEnded(last);
@@ -197,14 +204,14 @@ public record TaskRecord(
     long since = wakes ? last.since() : now;
     Award next =
         new Award(worker, token, last.attempt() + 1, now, Award.State.HELD, wakeUps, since);
-    return with(Optional.of(next), tries, steps);
+    return with(Optional.of(next), tries, history);
   }
 
   /** Works like {@link #awarded} as data format 4 did, which counted no wake-ups. */
   public TaskRecord awardedInFormat4(WorkerId worker, long token, long now) {
     int attempt = award.map(Award::attempt).orElse(0) + 1;
     Award next = new Award(worker, token, attempt, now, Award.State.HELD);
-    return with(Optional.of(next), tries, steps);
+    return with(Optional.of(next), tries, history);
   }
 
   /**
@@ -212,39 +219,39 @@ public record TaskRecord(
    * award.
    */
   public TaskRecord waiting(Award.State state, Tries next) {
-    return with(award.map(last -> last.with(state)), next, steps);
+    return with(award.map(last -> last.with(state)), next, history);
   }
 
   /** Returns the record with no lost worker counted against the task. */
   public TaskRecord withoutLosses() {
-    return tries.losses() == 0 ? this : with(award, tries.withoutLosses(), steps);
+    return tries.losses() == 0 ? this : with(award, tries.withoutLosses(), history);
   }
 
   /** Returns the record with one more finished step. */
-  public TaskRecord stepped(Step step) {
-    return with(award, tries, steps.with(step));
+  public TaskRecord stepped(HistoryEntry step) {
+    return with(award, tries, history.with(step));
   }
 
   /** Returns the record of a task whose handler sleeps or waits for an event. */
   public TaskRecord suspended(Wait wait, long until) {
     Optional<Award> last = award.map(it -> it.with(Award.State.SUSPENDED));
-    return with(last, tries, steps.waitingFor(wait, until));
+    return with(last, tries, history.waitingFor(wait, until));
   }
 
-  private TaskRecord with(Optional<Award> nextAward, Tries nextTries, Steps nextSteps) {
+  private TaskRecord with(Optional<Award> nextAward, Tries nextTries, History nextSteps) {
     return new TaskRecord(id, content, order, submittedAt, nextAward, nextTries, nextSteps, end);
   }
 
   public TaskRecord with(Tries other) {
-    return with(award, other, steps);
+    return with(award, other, history);
   }
 
   public TaskRecord with(Tags tags) {
-    return new TaskRecord(id, content.with(tags), order, submittedAt, award, tries, steps, end);
+    return new TaskRecord(id, content.with(tags), order, submittedAt, award, tries, history, end);
   }
 
   /** Returns the record with another payload and other steps. */
-  public TaskRecord withData(Bytes payload, Steps other) {
+  public TaskRecord withData(Bytes payload, History other) {
     TaskContent changed = new TaskContent(content.digest(), content.spec(), payload);
     return new TaskRecord(id, changed, order, submittedAt, award, tries, other, end);
   }
@@ -252,26 +259,27 @@ public record TaskRecord(
   /** Returns the record of a task that cannot run again, because its payload and steps are gone. */
   public TaskRecord withoutData() {
     TaskContent unknown = TaskContent.withUnknownPayload(content.spec());
-    return new TaskRecord(id, unknown, order, submittedAt, award, tries, Steps.NONE, end);
+    return new TaskRecord(id, unknown, order, submittedAt, award, tries, History.NONE, end);
   }
 
   public TaskRecord withoutPayload() {
-    return withData(Bytes.EMPTY, steps);
+    return withData(Bytes.EMPTY, history);
   }
 
   /** Returns the record with only the beginning of each step's result. */
   public TaskRecord withPreviews() {
-    return withData(content.payload(), steps.withPreviews());
+    return withData(content.payload(), history.withPreviews());
   }
 
   /** Returns the record with its waits moved to a clock that is so far ahead. */
   public TaskRecord withWaitsMoved(long millis) {
-    return with(award, tries.withWaitMoved(millis), steps.withWaitsMoved(millis));
+    return with(award, tries.withWaitMoved(millis), history.withWaitsMoved(millis));
   }
 
   /** Returns a copy that does not share its bytes with a larger array. */
   public TaskRecord copy() {
-    return new TaskRecord(id, content.copy(), order, submittedAt, award, tries, steps.copy(), end);
+    return new TaskRecord(
+        id, content.copy(), order, submittedAt, award, tries, history.copy(), end);
   }
 
   /**
@@ -286,9 +294,9 @@ public record TaskRecord(
     Bytes payload =
         content.payload().length() <= MAX_KEPT_PAYLOAD ? content.payload() : Bytes.EMPTY;
     TaskRecord kept =
-        how.status() == Status.FAILED ? this : withData(payload, steps.withPreviews(bounds));
+        how.status() == Status.FAILED ? this : withData(payload, history.withPreviews(bounds));
     return new TaskRecord(
-        id, kept.content, order, submittedAt, award, tries, kept.steps, Optional.of(how));
+        id, kept.content, order, submittedAt, award, tries, kept.history, Optional.of(how));
   }
 
   /** Returns a short record for lists: without payload and result, and with the latest error. */
@@ -305,7 +313,7 @@ public record TaskRecord(
         submittedAt,
         award,
         tries.brief(),
-        new Steps(List.of(), steps.awaits(), steps.until()),
+        new History(List.of(), history.awaits(), history.until()),
         shorter);
   }
 
@@ -314,8 +322,10 @@ public record TaskRecord(
     return brief()
         .withData(
             Bytes.EMPTY,
-            new Steps(
-                steps.find(EntryKind.STATE).stream().toList(), steps.awaits(), steps.until()));
+            new History(
+                history.find(EntryKind.STATE).stream().toList(),
+                history.awaits(),
+                history.until()));
   }
 
   private static Bytes briefOutput(End how) {
@@ -334,7 +344,7 @@ public record TaskRecord(
         award.isEmpty() || end.isEmpty()
             ? new Tries(0, 0, 0, tries.notes().stream().filter(Note::isRepair).toList())
             : withLastAttempt(award.get(), end.get()).retried(submittedAt, now);
-    return new TaskRecord(id, content, newOrder, now, last, next, steps, Optional.empty());
+    return new TaskRecord(id, content, newOrder, now, last, next, history, Optional.empty());
   }
 
   /** Returns the record of a task that is open again after an end without a failure. */
@@ -356,7 +366,7 @@ public record TaskRecord(
         now,
         award.map(it -> it.with(Award.State.SUSPENDED)),
         next,
-        steps,
+        history,
         Optional.empty());
   }
 
@@ -366,7 +376,7 @@ public record TaskRecord(
   public TaskRecord withoutEnd() {
     Optional<Award> last = award.map(it -> it.with(Award.State.FAILED));
     Tries next = award.map(it -> withLastAttempt(it, end.orElseThrow())).orElse(tries);
-    return new TaskRecord(id, content, order, submittedAt, last, next, steps, Optional.empty());
+    return new TaskRecord(id, content, order, submittedAt, last, next, history, Optional.empty());
   }
 
   private Tries withLastAttempt(Award last, End how) {
@@ -398,7 +408,7 @@ public record TaskRecord(
           }
         });
     tries.writeTo(out, form == LONG_FORM);
-    steps.writeTo(out);
+    history.writeTo(out);
     out.u8(end.isPresent() ? 1 : 0);
     end.ifPresent(it -> it.writeTo(out));
   }
@@ -424,10 +434,10 @@ public record TaskRecord(
     int form = in.u8();
     Optional<Award> award = form == NO_AWARD ? Optional.empty() : Optional.of(readAward(in, form));
     Tries tries = Tries.readFrom(in, form == LONG_FORM);
-    Steps steps = Steps.readFrom(in);
+    History history = History.readFrom(in);
     Optional<End> end = in.optional(End::readFrom);
     in.end();
-    return new TaskRecord(id, content, order, submittedAt, award, tries, steps, end);
+    return new TaskRecord(id, content, order, submittedAt, award, tries, history, end);
   }
 
   private static Award readAward(BinaryReader in, int form) {

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.ledger;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

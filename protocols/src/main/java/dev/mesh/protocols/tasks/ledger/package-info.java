@@ -1,8 +1,8 @@
 /**
- * A ledger's log and the values in it. {@link dev.mesh.protocols.tasks.ledger.LedgerEntry} lists
- * the changes that the log can hold, and {@link dev.mesh.protocols.tasks.ledger.TaskRecord} is one
- * task. Every replica applies the same entries to its {@code LedgerState}, in the package {@code
- * state}.
+ * A ledger's log and the values in it. A {@link dev.mesh.protocols.tasks.ledger.LedgerEntry} is a
+ * batch of {@link dev.mesh.protocols.tasks.ledger.Change}s, and {@link
+ * dev.mesh.protocols.tasks.ledger.TaskRecord} is one task. Every replica applies the same entries
+ * to its {@code LedgerState}, in the package {@code state}.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.protocols.tasks.ledger;

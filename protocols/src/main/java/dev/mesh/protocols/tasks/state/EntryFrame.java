@@ -4,21 +4,23 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.MeshException;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.Letter;
-import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.Stamp;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskFaultException;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.state.TaskRow.Waits;
-import dev.mesh.protocols.tasks.stores.Account;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Predecessors;
+import dev.mesh.protocols.tasks.spec.Stamp;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow.Waits;
+import dev.mesh.protocols.tasks.values.Account;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -203,13 +205,13 @@ final class EntryFrame implements LedgerEntry.Applier {
     } else if (letter instanceof Letter.Piece it) {
       state.mail.receivePiece(from, it.piece());
     } else if (letter instanceof Letter.Unpin it) {
-      state.belongings.values().use(it.value(), Account.fromLedger(from), -1);
+      state.attachments.values().use(it.value(), Account.fromLedger(from), -1);
     } else if (letter instanceof Letter.Start it) {
-      state.standIns.receive(it);
+      state.proxies.receive(it);
     } else if (letter instanceof Letter.Stop it) {
-      state.standIns.receive(it);
+      state.proxies.receive(it);
     } else if (letter instanceof Letter.Returned it) {
-      state.standIns.receive(it);
+      state.proxies.receive(it);
     } else {
       throw new IllegalArgumentException("no rule for " + letter);
     }

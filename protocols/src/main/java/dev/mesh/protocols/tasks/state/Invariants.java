@@ -1,14 +1,22 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.ended.PageInfo;
+import dev.mesh.protocols.tasks.history.SharedValue;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.Line;
-import dev.mesh.protocols.tasks.ledger.Place;
-import dev.mesh.protocols.tasks.ledger.Position;
-import dev.mesh.protocols.tasks.ledger.SharedValue;
+import dev.mesh.protocols.tasks.queues.LimitKey;
+import dev.mesh.protocols.tasks.queues.Limits;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.Line;
+import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Position;
+import dev.mesh.protocols.tasks.table.Failures;
+import dev.mesh.protocols.tasks.table.KindTable;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.values.SharedResults;
+import dev.mesh.protocols.tasks.workflows.Dependencies;
+import dev.mesh.protocols.tasks.workflows.Watchers;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;

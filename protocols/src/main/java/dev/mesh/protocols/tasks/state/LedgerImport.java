@@ -1,8 +1,9 @@
 package dev.mesh.protocols.tasks.state;
 
-import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.spec.Stamp;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.Collection;
 
 /**

@@ -5,21 +5,27 @@ import static dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict.doneIf;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ended.PageSummary;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.Notes;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
-import dev.mesh.protocols.tasks.stores.Account;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.values.Account;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.Keys;
+import dev.mesh.protocols.tasks.workflows.Signals;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -95,8 +101,8 @@ final class LedgerRules {
         // values and retention
         .always(
             Change.PutPiece.class,
-            it -> state.belongings.values().upload(it.piece(), new Account(it.kind(), true)))
-        .on(Change.DropValue.class, it -> doneIf(state.belongings.values().drop(it.value())))
+            it -> state.attachments.values().upload(it.piece(), new Account(it.kind(), true)))
+        .on(Change.DropValue.class, it -> doneIf(state.attachments.values().drop(it.value())))
         .always(Change.BoundResults.class, it -> state.shared.setBound(it.bytes()))
         .on(Change.SetRetention.class, this::setRetention)
         .on(Change.DropArchived.class, it -> doneIf(state.kept.drop(it.id(), it.order())))
@@ -287,8 +293,8 @@ final class LedgerRules {
       return Verdict.STALE;
     }
     Optional<End> actual =
-        task.isStandIn() && Cleanups.isStop(change.end())
-            ? state.standIns.stop(task)
+        task.isProxy() && Cleanups.isStop(change.end())
+            ? state.proxies.stop(task)
             : Optional.of(change.end());
     actual.ifPresent(it -> end(task, change.token(), it));
     return doneIf(actual.isPresent());
@@ -297,7 +303,7 @@ final class LedgerRules {
   private void end(TaskRow task, long token, End end) {
     Status how = end.status();
     if (how == Status.COMPLETED) {
-      state.belongings.chunksOf(task.id()).ifPresent(it -> it.completed(token));
+      state.attachments.chunksOf(task.id()).ifPresent(it -> it.completed(token));
     }
     TaskRow last = how == Status.FAILED ? state.shared.withCopies(task) : withTimeOut(task, how);
     close(task, last, state.workflows.ended(last, end), end);
@@ -332,15 +338,15 @@ final class LedgerRules {
   /** Lets a task run again in place of an end, see {@link Notes#withLateSignal}. */
   private boolean runsAgainForSignal(TaskRow task) {
     TaskRecord waiting = task.record().waiting(Award.State.SUSPENDED, task.record().tries());
-    Optional<Steps> again = Notes.withLateSignal(waiting.steps(), entry.wall());
+    Optional<History> again = Notes.withLateSignal(waiting.history(), entry.wall());
     again.ifPresent(it -> tasks.replace(task, task.with(waiting).with(it)));
     return again.isPresent();
   }
 
   private TaskRow withTimeOut(TaskRow task, Status how) {
-    Steps steps = task.record().steps();
-    return how == Status.COMPLETED && steps.has(EntryKind.NOTE)
-        ? task.with(Notes.withTimeOut(steps, entry.wall()))
+    History history = task.record().history();
+    return how == Status.COMPLETED && history.has(EntryKind.NOTE)
+        ? task.with(Notes.withTimeOut(history, entry.wall()))
         : task;
   }
 
@@ -383,7 +389,7 @@ final class LedgerRules {
   void reopen(Optional<TaskRow> failed, TaskRow source, TaskRecord again) {
     TaskRow task = state.workflows.retried(source.moved(again, entry.steady(), 0).fit());
     task = state.dependencies.await(task, task.waits().tasks());
-    task = task.isStandIn() ? state.standIns.retried(task) : task;
+    task = task.isProxy() ? state.proxies.retried(task) : task;
     state.keys.reopened(task);
     state.watchers.opened(task.id());
     if (failed.isPresent()) {
@@ -425,7 +431,7 @@ final class LedgerRules {
     TaskRow task =
         failed
             .with(failed.record().withoutEnd())
-            .with(failed.record().steps().without(EntryKind.UNTAKEN));
+            .with(failed.record().history().without(EntryKind.UNTAKEN));
     TaskRecord record = state.workflows.ended(task, end);
     state.failures.remove(failed);
     tasks.moveToPage(failed, failed.moved(record, entry.steady(), page));

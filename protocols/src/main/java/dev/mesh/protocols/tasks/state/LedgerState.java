@@ -4,19 +4,49 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
-import dev.mesh.protocols.tasks.ledger.Place;
-import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.queues.FirstLimits;
+import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.queues.Limits;
+import dev.mesh.protocols.tasks.queues.Mail;
+import dev.mesh.protocols.tasks.queues.TenantTable;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Rows;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Stamp;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.Failures;
+import dev.mesh.protocols.tasks.table.KindTable;
+import dev.mesh.protocols.tasks.table.Lines;
+import dev.mesh.protocols.tasks.table.Rounds;
+import dev.mesh.protocols.tasks.table.Seals;
+import dev.mesh.protocols.tasks.table.TaskGroups;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskTable;
+import dev.mesh.protocols.tasks.values.Attachments;
+import dev.mesh.protocols.tasks.values.SharedResults;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import dev.mesh.protocols.tasks.workflows.Children;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.Dependencies;
+import dev.mesh.protocols.tasks.workflows.Holds;
+import dev.mesh.protocols.tasks.workflows.KeptTasks;
+import dev.mesh.protocols.tasks.workflows.Keys;
+import dev.mesh.protocols.tasks.workflows.Release02;
+import dev.mesh.protocols.tasks.workflows.Release03;
+import dev.mesh.protocols.tasks.workflows.Signals;
+import dev.mesh.protocols.tasks.workflows.Watchers;
+import dev.mesh.protocols.tasks.workflows.WorkflowRules;
+import dev.mesh.protocols.tasks.workflows.Workflows;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,10 +70,10 @@ import java.util.function.Consumer;
  *       Limits};
  *   <li>children and continuing as new: {@link Workflows}, {@link Children}; signals: {@link
  *       Signals};
- *   <li>keys: {@link Keys}, {@link StandIns}; tenants: {@link Rounds}; several limits: {@link
+ *   <li>keys: {@link Keys}, {@link ChildProxies}; tenants: {@link Rounds}; several limits: {@link
  *       FirstLimits};
  *   <li>cancels: {@link Cleanups}, {@link Holds};
- *   <li>large values, streams and tags: {@link Belongings}; ended tasks: {@link KeptTasks};
+ *   <li>large values, streams and tags: {@link Attachments}; ended tasks: {@link KeptTasks};
  *   <li>repairs: {@link RepairPlanner}, {@link Repairs};
  *   <li>what is in the heap: {@link TaskTable};
  *   <li>lists: {@link TaskLists};
@@ -82,11 +112,11 @@ public final class LedgerState {
   final Holds holds;
   final KeyRows keyRows;
   final Keys keys;
-  final StandIns standIns;
+  final ChildProxies proxies;
   final Rounds rounds;
   final TenantTable tenants;
   final FirstLimits firstLimits;
-  final Belongings belongings;
+  final Attachments attachments;
   final KeptTasks kept;
   final Signals signals;
   final Release02 release02;
@@ -122,10 +152,10 @@ public final class LedgerState {
     rounds = new Rounds(rows, entry);
     tasks = new StoredTasks(this);
 
-    belongings = new Belongings(entry, bounds, rows, kinds);
+    attachments = new Attachments(entry, bounds, rows, kinds);
     shared = new SharedResults(entry, rows, kinds);
 
-    mail = new Mail(rows, entry, belongings.values());
+    mail = new Mail(rows, entry, attachments.values());
     limits = new Limits(rows, entry, lines, mail, bounds.shown());
     firstLimits = new FirstLimits(limits, entry);
     keyRows = new KeyRows(rows);
@@ -133,10 +163,10 @@ public final class LedgerState {
 
     WorkflowRules rules =
         new WorkflowRules(
-            entry, bounds, rows, tasks, ended, kinds, belongings, shared, keyRows, mail);
+            entry, bounds, rows, tasks, ended, kinds, attachments, shared, keyRows, mail);
     workflows = rules.workflows;
     children = rules.children;
-    standIns = rules.standIns;
+    proxies = rules.proxies;
     signals = rules.signals;
     cleanups = rules.cleanups;
     holds = rules.holds;
@@ -202,7 +232,8 @@ public final class LedgerState {
 
   /** Returns the latest award of a task, with the first page of its history. */
   public AwardedTask awardOf(TaskRecord task) {
-    return AwardedTask.of(task, shared.forHandler(task, task.steps().page(0, bounds.pageBytes())));
+    return AwardedTask.of(
+        task, shared.forHandler(task, task.history().page(0, bounds.pageBytes())));
   }
 
   /** Returns an open or a failed task. */
@@ -282,8 +313,8 @@ public final class LedgerState {
     return ended;
   }
 
-  public Belongings belongings() {
-    return belongings;
+  public Attachments attachments() {
+    return attachments;
   }
 
   public KeptTasks kept() {

@@ -2,12 +2,14 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.WaitCode;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Answer.TaskView;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.ended.Page;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Answer.TaskView;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -48,7 +50,7 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
         !page.isInHeap());
   }
 
-  /** Lets callers wait for the clean-up of any stopped task, see {@link Cleanups#standIn}. */
+  /** Lets callers wait for the clean-up of any stopped task, see {@link Cleanups#absentCleanup}. */
   private static Lookup unknown(LedgerState state, Call call, String id) {
     Answer none =
         new Answer.Refused(call.number(), Reason.NOT_FOUND, "there is no task '" + id + "'");
@@ -67,7 +69,7 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
     return new Lookup(
         () ->
             page.find(stopped.get())
-                .flatMap(it -> Cleanups.standIn(it, isOpen))
+                .flatMap(it -> Cleanups.absentCleanup(it, isOpen))
                 .map(it -> found(call, new TaskView(it, 0, Optional.empty(), why, WaitCode.OTHER)))
                 .orElse(none),
         !page.isInHeap());

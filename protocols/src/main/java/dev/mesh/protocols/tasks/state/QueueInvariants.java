@@ -1,11 +1,17 @@
 package dev.mesh.protocols.tasks.state;
 
-import dev.mesh.protocols.tasks.ledger.Place;
-import dev.mesh.protocols.tasks.ledger.Tenant;
 import dev.mesh.protocols.tasks.ledger.TenantUse;
+import dev.mesh.protocols.tasks.queues.KeyQueue;
+import dev.mesh.protocols.tasks.queues.Limits;
+import dev.mesh.protocols.tasks.queues.TenantTable;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Tenant;
+import dev.mesh.protocols.tasks.table.Rounds;
+import dev.mesh.protocols.tasks.table.Seat;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,13 +1,14 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.ended.EndedTasks;
-import dev.mesh.protocols.tasks.ledger.IdHash;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.state.TaskRow.Waits;
+import dev.mesh.protocols.tasks.spec.IdHash;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow.Waits;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -134,7 +135,7 @@ public final class Redistribution {
         id -> ledger.keeps(id) || ledger.number() == 0,
         task -> {
           if (ledger.keeps(task.id())) {
-            state.belongings.copy(task.record(), source.belongings, target::storeIfDue);
+            state.attachments.copy(task.record(), source.attachments, target::storeIfDue);
             copy(task, offset);
             state.shared.acquire(task, source.shared);
           }
@@ -159,7 +160,7 @@ public final class Redistribution {
     if (record.hasFailed()) {
       target.addFailed(task.moved(record, task.since(), state.ended.number()));
     } else {
-      state.tasks.add(task.isStandIn() ? state.standIns.asked(task) : task);
+      state.tasks.add(task.isProxy() ? state.proxies.asked(task) : task);
       state.groups.update(task, 0, group -> group.plusOpen(1));
     }
   }

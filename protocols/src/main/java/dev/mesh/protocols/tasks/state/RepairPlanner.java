@@ -1,19 +1,21 @@
 package dev.mesh.protocols.tasks.state;
 
-import dev.mesh.protocols.tasks.Answer.Reason;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.history.Cut;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.IdHash;
-import dev.mesh.protocols.tasks.ledger.Started;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.spec.IdHash;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.Outcomes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -77,7 +79,7 @@ public final class RepairPlanner {
       throw new Refusal(Reason.NOT_FOUND, "there is no task '" + id + "'");
     } else if (repair.action() == Action.DELETE) {
       requireNo(state.kept.obstacleToDelete(id));
-      return planned(task, id, new Cut(Steps.NONE, List.of(), List.of()), "");
+      return planned(task, id, new Cut(History.NONE, List.of(), List.of()), "");
     } else if (task.isEmpty()) {
       throw new Refusal(
           Reason.GONE, "task '" + id + "' has ended and is no longer kept (mesh.tasks.retention)");
@@ -110,24 +112,24 @@ public final class RepairPlanner {
   }
 
   private Planned dropSignal(TaskRecord task) throws Refusal {
-    Steps steps = task.steps();
+    History history = task.history();
     require(task.isOpen() || task.hasFailed(), "has ended, so no signal waits for it");
     String name =
         EntryKind.SIGNAL.matches(repair.entry())
             ? repair.entry()
             : EntryKind.SIGNAL.entry(repair.entry());
-    Step signal = steps.find(name).orElseThrow(() -> unknownEntry("signal"));
+    HistoryEntry signal = history.find(name).orElseThrow(() -> unknownEntry("signal"));
     require(
-        !steps.has(EntryKind.TAKEN.entry(name)),
+        !history.has(EntryKind.TAKEN.entry(name)),
         "has taken '"
             + name
             + "' already; to undo that, pause its kind, run the task again from that signal, and drop the signal then");
     // The next signal gets this name, and must not pass for this one.
-    String identity = Requests.sentOf(steps, name).orElse("") + signal.at();
+    String identity = Requests.sentOf(history, name).orElse("") + signal.at();
     return planned(
         Optional.of(task),
         id,
-        new Cut(QueuedSignals.without(steps, name), List.of(), List.of()),
+        new Cut(QueuedSignals.without(history, name), List.of(), List.of()),
         identity);
   }
 
@@ -146,12 +148,12 @@ public final class RepairPlanner {
         row.isPresent() ? !task.content().isPayloadUnknown() : canRunAgain(task),
         "is kept without its payload or a part of its history; submit a new task");
     require(
-        repair.entry().isEmpty() || !task.steps().has(EntryKind.CLEANUP),
+        repair.entry().isEmpty() || !task.history().has(EntryKind.CLEANUP),
         "was cancelled, and its clean-up may have undone its steps; run it again from the beginning");
     Cut cut =
-        Cut.at(task.steps(), repair.entry())
+        Cut.at(task.history(), repair.entry())
             .orElseThrow(() -> unknownEntry("finished step, child, timer or taken signal"));
-    Steps history = cut.history();
+    History history = cut.history();
     if (isCopy || row.isEmpty()) {
       require(
           spec.after().isEmpty() || task.award().isPresent(),
@@ -169,7 +171,7 @@ public final class RepairPlanner {
 
   private boolean canRunAgain(TaskRecord ended) {
     return state.ended.archive().findBrief(id).isPresent()
-        ? ended.steps().sharedBytes() == 0
+        ? ended.history().sharedBytes() == 0
         : state.kept.isWhole(ended)
             && ended.content().hasPayload()
             && !ended.content().hasPredecessors();
@@ -179,9 +181,9 @@ public final class RepairPlanner {
    * The end of an earlier child reaches no copy and no ended task, so the handler must not wait for
    * it.
    */
-  private Steps withoutOpenChildren(Steps history) throws Refusal {
-    Steps all = history;
-    for (Step step : history.finished()) {
+  private History withoutOpenChildren(History history) throws Refusal {
+    History all = history;
+    for (HistoryEntry step : history.entries()) {
       Optional<Started.Child> child = Cut.openChild(history, step);
       if (child.isPresent()) {
         String name = Started.nameOf(step);

@@ -2,15 +2,18 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.history.Cut;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.Signals;
 import java.util.Optional;
 
 /**
@@ -84,9 +87,9 @@ final class Repairs {
     return task.with(record.waiting(Award.State.SUSPENDED, tries)).fit();
   }
 
-  private void dropSignal(String id, Steps history, String note) {
+  private void dropSignal(String id, History history, String note) {
     TaskRow task = state.find(id).orElseThrow();
-    Steps counted =
+    History counted =
         task.record().isOpen()
             ? history
             : Signals.withUntaken(history.without(EntryKind.UNTAKEN), entry.wall());
@@ -123,7 +126,7 @@ final class Repairs {
     }
     // As after a fresh start, the children so far are not those of the next run, and a cancel needs
     // a clean-up.
-    next = task.record().steps().hasBegun() ? next.continued() : next;
+    next = task.record().history().hasBegun() ? next.continued() : next;
     state.tasks.replace(task, noted(state.workflows.retried(next), note));
     for (String orphan : cut.orphans()) {
       TaskRow child = state.find(orphan).orElseThrow();
@@ -132,7 +135,7 @@ final class Repairs {
           child.ownedBy(new TaskRow.Owner(id, child.ties().owner().orElseThrow().step(), true)));
     }
     state
-        .belongings
+        .attachments
         .chunksOf(id)
         .ifPresent(
             it ->
@@ -152,6 +155,6 @@ final class Repairs {
     }
     state.kept.delete(ended.id(), /* keepsStreams= */ true);
     state.tasks.enter(task);
-    state.belongings.moveStreams(task);
+    state.attachments.moveStreams(task);
   }
 }

@@ -7,8 +7,12 @@ import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
-import dev.mesh.protocols.tasks.stores.Account;
-import dev.mesh.protocols.tasks.stores.EventLog;
+import dev.mesh.protocols.tasks.table.KindTable;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.values.Account;
+import dev.mesh.protocols.tasks.values.Attachments;
+import dev.mesh.protocols.tasks.values.EventLog;
+import dev.mesh.protocols.tasks.workflows.KeptTasks;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,12 +22,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The part of the {@link Invariants} for {@link Belongings} and {@link KeptTasks}: nothing is
+ * The part of the {@link Invariants} for {@link Attachments} and {@link KeptTasks}: nothing is
  * missing, and nothing is left behind.
  */
 final class SpaceInvariants {
   private final LedgerState state;
-  private final Belongings belongings;
+  private final Attachments attachments;
   private final List<TaskRow> tasks;
   private final KindTable found;
   private final Map<String, Long> kept = new TreeMap<>();
@@ -33,23 +37,23 @@ final class SpaceInvariants {
    */
   SpaceInvariants(LedgerState state, List<TaskRow> openAndFailed, KindTable found) {
     this.state = state;
-    this.belongings = state.belongings;
+    this.attachments = state.attachments;
     this.tasks = new ArrayList<>(openAndFailed);
     this.found = found;
   }
 
   void check() {
-    long failed = tasks.stream().filter(belongings::isShelved).count();
+    long failed = tasks.stream().filter(attachments::isShelved).count();
     state.ended.archive().forEach(this::add);
     Invariants.checkEqual(
         "tasks on shelves", (long) keys(Table.SHELVES).size(), failed + keys(Table.ARCHIVE).size());
     Invariants.checkEqual(
         "rows of tags",
         keys(Table.TAGGED),
-        tasks.stream().flatMap(it -> Belongings.tagKeys(it).stream()).collect(Collectors.toSet()));
+        tasks.stream().flatMap(it -> Attachments.tagKeys(it).stream()).collect(Collectors.toSet()));
     checkValues();
     checkStreams();
-    Invariants.checkEqual("kept bytes", belongings.space().kept(), kept);
+    Invariants.checkEqual("kept bytes", attachments.space().kept(), kept);
   }
 
   private Set<Key> keys(Table table) {
@@ -63,7 +67,7 @@ final class SpaceInvariants {
     Invariants.require(
         state.findBrief(task.id()).isEmpty(), () -> task.id() + " is both open and archived");
     tasks.add(task);
-    count(Belongings.accountOf(task), entry.bytes());
+    count(Attachments.accountOf(task), entry.bytes());
     if (!entry.isOnPage()) {
       found.add(task.kind(), task.record());
     }
@@ -82,19 +86,20 @@ final class SpaceInvariants {
     Map<Map.Entry<LargeValue, Account>, Integer> uses = new HashMap<>();
     for (TaskRow task : tasks) {
       for (LargeValue value : task.record().largeValues()) {
-        Invariants.require(belongings.values().isWhole(value), () -> task.id() + " lacks " + value);
-        uses.merge(Map.entry(value, Belongings.accountOf(task)), 1, Integer::sum);
+        Invariants.require(
+            attachments.values().isWhole(value), () -> task.id() + " lacks " + value);
+        uses.merge(Map.entry(value, Attachments.accountOf(task)), 1, Integer::sum);
       }
     }
     Map<Map.Entry<LargeValue, Account>, Integer> counted = new HashMap<>();
-    belongings
+    attachments
         .values()
         .forEach(
             (value, account) -> {
               count(account, value.length());
               counted.put(
                   Map.entry(value, account),
-                  account.isOfKind() ? belongings.values().users(value, account) : 0);
+                  account.isOfKind() ? attachments.values().users(value, account) : 0);
             });
     counted.values().removeIf(it -> it == 0);
     Invariants.checkEqual("uses of large values", counted, uses);
@@ -103,10 +108,10 @@ final class SpaceInvariants {
   private void checkStreams() {
     int logs = 0;
     for (TaskRow task : tasks) {
-      for (EventLog log : belongings.streams().of(task.id())) {
+      for (EventLog log : attachments.streams().of(task.id())) {
         logs++;
         count(
-            Belongings.accountOf(task),
+            Attachments.accountOf(task),
             log.after(0, Integer.MAX_VALUE).stream().mapToLong(StreamEvent::bytes).sum());
       }
     }

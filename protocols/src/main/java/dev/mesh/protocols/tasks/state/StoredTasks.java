@@ -1,12 +1,16 @@
 package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.Tries;
-import dev.mesh.protocols.tasks.stores.EventLog;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskStore;
+import dev.mesh.protocols.tasks.table.TaskTable;
+import dev.mesh.protocols.tasks.values.EventLog;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -94,7 +98,7 @@ final class StoredTasks implements TaskStore {
             entry.wall(),
             Optional.empty(),
             Tries.NONE,
-            Steps.NONE,
+            History.NONE,
             Optional.empty()),
         entry.steady());
   }
@@ -117,7 +121,7 @@ final class StoredTasks implements TaskStore {
     TaskRow task = completed(Optional.empty(), given);
     table.add(task);
     state.kinds.add(task.kind(), task.record());
-    state.belongings.added(task);
+    state.attachments.added(task);
   }
 
   /** Records in the last hour of its kind that a task is new, or is open again. */
@@ -134,7 +138,7 @@ final class StoredTasks implements TaskStore {
     TaskRow after = completed(Optional.of(before), given);
     table.replace(before, after);
     count(before, after);
-    state.belongings.replaced(before, after);
+    state.attachments.replaced(before, after);
   }
 
   /** Replaces a task if it is there. A change without its task has come too late. */
@@ -180,7 +184,7 @@ final class StoredTasks implements TaskStore {
     state.dependencies.forget(before);
     state.children.forget(before);
     count(before, after);
-    state.belongings.removed(before);
+    state.attachments.removed(before);
   }
 
   @Override
@@ -191,7 +195,7 @@ final class StoredTasks implements TaskStore {
     state.failures.remove(failed);
     state.groups.update(failed, -1, group -> group);
     state.kinds.remove(failed.kind(), failed.record());
-    state.belongings.removed(failed);
-    state.belongings.streams().of(failed.id()).forEach(EventLog::delete);
+    state.attachments.removed(failed);
+    state.attachments.streams().of(failed.id()).forEach(EventLog::delete);
   }
 }

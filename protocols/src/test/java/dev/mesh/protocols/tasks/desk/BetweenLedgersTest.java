@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Limit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -71,8 +71,8 @@ class BetweenLedgersTest {
 
     assertEquals(successors, pair.held());
     for (String id : successors) {
-      Steps steps = second.state.openTask(id).orElseThrow().steps();
-      assertEquals("result", steps.find("after:" + before).orElseThrow().result().asUtf8());
+      History history = second.state.openTask(id).orElseThrow().history();
+      assertEquals("result", history.find("after:" + before).orElseThrow().result().asUtf8());
     }
     assertTrue(first.isIdle());
     assertEquals(List.of(), second.state.mail().addressees());

@@ -8,14 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Call.Phase;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -149,7 +149,7 @@ class CleanupsTest {
     program.signal("t", "refunded", "s1");
     program.report(program.claim("t:cleanup"), Outcome.SUCCESS);
     Answer.Found repeated = (Answer.Found) program.signal("t", "refunded", "s1");
-    assertTrue(repeated.task().record().steps().has("sent:refunded:s1"));
+    assertTrue(repeated.task().record().history().has("sent:refunded:s1"));
     assertEquals(List.of("signal:refunded=s1"), program.entries("t:cleanup", "signal:"));
   }
 
@@ -162,7 +162,7 @@ class CleanupsTest {
 
     assertEquals(Phase.CANCELLED, program.cancel("p"));
     assertEquals(Phase.CANCELLED, desk.view("p:c").phase());
-    assertTrue(Steps.of(program.claim("p:cleanup").steps()).has("charge"));
+    assertTrue(History.of(program.claim("p:cleanup").entries()).has("charge"));
     assertEquals("broken", desk.view("p").record().tries().notes().get(0).text());
     assertEquals(0, desk.state.group("g").orElseThrow().failed());
     assertEquals(1, desk.state.group("g").orElseThrow().cancelled());
@@ -179,7 +179,7 @@ class CleanupsTest {
     desk.retry("t");
     program.call(new Call.CancelIfOpen(desk.nextCall(), "t"));
     assertEquals(Phase.CANCELLED, desk.view("t").phase());
-    assertTrue(Steps.of(program.claim("t:cleanup").steps()).has("charge"));
+    assertTrue(History.of(program.claim("t:cleanup").entries()).has("charge"));
   }
 
   @Test

@@ -5,27 +5,27 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Moment;
-import dev.mesh.protocols.tasks.Orders;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
-import dev.mesh.protocols.tasks.WorkerReport.Returned;
-import dev.mesh.protocols.tasks.WorkerReport.Running;
-import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Returned;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Running;
+import dev.mesh.protocols.tasks.messages.WorkerReport.StandingBid;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.Moment;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -233,15 +233,15 @@ final class DeskFixture {
   }
 
   /** Returns the history of a run as its handler gets it. */
-  Steps history(AwardedTask run) {
-    List<Step> all = new ArrayList<>(run.steps());
+  History history(AwardedTask run) {
+    List<HistoryEntry> all = new ArrayList<>(run.entries());
     for (boolean isCut = run.isCut(); isCut; ) {
       call(new Call.ReadSteps(++calls, run.id(), run.token(), all.size()));
       Answer.History page = (Answer.History) answers.get(0);
-      all.addAll(page.steps());
+      all.addAll(page.entries());
       isCut = page.isCut();
     }
-    return Steps.of(all);
+    return History.of(all);
   }
 
   /** Sends an offer with slots and without a queue. */

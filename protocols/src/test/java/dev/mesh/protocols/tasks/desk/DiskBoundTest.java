@@ -10,14 +10,14 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -72,8 +72,8 @@ class DiskBoundTest {
 
     assertEquals(
         List.of("reserve", "charge"),
-        desk.state.openTask("order").orElseThrow().steps().finished().stream()
-            .map(Step::name)
+        desk.state.openTask("order").orElseThrow().history().entries().stream()
+            .map(HistoryEntry::name)
             .toList());
   }
 
@@ -136,7 +136,7 @@ class DiskBoundTest {
     }
 
     assertTrue(openBytes() > BOUND && openBytes() < BOUND * 1.6, () -> openBytes() + " bytes");
-    Steps last = desk.state.openTask("u49").orElseThrow().steps();
+    History last = desk.state.openTask("u49").orElseThrow().history();
     assertTrue(last.find("ended:after:t49").orElseThrow().result().asUtf8().contains("no room"));
     desk.offer(B, 1, "other");
     assertTrue(desk.history(desk.award(B)).has("after:t49"));

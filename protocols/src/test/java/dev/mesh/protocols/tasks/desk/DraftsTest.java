@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
-import dev.mesh.protocols.tasks.ledger.Stamp;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

@@ -9,22 +9,22 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.Continuation;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Limit;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -70,7 +70,7 @@ class FanOutTest {
     desk.restart();
 
     assertEquals(Call.Phase.COMPLETED, desk.view("job").phase());
-    assertEquals(1_202, desk.view("job").record().steps().withPreviews().finished().size());
+    assertEquals(1_202, desk.view("job").record().history().withPreviews().entries().size());
   }
 
   @ParameterizedTest
@@ -121,7 +121,7 @@ class FanOutTest {
     for (int round = 0; round < 5; round++) {
       run = continueAsNew(run, children(round + "-", 1_000, spec().kind("part"), 0));
     }
-    assertEquals(List.of(), run.steps());
+    assertEquals(List.of(), run.entries());
     desk.restart();
     desk.entriesPerTurn = 1;
     long reads = desk.disk.reads;
@@ -143,7 +143,7 @@ class FanOutTest {
   void childrenOfLevel1AreCancelledAtLevel2() {
     desk.level = 1;
     AwardedTask run = continueAsNew(start("p"), children("old", 3, spec().kind("part"), 0));
-    assertEquals(3, run.steps().size());
+    assertEquals(3, run.entries().size());
     desk.level = 2;
     continueAsNew(run, children("new", 2, spec().kind("part"), 0));
 

@@ -10,22 +10,22 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Call.Phase;
-import dev.mesh.protocols.tasks.Orders.AwardId;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
-import dev.mesh.protocols.tasks.WorkerReport.StandingBid;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.messages.WorkerReport.StandingBid;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -178,13 +178,13 @@ class HeldTasksTest {
     desk.call(new Call.Progress(desk.nextCall(), "t", old.token(), Optional.of("old")));
     assertEquals(Optional.empty(), desk.view("t").progress());
     assertInstanceOf(Answer.Found.class, finish(old, Outcome.SUCCESS));
-    assertEquals(Steps.NONE, task().steps());
+    assertEquals(History.NONE, task().history());
 
     assertInstanceOf(Answer.Taken.class, finish(run, Outcome.STEP, step));
     desk.call(new Call.Progress(desk.nextCall(), "t", run.token(), Optional.of("new")));
     desk.call(new Call.Progress(desk.nextCall(), "t", run.token(), Optional.empty()));
     assertEquals(Optional.of("new"), desk.view("t").progress());
-    assertTrue(task().steps().has("step"));
+    assertTrue(task().history().has("step"));
   }
 
   @ParameterizedTest
@@ -214,7 +214,7 @@ class HeldTasksTest {
     desk.call(new Call.ReadSteps(desk.nextCall(), "t", run.token(), 1));
 
     Answer.History page = (Answer.History) desk.answers.get(0);
-    assertEquals(List.of("timer:t"), page.steps().stream().map(Step::name).toList());
+    assertEquals(List.of("timer:t"), page.entries().stream().map(HistoryEntry::name).toList());
     assertFalse(page.isCut());
   }
 

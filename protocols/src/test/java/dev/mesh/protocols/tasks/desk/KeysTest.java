@@ -6,19 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Letter;
-import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -115,9 +115,9 @@ class KeysTest {
         new Letter.Start(
             "k~child", TaskContent.of(spec.with(spec.queueing().with(called)), Bytes.EMPTY));
     desk.call(new Call.Deliver(desk.nextCall(), new Letter.Batch(1, 1, List.of(start))));
-    desk.end(A, desk.award(A), Outcome.SUSPENDED, Steps.Wait.forSignal("go").toBytes());
+    desk.end(A, desk.award(A), Outcome.SUSPENDED, History.Wait.forSignal("go").toBytes());
     desk.call(new Call.Cancel(desk.nextCall(), "k~child"));
-    desk.end(A, desk.award(A), Outcome.SUSPENDED, Steps.Wait.forSignal("undo").toBytes());
+    desk.end(A, desk.award(A), Outcome.SUSPENDED, History.Wait.forSignal("undo").toBytes());
     desk.pass(10_000_000);
     assertFalse(desk.state.isKnown("k~child"));
 

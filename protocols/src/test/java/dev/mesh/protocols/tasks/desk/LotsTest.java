@@ -7,18 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Call.Phase;
-import dev.mesh.protocols.tasks.Orders.AwardId;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -328,10 +328,10 @@ class LotsTest {
     tight.call(new Call.Signal(tight.nextCall(), "t", "go", Optional.empty(), value));
 
     assertEquals(Reason.FULL, ((Answer.Refused) tight.answers.get(0)).reason());
-    Steps steps = tight.view("t").record().steps();
+    History history = tight.view("t").record().history();
     assertEquals(
         List.of("a", "go"),
-        Stream.of("a", "b", "go").filter(it -> steps.has("signal:" + it)).toList());
+        Stream.of("a", "b", "go").filter(it -> history.has("signal:" + it)).toList());
     tight.call(new Call.Cancel(tight.nextCall(), "t"));
     tight.call(new Call.Cancel(tight.nextCall(), "t:cleanup"));
     assertEquals(0, tight.counts("work").usedShare());
@@ -355,7 +355,7 @@ class LotsTest {
 
     for (int from = 0; from < 2; from++) {
       desk.call(new Call.ReadSteps(desk.nextCall(), "t", run.token(), from));
-      assertEquals(1 - from, ((Answer.History) desk.answers.get(0)).steps().size());
+      assertEquals(1 - from, ((Answer.History) desk.answers.get(0)).entries().size());
     }
   }
 }

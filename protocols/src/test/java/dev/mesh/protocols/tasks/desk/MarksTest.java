@@ -7,11 +7,11 @@ import static dev.mesh.protocols.tasks.desk.ProgramFixture.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -32,7 +32,7 @@ class MarksTest {
       program.report(program.claim("p:c" + i), Outcome.SUCCESS, Bytes.wrap(new byte[250_000]));
     }
     List<String> names =
-        desk.view("p").record().steps().finished().stream().map(Step::name).toList();
+        desk.view("p").record().history().entries().stream().map(HistoryEntry::name).toList();
     assertEquals(
         List.of("child:c14", "child:c15", "unkept:child:c16", "ended:child:c16"),
         names.subList(names.size() - 4, names.size()));

@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Call.Phase;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -121,7 +121,7 @@ class RetentionTest {
     desk.offer(A, 1);
 
     assertEquals(
-        "42", Steps.of(desk.award(A).steps()).find("run:1").orElseThrow().result().asUtf8());
+        "42", History.of(desk.award(A).entries()).find("run:1").orElseThrow().result().asUtf8());
   }
 
   @Test
@@ -135,6 +135,6 @@ class RetentionTest {
 
     assertEquals(
         "{\"id\":\"t\",\"kind\":\"work\",\"status\":\"completed\"}",
-        Steps.of(desk.award(A).steps()).find("body").orElseThrow().result().asUtf8());
+        History.of(desk.award(A).entries()).find("body").orElseThrow().result().asUtf8());
   }
 }

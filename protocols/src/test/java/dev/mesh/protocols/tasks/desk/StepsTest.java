@@ -10,20 +10,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders.AwardId;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.Orders.StepId;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.Orders.StepId;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.spec.Limit;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -66,7 +66,7 @@ class StepsTest {
     desk.pass(2_000);
     desk.pass(100);
     assertEquals(
-        List.of("paid"), desk.award(B).steps().stream().map(it -> it.result().asUtf8()).toList());
+        List.of("paid"), desk.award(B).entries().stream().map(it -> it.result().asUtf8()).toList());
   }
 
   @Test
@@ -99,8 +99,9 @@ class StepsTest {
     desk.end(A, award, Outcome.SUSPENDED, Wait.forSignal("approved").toBytes());
     assertEquals("its handler waits for the signal 'approved'", why("t"));
     signal("t", "yes");
-    Steps steps = Steps.of(desk.award(A).steps());
-    assertEquals("yes", steps.find(Step.signalName("approved")).orElseThrow().result().asUtf8());
+    History history = History.of(desk.award(A).entries());
+    assertEquals(
+        "yes", history.find(HistoryEntry.signalName("approved")).orElseThrow().result().asUtf8());
   }
 
   @Test
@@ -125,8 +126,8 @@ class StepsTest {
 
   @Test
   void stepsDoNotTakeTheRoomOfSignals() {
-    Bytes most = Bytes.wrap(new byte[Steps.MAX_BYTES - 1]);
-    Steps full = Steps.NONE.with(new Step("a", 0, most));
+    Bytes most = Bytes.wrap(new byte[History.MAX_BYTES - 1]);
+    History full = History.NONE.with(new HistoryEntry("a", 0, most));
     assertFalse(full.hasRoom(EntryKind.Author.HANDLER, 1, 1, LedgerBounds.DEFAULT));
     assertTrue(full.hasRoom(EntryKind.Author.SENDER, 1, 1, LedgerBounds.DEFAULT));
   }
@@ -135,7 +136,7 @@ class StepsTest {
   void aSleepOfDataFormat4GetsItsEntryWhenItIsOver() {
     desk.end(A, start("t"), Outcome.SUSPENDED, Wait.forTime("sleep:1", 100).toBytes());
     desk.pass(100);
-    assertTrue(Steps.of(desk.award(A).steps()).has("sleep:1"));
+    assertTrue(History.of(desk.award(A).entries()).has("sleep:1"));
   }
 
   @Test
@@ -172,7 +173,7 @@ class StepsTest {
     busy.store(run, List.of(new StepCommand.Store("charge", Bytes.utf8("done"))));
     busy.entriesPerTurn = Integer.MAX_VALUE;
     busy.call(new Call.Cancel(busy.nextCall(), "t"));
-    Steps shown = ((Answer.Found) busy.answers.get(0)).task().record().steps();
+    History shown = ((Answer.Found) busy.answers.get(0)).task().record().history();
     assertTrue(shown.has("charge") && shown.has("cleanup:"), shown::toString);
   }
 
@@ -191,6 +192,6 @@ class StepsTest {
 
     full.call(new Call.ReadHistory(full.nextCall(), "t", 0));
 
-    assertEquals("s0", ((Answer.History) full.answers.get(0)).steps().get(0).name());
+    assertEquals("s0", ((Answer.History) full.answers.get(0)).entries().get(0).name());
   }
 }

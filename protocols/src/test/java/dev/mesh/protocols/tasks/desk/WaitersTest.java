@@ -4,13 +4,13 @@ import static dev.mesh.protocols.tasks.desk.DeskFixture.A;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -29,8 +29,8 @@ class WaitersTest {
     return new StepCommand.Store(name, Bytes.utf8(value));
   }
 
-  private Steps answeredSteps() {
-    return ((Answer.Found) desk.answers.get(0)).task().record().steps();
+  private History answeredSteps() {
+    return ((Answer.Found) desk.answers.get(0)).task().record().history();
   }
 
   @ParameterizedTest
@@ -42,10 +42,10 @@ class WaitersTest {
     desk.end(
         A, run, outcome, Bytes.EMPTY, store("ship", "sent"), store(EntryKind.STATE.entry(), "2"));
 
-    Steps answered = answeredSteps();
+    History answered = answeredSteps();
     assertEquals("sent", answered.find("ship").orElseThrow().result().asUtf8());
     assertEquals("2", answered.find(EntryKind.STATE).orElseThrow().result().asUtf8());
-    assertEquals(desk.view("t").record().steps().finished(), answered.finished());
+    assertEquals(desk.view("t").record().history().entries(), answered.entries());
   }
 
   @Test

@@ -9,20 +9,20 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Call.Phase;
-import dev.mesh.protocols.tasks.Orders.AwardId;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
-import dev.mesh.protocols.tasks.state.TaskRow;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -65,11 +65,14 @@ class WorkflowsTest {
   }
 
   private static String value(AwardedTask run, String entry) {
-    return Steps.of(run.steps()).find(entry).orElseThrow().result().asUtf8();
+    return History.of(run.entries()).find(entry).orElseThrow().result().asUtf8();
   }
 
   private static List<String> names(AwardedTask run) {
-    return run.steps().stream().map(Step::name).filter(it -> !it.equals("note:")).toList();
+    return run.entries().stream()
+        .map(HistoryEntry::name)
+        .filter(it -> !it.equals("note:"))
+        .toList();
   }
 
   // ---- children
@@ -252,7 +255,7 @@ class WorkflowsTest {
     assertEquals(Phase.CANCELLED, desk.view("p").phase());
     assertEquals(Phase.CANCELLED, desk.view("p:a").phase());
     assertEquals(Phase.QUEUED, desk.view("p:b").phase());
-    assertTrue(desk.view("p:cleanup").record().steps().hasOutcome("child:a"));
+    assertTrue(desk.view("p:cleanup").record().history().hasOutcome("child:a"));
   }
 
   @Test
@@ -405,13 +408,13 @@ class WorkflowsTest {
   @Test
   void aLargeHistoryComesInPagesAndAFullOneFailsItsTask() {
     AwardedTask run = start("t");
-    Bytes value = Bytes.wrap(new byte[Steps.MAX_VALUE_BYTES - 100]);
+    Bytes value = Bytes.wrap(new byte[History.MAX_VALUE_BYTES - 100]);
     for (int i = 0; i < 16; i++) {
       desk.end(A, run, Outcome.STEP, Bytes.EMPTY, new StepCommand.Store("s" + i, value));
     }
     desk.call(new Call.ReadSteps(desk.nextCall(), "t", run.token(), 14));
     Answer.History page = (Answer.History) desk.answers.get(0);
-    assertEquals(List.of("s14"), page.steps().stream().map(Step::name).toList());
+    assertEquals(List.of("s14"), page.entries().stream().map(HistoryEntry::name).toList());
     assertTrue(page.isCut());
 
     desk.end(A, run, Outcome.STEP, Bytes.EMPTY, new StepCommand.Store("too-much", value));
@@ -424,12 +427,12 @@ class WorkflowsTest {
   void theMarkOfABegunRunLeavesAllRoomToTheSteps() {
     AwardedTask run = start("t");
     desk.end(A, run, Outcome.STEP, Bytes.EMPTY, StepCommand.Store.BEGUN);
-    int left = Steps.MAX_BYTES;
-    for (int done = 0; done < Steps.MAX; ) {
+    int left = History.MAX_BYTES;
+    for (int done = 0; done < History.MAX; ) {
       StepCommand[] some = new StepCommand[1_000];
       for (int i = 0; i < some.length; i++, done++) {
         String name = "s" + done;
-        int bytes = left / (Steps.MAX - done);
+        int bytes = left / (History.MAX - done);
         some[i] = new StepCommand.Store(name, Bytes.wrap(new byte[bytes - name.length()]));
         left -= bytes;
       }

@@ -5,21 +5,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.Predecessors;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -48,9 +49,9 @@ class PageWeightTest {
         1,
         Optional.of(new Award(worker, 1, 1, 1, Award.State.HELD)),
         new Tries(1, 0, 0, List.of(new Note(1, PEER, 1, "\u00fcbel"))),
-        new Steps(
-            List.of(new Steps.Step("step", 1, Bytes.utf8("result"), "peer")),
-            Optional.of(Steps.Wait.forTask("wait", "child")),
+        new History(
+            List.of(new HistoryEntry("step", 1, Bytes.utf8("result"), "peer")),
+            Optional.of(History.Wait.forTask("wait", "child")),
             1),
         Optional.of(new End(Status.FAILED, Bytes.wrap(new byte[outputBytes]), 1, 2)));
   }

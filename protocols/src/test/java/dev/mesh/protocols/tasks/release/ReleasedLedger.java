@@ -1,7 +1,7 @@
 package dev.mesh.protocols.tasks.release;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.rows.Rows;
@@ -63,7 +63,7 @@ final class ReleasedLedger implements AutoCloseable {
   /** Does the same with bounds, levels and discards, which a release has from 0.4 on. */
   List<Bytes> apply(MemoryRows disk, LedgerBounds bounds, List<LedgerLog.Entry> entries) {
     try {
-      Class<?> boundsType = released(LedgerBounds.class);
+      Class<?> boundsType = loader.loadClass("dev.mesh.protocols.tasks.ledger.LedgerBounds");
       List<Integer> numbers = Recording.numbersOf(bounds);
       Object theirs = create(boundsType, Collections.nCopies(numbers.size(), int.class), numbers);
       Object state =

@@ -5,15 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Answer.Reason;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Call.Phase;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Answer.Reason;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.Collections;
@@ -101,7 +101,8 @@ final class AnswerChecks {
           task.award == null ? 0 : task.award.token,
           found.award().map(it -> it.token()).orElse(0L));
       assertEquals(
-          task.state, found.steps().find(EntryKind.STATE).map(Step::result).orElse(Bytes.EMPTY));
+          task.state,
+          found.history().find(EntryKind.STATE).map(HistoryEntry::result).orElse(Bytes.EMPTY));
       assertFalse(
           (call instanceof Call.Cancel || call instanceof Call.CancelIfOpen)
               && task.endings.isEmpty()
@@ -124,7 +125,7 @@ final class AnswerChecks {
     }
     if (!found.isOpen() && !found.hasFailed() && !task.isOpen()) {
       assertEquals(task.tags, found.content().readTags().all(), task::toString);
-      checkPreviews(task, found.steps().finished());
+      checkPreviews(task, found.history().entries());
       checkUntaken(task, found);
     }
   }
@@ -146,7 +147,7 @@ final class AnswerChecks {
     steps.remove(EntryKind.BEGUN.entry());
     Map<String, Bytes> shownSignals = new LinkedHashMap<>();
     Map<String, Bytes> shownSteps = new LinkedHashMap<>();
-    for (Step step : page.steps()) {
+    for (HistoryEntry step : page.entries()) {
       if (EntryKind.SIGNAL.matches(step.name())) {
         shownSignals.put(step.name(), step.result());
       } else if (HANDLER_ENTRY.matcher(step.name()).matches()) {
@@ -180,20 +181,22 @@ final class AnswerChecks {
 
   /** Checks the count of the signals that no handler takes. */
   private void checkUntaken(ModelTask task, TaskRecord found) {
-    if (world.scenario.level2At() == 0 && !task.isOpen() && !found.steps().has(EntryKind.OMITTED)) {
+    if (world.scenario.level2At() == 0
+        && !task.isOpen()
+        && !found.history().has(EntryKind.OMITTED)) {
       int sent = task.generation.signalsNamed("unread").size();
       world.coverage.addIf(sent > 0, Coverage.Situation.UNTAKEN_SIGNAL);
-      assertEquals(sent > 0, found.steps().has("untaken:unread"), () -> task + " shows " + found);
+      assertEquals(sent > 0, found.history().has("untaken:unread"), () -> task + " shows " + found);
     }
   }
 
-  private void checkPreviews(ModelTask task, List<Step> previews) {
+  private void checkPreviews(ModelTask task, List<HistoryEntry> previews) {
     // The previews of a task that no page has are made with the bounds of real peers.
     boolean isOnPage = !task.hasOwnRetention && !mayBeGone(task.id);
     assertTrue(
         !isOnPage || previews.size() <= world.scenario.bounds().previews(),
         () -> task + " shows " + previews);
-    for (Step preview : previews) {
+    for (HistoryEntry preview : previews) {
       Bytes stored = task.generation.stored.getOrDefault(preview.name(), Bytes.EMPTY);
       world.coverage.addIf(
           EntryKind.OMITTED.matches(preview.name()), Coverage.Situation.OMITTED_PREVIEWS);

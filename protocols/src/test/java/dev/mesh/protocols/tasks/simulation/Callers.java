@@ -1,7 +1,7 @@
 package dev.mesh.protocols.tasks.simulation;
 
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

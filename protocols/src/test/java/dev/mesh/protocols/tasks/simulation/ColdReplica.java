@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.rows.Rows;
@@ -70,7 +70,7 @@ final class ColdReplica implements Rows {
     after.forEachTask(
         task -> {
           largestTask = Math.max(largestTask, task.record().bytes());
-          longestHistory = Math.max(longestHistory, task.record().steps().finished().size());
+          longestHistory = Math.max(longestHistory, task.record().history().entries().size());
         });
     if (world.scenario.level2At() == 0) {
       checkWork();

@@ -7,17 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.simulation.SeededRandom;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -106,10 +106,10 @@ final class Handler {
     }
     assertEquals(award.generation.payload, received.content().payload());
     world.coverage.addIf(received.isCut(), Coverage.Situation.PAGED_AWARD);
-    read(received.steps(), received.isCut());
+    read(received.entries(), received.isCut());
   }
 
-  private void read(List<Step> page, boolean isCut) {
+  private void read(List<HistoryEntry> page, boolean isCut) {
     page.forEach(step -> history.put(step.name(), step.result()));
     entriesRead += page.size();
     if (isCut) {
@@ -119,7 +119,7 @@ final class Handler {
           number -> new Call.ReadSteps(number, received.id(), received.token(), entriesRead),
           answer -> {
             if (answer instanceof Answer.History it && !isOver) {
-              read(it.steps(), it.isCut());
+              read(it.entries(), it.isCut());
             } else {
               stop();
             }

@@ -7,14 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.KeyView;
-import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import dev.mesh.protocols.tasks.spec.Serial;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -286,10 +286,10 @@ final class KeyChecks {
     if (task.isHeld && task.key().isPresent() && task.cleansUpAfter == null) {
       assertEquals(
           Optional.of(keys.get(task.key().get()).state),
-          found.steps().find("key:").map(Step::result),
+          found.history().find("key:").map(HistoryEntry::result),
           () -> "the state that " + task + " sees");
     }
-    Optional<String> winner = found.steps().find("superseded:").map(it -> it.result().asUtf8());
+    Optional<String> winner = found.history().find("superseded:").map(it -> it.result().asUtf8());
     if (winner.isPresent() && !task.isSuperseded && task.cleansUpAfter == null) {
       Serial.Mode mode = task.spec.serial().orElseThrow().mode();
       world.coverage.add(mode);

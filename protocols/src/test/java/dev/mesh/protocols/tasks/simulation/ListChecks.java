@@ -4,14 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.Comparator;
@@ -147,7 +147,11 @@ final class ListChecks {
       for (Answer.TaskView view : answer.tasks()) {
         assertEquals(
             it.withState() ? model.find(view.record().id()).orElseThrow().state : Bytes.EMPTY,
-            view.record().steps().find(EntryKind.STATE).map(Step::result).orElse(Bytes.EMPTY),
+            view.record()
+                .history()
+                .find(EntryKind.STATE)
+                .map(HistoryEntry::result)
+                .orElse(Bytes.EMPTY),
             () -> "the state of " + view.record().id());
       }
     }

@@ -2,8 +2,8 @@ package dev.mesh.protocols.tasks.simulation;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.simulation.SeededRandom;
-import dev.mesh.protocols.tasks.ledger.Limit;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import dev.mesh.protocols.tasks.spec.Limit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

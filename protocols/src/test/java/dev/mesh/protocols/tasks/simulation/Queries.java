@@ -1,8 +1,8 @@
 package dev.mesh.protocols.tasks.simulation;
 
 import dev.mesh.protocols.simulation.SeededRandom;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -26,7 +26,7 @@ final class SignalChecks {
     this.tasks = tasks;
   }
 
-  private static ModelTask.Signal signalOf(Step entry, Optional<String> id) {
+  private static ModelTask.Signal signalOf(HistoryEntry entry, Optional<String> id) {
     return new ModelTask.Signal(entry.name().split(":", 2)[1], id, entry.result());
   }
 
@@ -39,7 +39,7 @@ final class SignalChecks {
             .findFirst();
   }
 
-  void signalled(ModelTask task, Step entry, Optional<String> id, Verdict verdict) {
+  void signalled(ModelTask task, HistoryEntry entry, Optional<String> id, Verdict verdict) {
     ModelTask.Signal signal = signalOf(entry, id);
     Optional<ModelTask.Signal> same = findSame(task, signal);
     if (same.isPresent()) {
@@ -61,7 +61,7 @@ final class SignalChecks {
     task.generation.signals.add(signal);
   }
 
-  private boolean mayLackRoom(ModelTask task, Step signal) {
+  private boolean mayLackRoom(ModelTask task, HistoryEntry signal) {
     LedgerBounds bounds = world.scenario.bounds();
     int bytes = task.received.stream().mapToInt(it -> 50 + it.value().length()).sum();
     return 2 * task.received.size() + 2 > bounds.historyEntries()
@@ -70,7 +70,7 @@ final class SignalChecks {
   }
 
   void signalledOrStarted(
-      String id, TaskContent content, Step entry, String signalId, Verdict verdict) {
+      String id, TaskContent content, HistoryEntry entry, String signalId, Verdict verdict) {
     ModelTask.Signal signal = signalOf(entry, Optional.of(signalId));
     Optional<ModelTask> old = world.model.find(id);
     boolean isRepeated = old.flatMap(it -> findSame(it, signal)).isPresent();
@@ -112,7 +112,7 @@ final class SignalChecks {
         ended -> {
           world.coverage.add(Situation.START_AFTER_END);
           // Only the ledger knows which ids it still had of a task that it need not keep.
-          Steps history = ledger.find(id).orElseThrow().steps();
+          History history = ledger.find(id).orElseThrow().history();
           ended.received.stream()
               .filter(
                   it ->

@@ -3,11 +3,11 @@ package dev.mesh.protocols.tasks.simulation;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.simulation.SeededRandom;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -5,11 +5,11 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.simulation.Network;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders;
-import dev.mesh.protocols.tasks.TaskCodec;
-import dev.mesh.protocols.tasks.WorkerReport;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders;
+import dev.mesh.protocols.tasks.messages.TaskCodec;
+import dev.mesh.protocols.tasks.messages.WorkerReport;
 import java.util.List;
 import java.util.function.Consumer;
 

@@ -6,17 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.SharedValue;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.SharedValue;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -77,7 +77,7 @@ final class WorkflowChecks {
       // The cancel of a parent marks its failed children in lots.
 
       assertTrue(
-          found.steps().has("handled:") ? task.isHandled || task.isOrphan : !task.isHandled,
+          found.history().has("handled:") ? task.isHandled || task.isOrphan : !task.isHandled,
           () -> task + " has the wrong mark");
       world.coverage.addIf(task.isHandled, Coverage.Situation.HANDLED_FAILURE);
       if (world.scenario.level2At() == 0
@@ -100,7 +100,7 @@ final class WorkflowChecks {
     for (String other : task.spec.after().tasks()) {
       int bytes =
           found
-              .steps()
+              .history()
               .find(EntryKind.AFTER.entry(other))
               .map(it -> it.result().length())
               .orElse(0);
@@ -132,7 +132,7 @@ final class WorkflowChecks {
     // The late report of a first step may come before the cancel, or lead to an empty history.
     if (!stopped.hasCleanup
         && stopped.cleansUpAfter == null
-        && (stopped.hasBegunWithSteps() || found.steps().has(EntryKind.BEGUN))) {
+        && (stopped.hasBegunWithSteps() || found.history().has(EntryKind.BEGUN))) {
       cleanup.generation = stopped.generation.copy();
       cleanup.received.addAll(stopped.received);
       cleanup.state = stopped.state;

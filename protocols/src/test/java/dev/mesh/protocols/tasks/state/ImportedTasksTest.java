@@ -4,17 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.table.Failures;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -109,8 +110,9 @@ class ImportedTasksTest {
     assertEquals(1, ledger.state.failures().oldest(10).size());
     ledger.end("held", ledger.award("held"), Status.COMPLETED);
     ledger.award("t");
-    List<Step> steps = ledger.state.awardOf(ledger.row("t").record()).steps();
-    assertEquals(List.of(large, Bytes.utf8("of held")), steps.stream().map(Step::result).toList());
+    List<HistoryEntry> steps = ledger.state.awardOf(ledger.row("t").record()).entries();
+    assertEquals(
+        List.of(large, Bytes.utf8("of held")), steps.stream().map(HistoryEntry::result).toList());
   }
 
   @Test

@@ -3,13 +3,13 @@ package dev.mesh.protocols.tasks.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -23,8 +23,8 @@ class SignalsTest {
     return ledger.apply(it -> it.add(new Change.QueueSignal("t", signal(name, value), id)));
   }
 
-  private static Step signal(String name, String value) {
-    return Step.signal(name, 1, Bytes.utf8(value));
+  private static HistoryEntry signal(String name, String value) {
+    return HistoryEntry.signal(name, 1, Bytes.utf8(value));
   }
 
   private void continueAfter(long token, String... lastTaken) {
@@ -89,7 +89,7 @@ class SignalsTest {
   @Test
   void signalsFillTheirRoomToTheLastByte() {
     ledger.submit("t");
-    String value = "v".repeat(Steps.MAX_BYTES - "signal:a".length());
+    String value = "v".repeat(History.MAX_BYTES - "signal:a".length());
 
     assertEquals(
         Verdict.TOO_MANY,

@@ -8,8 +8,8 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Workflows;
 import java.util.ArrayList;
@@ -138,7 +138,7 @@ public final class BenchTasksCommand implements Callable<Integer> {
   /** Measures the rate of tasks that run at all peers. */
   private int measureRate() {
     options.check(spec);
-    checkRange(spec, "--steps", steps, 0, Steps.MAX);
+    checkRange(spec, "--steps", steps, 0, History.MAX);
     checkRange(spec, "--peers", peers.orElse(PEERS), PEERS, MAX_PEERS);
     checkRange(spec, "--ledgers", ledgers.orElse(1), 1, LedgerId.MAX_COUNT);
     if (http && !remote && steps > 0) {

@@ -10,7 +10,7 @@ import dev.mesh.pbft.link.TrustList;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.LedgerChoice;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.spec.LedgerId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

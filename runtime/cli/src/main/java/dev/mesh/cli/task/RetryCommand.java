@@ -7,7 +7,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.Reply;
 import dev.mesh.client.TaskCalls;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import java.util.ArrayList;

@@ -46,7 +46,7 @@ import java.util.regex.Pattern;
 
 /**
  * The collections and maps that a reader creates. Any other, such as the result of {@code List.of}
- * or a library's list, gets a stand-in with the same interface, elements and order.
+ * or a library's list, gets a substitute with the same interface, elements and order.
  */
 @SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"})
 final class Containers {
@@ -105,8 +105,8 @@ final class Containers {
     return ALL.stream().filter(it -> it.type() == type).findFirst();
   }
 
-  /** Returns the kind of a stand-in. An unsorted one keeps the order that the original has now. */
-  static Kind standInFor(Object value, boolean canSort) {
+  /** Returns the kind of a substitute. An unsorted one keeps the order that the original has now. */
+  static Kind substituteFor(Object value, boolean canSort) {
     if (value instanceof Map) {
       return named(canSort && value instanceof SortedMap ? "TreeMap" : "LinkedHashMap");
     } else if (value instanceof Set) {
@@ -121,17 +121,17 @@ final class Containers {
     return type.getClassLoader() == null && READ_ONLY.matcher(type.getName()).find();
   }
 
-  static Object readOnly(Object standIn) {
-    if (standIn instanceof NavigableMap<?, ?> it) {
+  static Object readOnly(Object substitute) {
+    if (substitute instanceof NavigableMap<?, ?> it) {
       return Collections.unmodifiableNavigableMap(it);
-    } else if (standIn instanceof Map<?, ?> it) {
+    } else if (substitute instanceof Map<?, ?> it) {
       return Collections.unmodifiableMap(it);
-    } else if (standIn instanceof NavigableSet<?> it) {
+    } else if (substitute instanceof NavigableSet<?> it) {
       return Collections.unmodifiableNavigableSet(it);
-    } else if (standIn instanceof Set<?> it) {
+    } else if (substitute instanceof Set<?> it) {
       return Collections.unmodifiableSet(it);
     }
-    return Collections.unmodifiableList((List<?>) standIn);
+    return Collections.unmodifiableList((List<?>) substitute);
   }
 
   /** Returns the comparator or the class of enums that a container was made with, or null. */

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.History;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  *
  * <p>An entry is JSON. It begins with {@code message}, which previews show, and {@code type}. The
  * exception is in {@code data}, as {@link ValueWriter} writes it and {@link ValueReader} reads it.
- * An entry of 0.3 has {@code java} instead, for {@link ExceptionCopies}. An entry that is written
+ * An entry of 0.3 has {@code java} instead, for {@link Release03Failures}. An entry that is written
  * at feature level 1 has both, because the mesh may still go back to 0.3.
  */
 public final class FailureEntries {
@@ -42,7 +42,7 @@ public final class FailureEntries {
   private FailureEntries() {}
 
   /**
-   * Returns the entry of a failure, with at most {@link Steps#MAX_VALUE_BYTES}. Warns once for each
+   * Returns the entry of a failure, with at most {@link History#MAX_VALUE_BYTES}. Warns once for each
    * class whose entry lacks something.
    *
    * @param shorten bounds the message that previews show
@@ -69,15 +69,15 @@ public final class FailureEntries {
     ObjectNode head =
         JsonNodeFactory.instance.objectNode().put("message", message).put("type", type);
     if (isAtLevel1) {
-      CopyWriter.copyOf(failure).ifPresent(it -> head.put("java", it));
+      Release03FailureWriter.copyOf(failure).ifPresent(it -> head.put("java", it));
     }
-    String why = "it has more than %d bytes".formatted(Steps.MAX_VALUE_BYTES);
-    for (int maxFieldBytes = Steps.MAX_VALUE_BYTES; maxFieldBytes > 0; maxFieldBytes /= 2) {
+    String why = "it has more than %d bytes".formatted(History.MAX_VALUE_BYTES);
+    for (int maxFieldBytes = History.MAX_VALUE_BYTES; maxFieldBytes > 0; maxFieldBytes /= 2) {
       ValueWriter writer = new ValueWriter(maxFieldBytes);
       JsonNode data = writer.write(failure);
       String mark = isAtLevel1 || isInMessage(failure.getClass(), message, data) ? "" : NEEDS_DATA;
       Bytes entry = JsonValues.write(head.deepCopy().put("type", type + mark).set("data", data));
-      if (entry.length() <= Steps.MAX_VALUE_BYTES) {
+      if (entry.length() <= History.MAX_VALUE_BYTES) {
         try {
           ValueReader.read(data, writer.classes());
           return new Copy(entry, writer.lacks());
@@ -93,8 +93,8 @@ public final class FailureEntries {
   /** Returns whether a worker of 0.3 gets all of an exception from its message. */
   private static boolean isInMessage(Class<?> type, String message, JsonNode data) {
     return ExceptionFields.isOfJdk(type)
-        && ExceptionCopies.create(type, message)
-            .filter(it -> new ValueWriter(Steps.MAX_VALUE_BYTES).write(it).equals(data))
+        && Release03Failures.create(type, message)
+            .filter(it -> new ValueWriter(History.MAX_VALUE_BYTES).write(it).equals(data))
             .isPresent();
   }
 
@@ -116,7 +116,7 @@ public final class FailureEntries {
       return ValueReader.read(json.get("data"), classes);
     }
     return Optional.ofNullable(json.path("java").textValue())
-        .flatMap(it -> ExceptionCopies.read(it, classes))
+        .flatMap(it -> Release03Failures.read(it, classes))
         .orElseGet(() -> fromMessage(json, classes));
   }
 
@@ -124,7 +124,7 @@ public final class FailureEntries {
   private static Throwable fromMessage(JsonNode json, ClassFinder classes) {
     Class<?> type = classes.find(json.path("type").asText());
     Throwable failure =
-        ExceptionCopies.create(type, json.path("message").textValue())
+        Release03Failures.create(type, json.path("message").textValue())
             .orElseThrow(
                 () ->
                     new UnreadableFailure(

@@ -263,7 +263,7 @@ final class ValueWriter {
     Object argument = Containers.argumentOf(value);
     boolean canSort = !(argument instanceof Comparator) || isPlainComparator(argument);
     Optional<Kind> own = Containers.of(value).filter(any -> canSort);
-    Kind kind = own.orElseGet(() -> Containers.standInFor(value, canSort));
+    Kind kind = own.orElseGet(() -> Containers.substituteFor(value, canSort));
     if (!slot.isAssignableFrom(kind.type())) {
       return lost(value, path, canSort ? "is no plain value" : "has a comparator of its own");
     } else if (nodes.containsKey(value)) {

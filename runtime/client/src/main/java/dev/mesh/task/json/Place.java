@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

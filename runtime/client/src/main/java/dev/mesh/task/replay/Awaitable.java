@@ -1,6 +1,6 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.protocols.tasks.ledger.EntryNames;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import java.util.Map;
 
 /** Something that a handler can wait for. Its outcome is an entry of the history. */

@@ -1,6 +1,6 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.Task;
 import java.util.HashMap;
 import java.util.HashSet;

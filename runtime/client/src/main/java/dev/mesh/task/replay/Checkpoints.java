@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.WrongVersion;
@@ -22,7 +22,7 @@ final class Checkpoints {
   private static final ObjectMapper MAPPER = ExactJson.newMapper();
 
   private final RunHistory history;
-  private final Outbox outbox;
+  private final UnsentRequests unsent;
   private final RunHost host;
 
   /** The JSON of each value as a text, so that no number is changed; null until {@link #load}. */
@@ -30,9 +30,9 @@ final class Checkpoints {
 
   private boolean hasWarned;
 
-  Checkpoints(RunHistory history, Outbox outbox, RunHost host) {
+  Checkpoints(RunHistory history, UnsentRequests unsent, RunHost host) {
     this.history = history;
-    this.outbox = outbox;
+    this.unsent = unsent;
     this.host = host;
   }
 
@@ -53,7 +53,7 @@ final class Checkpoints {
       @Override
       public void save(Object value) throws InterruptedException {
         put(step, Bytes.wrap(MeshJson.write(value)).asUtf8());
-        outbox.sendResults();
+        unsent.sendResults();
       }
     };
   }
@@ -93,7 +93,7 @@ final class Checkpoints {
     }
     byStep.put(step, json);
     if (host.takesNotes()) {
-      outbox.addResult(EntryKind.CHECKPOINTS.entry(), note);
+      unsent.addResult(EntryKind.CHECKPOINTS.entry(), note);
     } else if (!hasWarned) {
       hasWarned = true;
       host.warn("peers of 0.3 store no checkpoints, so step '%s' may begin afresh".formatted(step));

@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.UnknownFields;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.task.Task;
 import java.io.IOException;
 import java.util.HashMap;
@@ -160,7 +160,7 @@ final class ChildChecks {
   /** Returns the checks that earlier builds may have stored. They hashed all fields. */
   private static Stream<String> earlierChecks(Task child) {
     try {
-      return OldTimes.forms(SORTED.readValue(child.payload().toArray(), JsonNode.class))
+      return Release02Times.forms(SORTED.readValue(child.payload().toArray(), JsonNode.class))
           .map(form -> check(child, any -> form));
     } catch (IOException noJson) {
       return Stream.empty();

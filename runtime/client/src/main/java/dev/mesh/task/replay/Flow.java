@@ -1,8 +1,8 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.Stand;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.task.replay.RunHistory.Entry;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.WrongVersion;
@@ -51,7 +51,7 @@ final class Flow {
   private final Map<String, Boolean> versions = new HashMap<>();
 
   /** The latest wait for signals that has timed out. */
-  private Optional<Stand> lapsed = Optional.empty();
+  private Optional<WaitNote> lapsed = Optional.empty();
 
   Flow(
       RunHistory history,
@@ -361,7 +361,7 @@ final class Flow {
             .map(Awaitable::entry)
             .toList();
     if (EntryKind.of(winner.entry()).isTimer() && awaited.size() > 1) {
-      lapsed = Optional.of(new Stand(List.of(), awaited, Optional.of(entry)));
+      lapsed = Optional.of(new WaitNote(List.of(), awaited, Optional.of(entry)));
     }
   }
 
@@ -432,7 +432,7 @@ final class Flow {
    * Returns a note in place of the last call's entry, if that call has timed out. The ledger then
    * decides whether a signal has come after all.
    */
-  Optional<Stand> withdrawTimeOut() {
+  Optional<WaitNote> withdrawTimeOut() {
     return lapsed.filter(it -> history.withdrawLastCall(it.lapsed().orElseThrow()));
   }
 }

@@ -4,11 +4,11 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair.Action;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
@@ -45,7 +45,7 @@ import java.util.function.Supplier;
  *   <li>what typed kinds do differently: {@link HandlerRules};
  *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
  *   <li>waits and notes: {@link Waits}; cancels: {@link Cancellation};
- *   <li>when a request leaves: {@link Outbox};
+ *   <li>when a request leaves: {@link UnsentRequests};
  *   <li>parallel steps and their retries: {@link StepRunner};
  *   <li>failures that the handler catches: {@link StoredFailures};
  *   <li>how the run ends: {@link RunReport}.
@@ -56,7 +56,7 @@ public final class HandlerRun implements KindHandler.Run {
   private final RunInput task;
   private final RunHost host;
   private final RunEnd end = new RunEnd();
-  private final Outbox outbox;
+  private final UnsentRequests unsent;
   private final RunHistory history;
   private final ValueTransfers values;
   private final StoredFailures failures;
@@ -89,15 +89,15 @@ public final class HandlerRun implements KindHandler.Run {
     this.id = task.id();
     Supplier<HandlerRules> present = () -> rules;
 
-    outbox = new Outbox(host);
-    history = new RunHistory(task.history(), host, outbox);
+    unsent = new UnsentRequests(host);
+    history = new RunHistory(task.history(), host, unsent);
     values = new ValueTransfers(host, end::workerFailed);
     failures = new StoredFailures(end, host, present);
-    steps = new StepRunner(history, outbox, host, failures, end, values, present);
+    steps = new StepRunner(history, unsent, host, failures, end, values, present);
     cancels = new Cancellation(history, steps, end, present);
     types = new ReadTypes(history);
     keyState = new KeyState(history, end);
-    Waits waits = new Waits(task, host, history, outbox, steps, end, cancels, types);
+    Waits waits = new Waits(task, host, history, unsent, steps, end, cancels, types);
     flow = new Flow(history, steps, end, failures, cancels, waits, host);
 
     gate = new CallGate(end, history, steps, failures);
@@ -105,14 +105,14 @@ public final class HandlerRun implements KindHandler.Run {
     Handles handles = new Handles(gate, flow, types, values, end, present);
     Calls calls = new Calls(gate, new CallNames(end, present), checks, handles, flow, end);
     stepCalls =
-        new StepCalls(calls, steps, new Checkpoints(history, outbox, host), cancels, present);
+        new StepCalls(calls, steps, new Checkpoints(history, unsent, host), cancels, present);
     waitCalls = new WaitCalls(calls, history);
     childCalls =
         new ChildCalls(calls, history, cancels, values, new ChildChecks(history, host, end));
-    outputCalls = new OutputCalls(calls, history, outbox, steps.sources, this::isOnHandlerThread);
+    outputCalls = new OutputCalls(calls, history, unsent, steps.sources, this::isOnHandlerThread);
     report =
         new RunReport(
-            task, host, calls, history, outbox, steps, failures, waits, keyState, present);
+            task, host, calls, history, unsent, steps, failures, waits, keyState, present);
   }
 
   /** Calls the handler on this thread, and waits for its stage. */
@@ -127,7 +127,7 @@ public final class HandlerRun implements KindHandler.Run {
       return report.ofFailure(StoredFailures.unwrap(failure), isCleanup);
     } finally {
       steps.close();
-      outbox.close();
+      unsent.close();
       leave();
     }
   }
@@ -186,7 +186,7 @@ public final class HandlerRun implements KindHandler.Run {
   public synchronized void stop() {
     end.stop();
     steps.close();
-    outbox.close();
+    unsent.close();
     thread.ifPresent(Thread::interrupt);
   }
 
@@ -239,7 +239,7 @@ public final class HandlerRun implements KindHandler.Run {
       policy.warnOfLevel1(host);
       return;
     }
-    policy.announce(history, outbox);
+    policy.announce(history, unsent);
     try {
       host.declareRetention(kind.retention());
     } catch (InterruptedException e) {

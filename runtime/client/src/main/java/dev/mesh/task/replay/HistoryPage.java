@@ -1,6 +1,6 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import java.util.List;
 
 /**
@@ -8,6 +8,6 @@ import java.util.List;
  *
  * @param isCut whether more entries follow
  */
-public record HistoryPage(List<Steps.Step> entries, boolean isCut) {
+public record HistoryPage(List<HistoryEntry> entries, boolean isCut) {
   public static final HistoryPage EMPTY = new HistoryPage(List.of(), false);
 }

@@ -3,8 +3,8 @@ package dev.mesh.task.replay;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.Optional;
@@ -57,16 +57,16 @@ final class KeyState {
     } catch (IllegalArgumentException e) {
       throw end.refuse("the handler sets the state of its key, but the mesh " + e.getMessage());
     }
-    if (next.get().length() > Steps.MAX_VALUE_BYTES) {
+    if (next.get().length() > History.MAX_VALUE_BYTES) {
       throw end.refuse(
           "the state of the key has %d bytes, more than %d; store it elsewhere and keep its name"
-              .formatted(next.get().length(), Steps.MAX_VALUE_BYTES));
+              .formatted(next.get().length(), History.MAX_VALUE_BYTES));
     }
   }
 
   /** Returns the request that must go with a result, if the state has changed. */
   Optional<StepRequest> change() {
     return next.filter(it -> !it.equals(stored()))
-        .map(it -> Outbox.store(EntryKind.NEXT_KEY_STATE.entry(), it));
+        .map(it -> UnsentRequests.store(EntryKind.NEXT_KEY_STATE.entry(), it));
   }
 }

@@ -2,8 +2,8 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.Attempts;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.UnreadableFailure;
 import dev.mesh.task.steps.Step;
@@ -46,10 +46,10 @@ record KindPolicy(Kind<?, ?> kind) {
   }
 
   /** Tells the ledger the kind's time-out, or that it no longer has the noted one. */
-  void announce(RunHistory history, Outbox outbox) {
+  void announce(RunHistory history, UnsentRequests unsent) {
     Optional<Bytes> noted = history.find(EntryKind.POLICY).map(RunHistory.Entry::value);
     if (noted.map(it -> !it.equals(policy())).orElse(kind.timeout().isPresent())) {
-      outbox.addLater(EntryKind.POLICY.entry(), policy(), POLICY_LINGER_MILLIS);
+      unsent.addLater(EntryKind.POLICY.entry(), policy(), POLICY_LINGER_MILLIS);
     }
   }
 
@@ -68,8 +68,9 @@ record KindPolicy(Kind<?, ?> kind) {
                             + " "
                             + FailureEntries.write(it, RunTexts::shortenError).asUtf8()))
             .filter(it -> it.length() <= EntryKind.FAILURE.maxNoteBytes())
-            .map(it -> Outbox.store(EntryKind.FAILURE.entry(), it));
-    return Stream.concat(Stream.of(Outbox.store(EntryKind.POLICY.entry(), policy())), failure)
+            .map(it -> UnsentRequests.store(EntryKind.FAILURE.entry(), it));
+    return Stream.concat(
+            Stream.of(UnsentRequests.store(EntryKind.POLICY.entry(), policy())), failure)
         .toList();
   }
 

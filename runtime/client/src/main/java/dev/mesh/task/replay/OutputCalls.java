@@ -4,7 +4,7 @@ import dev.mesh.json.EncodedBytes;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.StreamEvent;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.task.transfer.ChunkSources;
 import java.util.Objects;
 import java.util.Optional;
@@ -16,19 +16,19 @@ import java.util.function.Consumer;
 final class OutputCalls {
   private final Calls calls;
   private final RunHistory history;
-  private final Outbox outbox;
+  private final UnsentRequests unsent;
   private final ChunkSources sources;
   private final BooleanSupplier isOnHandlerThread;
 
   OutputCalls(
       Calls calls,
       RunHistory history,
-      Outbox outbox,
+      UnsentRequests unsent,
       ChunkSources sources,
       BooleanSupplier isOnHandlerThread) {
     this.calls = calls;
     this.history = history;
-    this.outbox = outbox;
+    this.unsent = unsent;
     this.sources = sources;
     this.isOnHandlerThread = isOnHandlerThread;
   }
@@ -36,7 +36,7 @@ final class OutputCalls {
   void publish(Object state) {
     EncodedBytes.warnOnce(state, "publish(state)", "publish the object or the text itself");
     Bytes json = Bytes.wrap(MeshJson.write(state));
-    calls.checks().checkSize("the published state", json, Steps.MAX_STATE_BYTES);
+    calls.checks().checkSize("the published state", json, History.MAX_STATE_BYTES);
     calls.gate().quietRun(() -> history.publish(json));
   }
 
@@ -84,11 +84,11 @@ final class OutputCalls {
       return;
     }
     try {
-      outbox.makeRoom(chunk.length());
+      unsent.makeRoom(chunk.length());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CancellationException("the thread was interrupted while it emitted a chunk");
     }
-    source.emit(step -> outbox.addChunk(step, chunk));
+    source.emit(step -> unsent.addChunk(step, chunk));
   }
 }

@@ -1,7 +1,7 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.Started;
 
 /**
  * Replays the histories of release 0.2 (data format 4). These lack the starts of timers and

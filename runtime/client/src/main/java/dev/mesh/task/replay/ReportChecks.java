@@ -1,15 +1,15 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.data.Tags;
-import dev.mesh.protocols.tasks.ledger.Attempts;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * ledger or of senders. Each check throws an {@link InvalidTaskException}.
  */
 public final class ReportChecks {
-  private static final int MAX_BYTES = Steps.MAX_VALUE_BYTES + 8 * 1024;
+  private static final int MAX_BYTES = History.MAX_VALUE_BYTES + 8 * 1024;
   private static final int MAX_NOTE = 200;
   private static final long MAX_MILLIS = Duration.ofDays(365_000).toMillis();
   private static final Pattern ENTRY = Pattern.compile("[A-Za-z0-9._:~-]{1,270}");
@@ -191,7 +191,8 @@ public final class ReportChecks {
           it.name(),
           EntryKind.of(it.name()).isStoredByHandler(),
           "an entry that a handler may store");
-      int max = EntryKind.STATE.matches(it.name()) ? Steps.MAX_STATE_BYTES : Steps.MAX_VALUE_BYTES;
+      int max =
+          EntryKind.STATE.matches(it.name()) ? History.MAX_STATE_BYTES : History.MAX_VALUE_BYTES;
       require(
           it.value().length() <= max,
           "'%s' has %d bytes, more than %d; store it elsewhere and return its name",

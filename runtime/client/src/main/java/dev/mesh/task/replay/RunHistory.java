@@ -2,11 +2,11 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Tags;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
-import dev.mesh.protocols.tasks.ledger.Stand;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps.Step;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind.Trait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.WaitNote;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -28,7 +28,7 @@ final class RunHistory {
   record Entry(int position, Bytes value) {}
 
   private final RunHost host;
-  private final Outbox outbox;
+  private final UnsentRequests unsent;
   private final Map<String, Entry> entries = new HashMap<>();
 
   /** The entries of earlier runs that this run has not come across yet, oldest first. */
@@ -71,9 +71,9 @@ final class RunHistory {
   private boolean isCut;
   private boolean hasUndone;
 
-  RunHistory(HistoryPage first, RunHost host, Outbox outbox) {
+  RunHistory(HistoryPage first, RunHost host, UnsentRequests unsent) {
     this.host = host;
-    this.outbox = outbox;
+    this.unsent = unsent;
     take(first, true);
   }
 
@@ -96,7 +96,7 @@ final class RunHistory {
   }
 
   private void take(HistoryPage page, boolean isOfEarlierRuns) {
-    for (Step step : page.entries()) {
+    for (HistoryEntry step : page.entries()) {
       String name = step.name();
       Entry known = entries.get(name);
       if (known == null
@@ -112,13 +112,13 @@ final class RunHistory {
           && !Release02Histories.isMadeUp(this, name)) {
         unreplayed.add(name);
       } else if (isOfEarlierRuns && EntryKind.NOTE.matches(name)) {
-        Stand stand = Stand.fromBytes(step.result());
-        openSteps.addAll(stand.working());
-        openWait = Set.copyOf(stand.awaited());
+        WaitNote note = WaitNote.fromBytes(step.result());
+        openSteps.addAll(note.working());
+        openWait = Set.copyOf(note.awaited());
       }
       if (EntryKind.of(name).author() == EntryKind.Author.HANDLER
           && !EntryKind.STATE.matches(name)) {
-        outbox.markBegunStored();
+        unsent.markBegunStored();
       }
     }
     read += page.entries().size();
@@ -292,7 +292,7 @@ final class RunHistory {
   // ---- writing
 
   void store(String name, Bytes value) throws InterruptedException {
-    add(value, Outbox.store(name, value));
+    add(value, UnsentRequests.store(name, value));
   }
 
   /** Adds the result of a step, which is in the outbox already. */
@@ -310,7 +310,7 @@ final class RunHistory {
 
   private void add(Bytes value, StepRequest request) throws InterruptedException {
     String entry = request.entry();
-    outbox.add(request);
+    unsent.add(request);
     entries.put(entry, new Entry(positions++, value));
     if (EntryKind.isCall(entry)) {
       lastCall = entry;
@@ -320,13 +320,13 @@ final class RunHistory {
 
   /** Takes back the entry of the latest call, and returns false if it is too late for that. */
   boolean withdrawLastCall(String entry) {
-    return lastCall.equals(entry) && outbox.withdraw(entry);
+    return lastCall.equals(entry) && unsent.withdraw(entry);
   }
 
   /** Asks the ledger to remove stored failures, from that of a step on. */
   void undo(String step, List<String> failures) throws InterruptedException {
     failures.forEach(entries::remove);
-    outbox.add(Outbox.store(EntryKind.UNDO.entry(), Bytes.utf8(step)));
+    unsent.add(UnsentRequests.store(EntryKind.UNDO.entry(), Bytes.utf8(step)));
     awaited = List.of(step);
     hasUndone = true;
   }
@@ -335,18 +335,18 @@ final class RunHistory {
     return hasUndone;
   }
 
-  /** Notes what the handler waits for, see {@link #standWith}. */
+  /** Notes what the handler waits for, see {@link #noteWith}. */
   void awaits(List<Awaitable> awaitables) {
     awaited = awaitables.stream().map(Awaitable::entry).toList();
   }
 
-  Stand standWith(List<String> working) {
-    return Stand.of(working, awaited);
+  WaitNote noteWith(List<String> working) {
+    return WaitNote.of(working, awaited);
   }
 
-  void note(Stand stand) throws InterruptedException {
+  void note(WaitNote note) throws InterruptedException {
     if (host.takesNotes()) {
-      outbox.add(Outbox.store(EntryKind.NOTE.entry(), stand.toBytes()));
+      unsent.add(UnsentRequests.store(EntryKind.NOTE.entry(), note.toBytes()));
     }
   }
 
@@ -367,7 +367,8 @@ final class RunHistory {
   void addTags() throws InterruptedException {
     if (isReplayed()) {
       for (Map.Entry<String, String> tag : tags.entrySet()) {
-        outbox.add(Outbox.store(EntryKind.TAG.entry(tag.getKey()), Bytes.utf8(tag.getValue())));
+        unsent.add(
+            UnsentRequests.store(EntryKind.TAG.entry(tag.getKey()), Bytes.utf8(tag.getValue())));
       }
       tags.clear();
     }
@@ -376,14 +377,14 @@ final class RunHistory {
   /** Returns when the ledger has a reply. The history keeps only its name. */
   void reply(String entry, Bytes value) throws InterruptedException {
     addState(); // a caller who has the reply also sees the state from before it
-    add(Bytes.EMPTY, Outbox.store(entry, value));
-    outbox.flush();
+    add(Bytes.EMPTY, UnsentRequests.store(entry, value));
+    unsent.flush();
   }
 
   /** Returns when the ledger has all requests. */
   void flush() throws InterruptedException {
     addState();
-    outbox.flush();
+    unsent.flush();
   }
 
   void addState() throws InterruptedException {

@@ -1,8 +1,8 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.List;
 
 /**

@@ -1,9 +1,9 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.Stand;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.history.WaitNote;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Cancelled;
@@ -22,7 +22,7 @@ final class RunReport {
   private final RunInput task;
   private final RunHost host;
   private final RunHistory history;
-  private final Outbox outbox;
+  private final UnsentRequests unsent;
   private final StepRunner steps;
   private final StoredFailures failures;
   private final Waits waits;
@@ -37,7 +37,7 @@ final class RunReport {
       RunHost host,
       Calls calls,
       RunHistory history,
-      Outbox outbox,
+      UnsentRequests unsent,
       StepRunner steps,
       StoredFailures failures,
       Waits waits,
@@ -46,7 +46,7 @@ final class RunReport {
     this.task = task;
     this.host = host;
     this.history = history;
-    this.outbox = outbox;
+    this.unsent = unsent;
     this.steps = steps;
     this.failures = failures;
     this.waits = waits;
@@ -147,7 +147,7 @@ final class RunReport {
       return;
     }
     for (StepRequest note : rules.get().policy().orElseThrow().notesFor(task, thrown)) {
-      outbox.add(note);
+      unsent.add(note);
     }
   }
 
@@ -160,7 +160,7 @@ final class RunReport {
   private List<StepRequest> lastRequests(Outcome outcome, Bytes output)
       throws InterruptedException {
     boolean isEnd = outcome == Outcome.SUCCESS || outcome.isFailure();
-    Optional<Stand> timeOut =
+    Optional<WaitNote> timeOut =
         isEnd && host.takesNotes() && end.decision().isEmpty()
             ? flow.withdrawTimeOut()
             : Optional.empty();
@@ -168,7 +168,7 @@ final class RunReport {
     history.addState();
     Optional<StepRequest> nextState = keyState.change();
     if (nextState.isPresent() && (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED)) {
-      outbox.add(nextState.get());
+      unsent.add(nextState.get());
     }
     if (timeOut.isPresent()) {
       history.note(timeOut.get());
@@ -176,10 +176,10 @@ final class RunReport {
         && outcome.isAnsweredWithTask()
         && (waits.hasRunStep() || history.hasUndone())) {
       // A step that has failed is no longer open, so that a fix may replace it.
-      history.note(history.standWith(steps.working()));
+      history.note(history.noteWith(steps.working()));
     }
     List<StepRequest> requests =
-        new ArrayList<>(outbox.takeRest(output.length(), outcome != Outcome.SUCCESS));
+        new ArrayList<>(unsent.takeRest(output.length(), outcome != Outcome.SUCCESS));
     if (waits.hasUnknownStep() && requests.stream().noneMatch(StepRequest::showsSteps)) {
       requests.addAll(0, BEGUN);
     }
@@ -190,7 +190,7 @@ final class RunReport {
    * Tells the ledger that no step of a stopped run works any more, so that a clean-up may begin.
    */
   private RunOutput lastReport() {
-    return outbox.isBegunStored() && !steps.hasThreads()
+    return unsent.isBegunStored() && !steps.hasThreads()
         ? new RunOutput(Outcome.STEP, Bytes.EMPTY, BEGUN)
         : ofStop(false);
   }

@@ -1,6 +1,6 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 
 /** The texts that a run leaves in its task, whether a peer or an outside program has run it. */
 public final class RunTexts {

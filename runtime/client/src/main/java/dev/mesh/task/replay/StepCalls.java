@@ -2,7 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Backoff;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;

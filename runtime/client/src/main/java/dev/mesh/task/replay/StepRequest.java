@@ -1,8 +1,8 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryKind.Trait;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind.Trait;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.task.Task;
 
 /** What a handler adds to its history. A peer converts a child to a {@link StepCommand}, too. */

@@ -1,8 +1,8 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.StepWork.State;
 import dev.mesh.task.steps.Cancelled;
@@ -51,7 +51,7 @@ final class StepRunner {
   }
 
   private final RunHistory history;
-  private final Outbox outbox;
+  private final UnsentRequests unsent;
   private final RunHost host;
   private final StoredFailures failures;
   private final RunEnd runEnd;
@@ -77,7 +77,7 @@ final class StepRunner {
 
   StepRunner(
       RunHistory history,
-      Outbox outbox,
+      UnsentRequests unsent,
       RunHost host,
       StoredFailures failures,
       RunEnd runEnd,
@@ -86,7 +86,7 @@ final class StepRunner {
     this.rules = rules;
     this.values = values;
     this.history = history;
-    this.outbox = outbox;
+    this.unsent = unsent;
     this.host = host;
     this.failures = failures;
     this.runEnd = runEnd;
@@ -264,7 +264,7 @@ final class StepRunner {
                 .formatted(result.length, values.maxBytes(), values.hint(result.length)));
       }
       Bytes copy = values.pack(Bytes.wrap(result.clone()));
-      outbox.addResult(step.name, copy);
+      unsent.addResult(step.name, copy);
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
       return new Done(step, Optional.empty(), Optional.of(failure));

@@ -1,7 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.UnreadableFailure;

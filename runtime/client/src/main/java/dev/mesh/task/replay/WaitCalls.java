@@ -1,10 +1,10 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.task.Task;
 import dev.mesh.task.replay.Handles.Handle;
 import dev.mesh.task.steps.Pending;
@@ -167,7 +167,7 @@ final class WaitCalls {
     Bytes copy = Bytes.wrap(value.clone());
     calls
         .checks()
-        .checkSize("the reply to '%s'".formatted(asked.entry()), copy, Steps.MAX_VALUE_BYTES);
+        .checkSize("the reply to '%s'".formatted(asked.entry()), copy, History.MAX_VALUE_BYTES);
     gate.quietRun(
         () -> {
           if (!(asked instanceof Awaitable.Signal it) || !it.claimReply()) {

@@ -1,12 +1,12 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.Stand;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -23,7 +23,7 @@ final class Waits {
   private final RunInput task;
   private final RunHost host;
   private final RunHistory history;
-  private final Outbox outbox;
+  private final UnsentRequests unsent;
   private final StepRunner steps;
   private final RunEnd end;
   private final Cancellation cancels;
@@ -38,7 +38,7 @@ final class Waits {
       RunInput task,
       RunHost host,
       RunHistory history,
-      Outbox outbox,
+      UnsentRequests unsent,
       StepRunner steps,
       RunEnd end,
       Cancellation cancels,
@@ -46,7 +46,7 @@ final class Waits {
     this.task = task;
     this.host = host;
     this.history = history;
-    this.outbox = outbox;
+    this.unsent = unsent;
     this.steps = steps;
     this.end = end;
     this.cancels = cancels;
@@ -59,12 +59,14 @@ final class Waits {
 
   /** Returns whether a step may have had an effect that the ledger knows nothing about. */
   boolean hasUnknownStep() {
-    return hasRunStep && !outbox.isBegunStored();
+    return hasRunStep && !unsent.isBegunStored();
   }
 
   void noteTypes() {
     if (host.takesNotes()) {
-      types.takeNote().ifPresent(it -> outbox.addRider(Outbox.store(EntryKind.TYPES.entry(), it)));
+      types
+          .takeNote()
+          .ifPresent(it -> unsent.addRider(UnsentRequests.store(EntryKind.TYPES.entry(), it)));
     }
   }
 
@@ -103,7 +105,7 @@ final class Waits {
 
   /** The very first step does not wait for its note, which saves each workflow one commit. */
   private void note() throws InterruptedException {
-    Stand stand = history.standWith(steps.working());
+    WaitNote note = history.noteWith(steps.working());
     // A cancelled task keeps too little for a late report of its first step, except in this case.
     boolean isFirst =
         !hasRunStep
@@ -111,15 +113,15 @@ final class Waits {
             && task.payload().length() <= TaskRecord.MAX_KEPT_PAYLOAD
             && LargeValue.referredBy(task.payload()).isEmpty();
     if (!isFirst) {
-      if (!hasRunStep && !outbox.isBegunStored()) {
+      if (!hasRunStep && !unsent.isBegunStored()) {
         history.store(EntryKind.BEGUN.entry(), Bytes.EMPTY);
       }
-      history.note(stand);
+      history.note(note);
     } else if (host.takesNotes()) {
-      outbox.addStart(
+      unsent.addStart(
           List.of(
-              Outbox.store(EntryKind.BEGUN.entry(), Bytes.EMPTY),
-              Outbox.store(EntryKind.NOTE.entry(), stand.toBytes())));
+              UnsentRequests.store(EntryKind.BEGUN.entry(), Bytes.EMPTY),
+              UnsentRequests.store(EntryKind.NOTE.entry(), note.toBytes())));
     }
   }
 

@@ -2,7 +2,7 @@ package dev.mesh.task.steps;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.messages.Call;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -13,7 +13,7 @@ import dev.mesh.json.JsonValues;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries.Copy;
 import dev.mesh.task.failure.RandomFailures.Declined;
@@ -45,7 +45,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("one test replaces the mapper")
 @SuppressWarnings("serial")
 class FailureEntriesTest {
-  private static final int MAX = Steps.MAX_VALUE_BYTES;
+  private static final int MAX = History.MAX_VALUE_BYTES;
 
   record Strict(Object must) {
     Strict {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.Started;
+import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.task.Task;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.Steps.Wait;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TasksException;
@@ -52,7 +52,7 @@ class HandlerRunTest {
   }
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
-  private final List<Steps.Step> history = new CopyOnWriteArrayList<>();
+  private final List<HistoryEntry> history = new CopyOnWriteArrayList<>();
   private final BlockingQueue<List<String>> reports = new LinkedBlockingQueue<>();
   private volatile boolean takesNotes;
   private volatile Runnable duringReport = () -> {};
@@ -123,7 +123,7 @@ class HandlerRunTest {
   }
 
   private void add(String entry) {
-    history.add(new Steps.Step(entry, 0, Bytes.EMPTY));
+    history.add(new HistoryEntry(entry, 0, Bytes.EMPTY));
   }
 
   private static List<String> entriesOf(List<StepRequest> requests) {
@@ -165,7 +165,7 @@ class HandlerRunTest {
   void warnsOnceOfFailuresInPlaceOfResults() {
     for (String id : List.of("a", "b")) {
       add("unkept:after:" + id);
-      history.add(new Steps.Step("ended:after:" + id, 0, Bytes.utf8(id + " does not fit")));
+      history.add(new HistoryEntry("ended:after:" + id, 0, Bytes.utf8(id + " does not fit")));
     }
     RunOutput end =
         runOf("")
@@ -185,7 +185,7 @@ class HandlerRunTest {
     for (boolean isAtLevel1 : List.of(true, false)) {
       takesNotes = !isAtLevel1;
       history.clear();
-      history.add(new Steps.Step("ended:after:a", 0, Bytes.utf8("a has failed")));
+      history.add(new HistoryEntry("ended:after:a", 0, Bytes.utf8("a has failed")));
       RunOutput end =
           runOf("")
               .run(
@@ -246,8 +246,8 @@ class HandlerRunTest {
 
   @Test
   void aReplayedRaceTakesBackThatAStepWasGivenUp() {
-    history.add(new Steps.Step("winner", 0, Bytes.utf8("\"won\"")));
-    history.add(new Steps.Step("first:race", 0, Bytes.utf8("winner")));
+    history.add(new HistoryEntry("winner", 0, Bytes.utf8("\"won\"")));
+    history.add(new HistoryEntry("first:race", 0, Bytes.utf8("winner")));
     List<String> ran = new CopyOnWriteArrayList<>();
     runOf("")
         .run(
@@ -397,7 +397,8 @@ class HandlerRunTest {
 
   private List<String> chunksAndSteps(RunOutput end) {
     assertEquals(Outcome.SUCCESS, end.outcome(), end.output().asUtf8());
-    return Stream.concat(history.stream().map(Steps.Step::name), entriesOf(end.requests()).stream())
+    return Stream.concat(
+            history.stream().map(HistoryEntry::name), entriesOf(end.requests()).stream())
         .filter(it -> it.startsWith("note:chunk:") || !it.contains(":"))
         .toList();
   }

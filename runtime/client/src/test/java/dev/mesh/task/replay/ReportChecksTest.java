@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.InvalidTaskException;
 import java.util.Collections;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReportChecksTest {
   private static RunOutput withLargestResult(String name, int bytes) {
     StepCommand note = new StepCommand.Store(name, Bytes.wrap(new byte[bytes]));
-    Bytes result = Bytes.wrap(new byte[Steps.MAX_VALUE_BYTES]);
+    Bytes result = Bytes.wrap(new byte[History.MAX_VALUE_BYTES]);
     return new RunOutput(Outcome.SUCCESS, result, List.of(new StepRequest.Plain(note)));
   }
 
@@ -55,7 +55,8 @@ class ReportChecksTest {
   }
 
   private static RunOutput waitingFor(String entry) {
-    return new RunOutput(Outcome.SUSPENDED, Steps.Wait.forAny(List.of(entry)).toBytes(), List.of());
+    return new RunOutput(
+        Outcome.SUSPENDED, History.Wait.forAny(List.of(entry)).toBytes(), List.of());
   }
 
   @Test
@@ -70,7 +71,7 @@ class ReportChecksTest {
     return new RunOutput(
         Outcome.STEP,
         Bytes.EMPTY,
-        Collections.nCopies(times, Outbox.store(name, Bytes.utf8("x".repeat(bytes)))));
+        Collections.nCopies(times, UnsentRequests.store(name, Bytes.utf8("x".repeat(bytes)))));
   }
 
   @ParameterizedTest

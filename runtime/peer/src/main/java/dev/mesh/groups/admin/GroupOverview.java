@@ -65,7 +65,7 @@ public record GroupOverview(
       Optional<FollowerStatus> follower) {
     /** Returns whether the member is so far behind its leader that it would hold up a majority. */
     public boolean isBehind() {
-      return follower.filter(it -> !it.canStandIn(it.matchIndex() + lag.orElse(0))).isPresent();
+      return follower.filter(it -> !it.canTakeOver(it.matchIndex() + lag.orElse(0))).isPresent();
     }
   }
 

@@ -13,7 +13,7 @@ import dev.mesh.persistence.ReplicatedSettings;
 import dev.mesh.persistence.SettingWarning;
 import dev.mesh.protocols.directory.LedgerChoice;
 import dev.mesh.protocols.discovery.HostPort;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.security.MutualTls;
 import dev.mesh.task.service.TaskSettings;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.mesh.task.actor;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
-import dev.mesh.protocols.tasks.KnownLeader;
+import dev.mesh.protocols.tasks.caller.KnownLeader;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package dev.mesh.task.actor;
 
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import java.util.ArrayList;

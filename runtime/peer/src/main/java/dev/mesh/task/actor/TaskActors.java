@@ -12,10 +12,10 @@ import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.placement.HashPlacement;
-import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.service.Executions;
 import dev.mesh.task.service.TaskSettings;
 import java.util.ArrayList;
@@ -197,7 +197,9 @@ public final class TaskActors {
 
   // ---- the worker
 
-  /** Updates the worker's standing bid, see {@link dev.mesh.protocols.tasks.Worker#offer}. */
+  /**
+   * Updates the worker's standing bid, see {@link dev.mesh.protocols.tasks.worker.Worker#offer}.
+   */
   public void offer(Set<String> kinds, Set<String> capabilities, boolean open, double resources) {
     router.tellWorker(new WorkerActor.Offer(kinds, capabilities, open, resources));
   }

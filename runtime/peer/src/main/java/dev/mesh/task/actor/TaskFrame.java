@@ -4,15 +4,15 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.LedgerCalls;
-import dev.mesh.protocols.tasks.Orders;
-import dev.mesh.protocols.tasks.TaskCodec;
-import dev.mesh.protocols.tasks.WorkerReport;
 import dev.mesh.protocols.tasks.activity.KindActivity;
+import dev.mesh.protocols.tasks.caller.LedgerCalls;
 import dev.mesh.protocols.tasks.data.StreamEvent;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders;
+import dev.mesh.protocols.tasks.messages.TaskCodec;
+import dev.mesh.protocols.tasks.messages.WorkerReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -131,7 +131,7 @@ sealed interface TaskFrame {
     } else if (answer instanceof Answer.Groups groups) {
       return groups.groups().size() * ITEM_BYTES;
     } else if (answer instanceof Answer.History history) {
-      return history.steps().stream().mapToInt(Steps::bytesOf).sum();
+      return history.entries().stream().mapToInt(History::bytesOf).sum();
     } else if (answer instanceof Answer.Activity activity) {
       return bytes(activity.kinds(), KindActivity::bytes);
     } else if (answer instanceof Answer.Counted counted) {

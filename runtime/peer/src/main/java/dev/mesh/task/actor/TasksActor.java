@@ -3,7 +3,7 @@ package dev.mesh.task.actor;
 import dev.mesh.groups.link.EventLoop;
 import dev.mesh.lock.Locks;
 import dev.mesh.protocols.GroupId;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.spec.LedgerId;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -2,9 +2,9 @@ package dev.mesh.task.actor;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Orders.AwardId;
-import dev.mesh.protocols.tasks.Worker;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import dev.mesh.protocols.tasks.worker.Worker;
 import dev.mesh.task.service.Executions;
 import java.util.Optional;
 import java.util.Set;

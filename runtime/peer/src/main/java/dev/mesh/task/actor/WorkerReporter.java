@@ -1,10 +1,10 @@
 package dev.mesh.task.actor;
 
 import dev.mesh.clock.MeshClock;
-import dev.mesh.protocols.tasks.Orders.AwardId;
-import dev.mesh.protocols.tasks.Worker;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.worker.Worker;
 import dev.mesh.task.service.Executions;
 import java.time.InstantSource;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.mesh.task.builtin;
 
 import dev.mesh.memory.Memory;
 import dev.mesh.protocols.DurationText;
-import dev.mesh.protocols.tasks.Orders.AwardId;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.service.Handlers;

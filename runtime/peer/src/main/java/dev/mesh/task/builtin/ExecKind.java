@@ -6,7 +6,7 @@ import dev.mesh.process.CannotRunException;
 import dev.mesh.process.Command;
 import dev.mesh.process.ProcessGroup;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.Orders.AwardId;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;

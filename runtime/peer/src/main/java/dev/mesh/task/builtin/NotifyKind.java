@@ -2,7 +2,7 @@ package dev.mesh.task.builtin;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.raft.Input;
-import dev.mesh.protocols.tasks.state.Outcomes;
+import dev.mesh.protocols.tasks.workflows.Outcomes;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskView;

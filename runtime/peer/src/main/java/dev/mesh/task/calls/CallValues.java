@@ -4,7 +4,7 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;

@@ -2,11 +2,11 @@ package dev.mesh.task.calls;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
-import dev.mesh.protocols.tasks.ledger.WorkerId;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.actor.LedgerClient;
 import java.time.Duration;

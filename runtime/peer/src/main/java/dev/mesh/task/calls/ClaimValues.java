@@ -2,9 +2,9 @@ package dev.mesh.task.calls;
 
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.ledger.Continuation;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;

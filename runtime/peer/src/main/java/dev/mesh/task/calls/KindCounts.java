@@ -1,11 +1,11 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.actor.LedgerClient;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.ListKey;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListKey;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskSearch;

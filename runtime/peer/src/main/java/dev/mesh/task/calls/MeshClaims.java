@@ -9,12 +9,12 @@ import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
@@ -181,7 +181,7 @@ final class MeshClaims implements StepClaims {
 
   private Run runOf(AwardedTask award, String session) {
     runs.add(award.id(), award.token(), session, MeshClock.monotonicMillis());
-    return new Run(task(award), new HistoryPage(award.steps(), award.isCut()), takesNotes());
+    return new Run(task(award), new HistoryPage(award.entries(), award.isCut()), takesNotes());
   }
 
   private boolean takesNotes() {
@@ -423,7 +423,7 @@ final class MeshClaims implements StepClaims {
             number -> new Call.ReadSteps(number, id, token, from),
             Duration.ZERO)
         .thenApply(Answer.History.class::cast)
-        .thenApply(page -> new HistoryPage(page.steps(), page.isCut()));
+        .thenApply(page -> new HistoryPage(page.entries(), page.isCut()));
   }
 
   private static void checkToken(long token) {

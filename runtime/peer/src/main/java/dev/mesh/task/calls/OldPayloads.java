@@ -5,10 +5,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.actor.LedgerClient;
-import dev.mesh.task.replay.OldTimes;
+import dev.mesh.task.replay.Release02Times;
 import dev.mesh.task.service.TaskContents;
 import dev.mesh.wire.ExactJson;
 import dev.mesh.wire.JsonFields;
@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Recognizes a task whose Java object release 0.2 has written differently, see {@link OldTimes}.
+ * Recognizes a task whose Java object release 0.2 has written differently, see {@link Release02Times}.
  */
 final class OldPayloads {
 
@@ -30,14 +30,14 @@ final class OldPayloads {
   /** Returns a task in the form that the ledger has under its id; empty if that task is another. */
   static CompletionStage<Optional<TaskContent>> find(LedgerClient ledgers, Task task) {
     JsonNode payload = parse(task.payload());
-    if (OldTimes.forms(payload).skip(1).findAny().isEmpty()) {
+    if (Release02Times.forms(payload).skip(1).findAny().isEmpty()) {
       return CompletableFuture.completedStage(Optional.empty());
     }
     return ledgers
         .find(task.id())
         .thenApply(
             stored ->
-                OldTimes.forms(payload)
+                Release02Times.forms(payload)
                     .map(it -> TaskContents.of(task.payload(Bytes.wrap(JsonFields.compact(it)))))
                     .filter(stored.record().content()::mayBeRepeatedBy)
                     .findAny());

@@ -2,8 +2,8 @@ package dev.mesh.task.calls;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;

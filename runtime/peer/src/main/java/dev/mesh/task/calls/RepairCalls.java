@@ -4,11 +4,11 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
@@ -60,7 +60,7 @@ public final class RepairCalls {
 
   /** Ends a page with the first large value that must be read. */
   private CompletionStage<TaskHistory> pageOf(String id, int from, Answer.History page) {
-    List<Steps.Step> steps = page.steps();
+    List<HistoryEntry> steps = page.entries();
     int count =
         (int) Math.min(steps.size(), 1 + steps.stream().takeWhile(it -> !isLarge(it)).count());
     Optional<Integer> next =
@@ -69,11 +69,11 @@ public final class RepairCalls {
         .thenApply(entries -> new TaskHistory(entries, next));
   }
 
-  private boolean isLarge(Steps.Step step) {
+  private boolean isLarge(HistoryEntry step) {
     return !values.keepsReferences() && step.largeBytes() > 0;
   }
 
-  private CompletionStage<TaskHistory.Entry> entryOf(String id, Steps.Step step) {
+  private CompletionStage<TaskHistory.Entry> entryOf(String id, HistoryEntry step) {
     TaskView.Step shown = TaskViews.step(step);
     return (isLarge(step)
             ? values.resolve(id, step.result())

@@ -2,9 +2,9 @@ package dev.mesh.task.calls;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
 import dev.mesh.protocols.tasks.data.KindRetention;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;

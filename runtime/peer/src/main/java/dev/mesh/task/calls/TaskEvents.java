@@ -2,12 +2,12 @@ package dev.mesh.task.calls;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.Plural;
-import dev.mesh.protocols.tasks.Answer;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.Tries;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
+import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView.Entry;
 import java.time.Instant;

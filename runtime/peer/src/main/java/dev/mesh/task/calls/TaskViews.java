@@ -3,20 +3,20 @@ package dev.mesh.task.calls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.WaitCode;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call.Phase;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.KeyView;
-import dev.mesh.protocols.tasks.ledger.LedgerBounds;
-import dev.mesh.protocols.tasks.ledger.Steps;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskResult;
@@ -98,7 +98,7 @@ public final class TaskViews {
   }
 
   private static List<String> awaitedSignals(TaskRecord task) {
-    return task.steps().unfinishedWait().filter(any -> task.end().isEmpty()).stream()
+    return task.history().unfinishedWait().filter(any -> task.end().isEmpty()).stream()
         .flatMap(wait -> wait.entries().stream())
         .filter(entry -> EntryKind.SIGNAL.matches(entry))
         .map(EntryNames::signalOf)
@@ -148,8 +148,8 @@ public final class TaskViews {
   public static TaskView signalled(Answer.Found answer, String name, Optional<String> signalId) {
     TaskView task = of(answer.task(), true);
     String entry =
-        signalId.map(it -> EntryNames.sent(name, it)).orElse(Steps.Step.signalName(name));
-    if (task.status().terminal() && !answer.task().record().steps().has(entry)) {
+        signalId.map(it -> EntryNames.sent(name, it)).orElse(HistoryEntry.signalName(name));
+    if (task.status().terminal() && !answer.task().record().history().has(entry)) {
       throw new TasksException(
           TasksException.Code.CONFLICT,
           "task '%s' ended as %s before the signal '%s' came"
@@ -159,7 +159,7 @@ public final class TaskViews {
   }
 
   private static Optional<String> whySuperseded(TaskRecord task) {
-    return task.steps()
+    return task.history()
         .find(EntryKind.SUPERSEDED)
         .map(it -> "task '%s' runs in its place".formatted(it.result().asUtf8()));
   }
@@ -185,15 +185,15 @@ public final class TaskViews {
 
   /** Leaves out the ids of signals, which the record keeps for repeated calls. */
   private static List<TaskView.Step> stepsOf(TaskRecord task) {
-    return task.steps().finished().isEmpty()
+    return task.history().entries().isEmpty()
         ? List.of()
-        : task.steps().previews(LedgerBounds.DEFAULT).stream()
+        : task.history().previews(LedgerBounds.DEFAULT).stream()
             .filter(it -> !EntryKind.SENT.matches(it.name()))
             .map(TaskViews::step)
             .toList();
   }
 
-  public static TaskView.Step step(Steps.Step step) {
+  public static TaskView.Step step(HistoryEntry step) {
     Optional<PeerId> peer = Optional.of(step.peer()).filter(id -> !id.isEmpty()).map(PeerId::new);
     return new TaskView.Step(step.name(), Instant.ofEpochMilli(step.at()), peer, step.result());
   }

@@ -1,10 +1,10 @@
 package dev.mesh.task.calls;
 
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.Answer;
-import dev.mesh.protocols.tasks.Call;
-import dev.mesh.protocols.tasks.ledger.Serial;
 import dev.mesh.protocols.tasks.ledger.TenantUse;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskView;

@@ -1,7 +1,7 @@
 package dev.mesh.task.service;
 
 import dev.mesh.persistence.Extensions;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;

@@ -2,8 +2,8 @@ package dev.mesh.task.service;
 
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.Answer.TaskView;
-import dev.mesh.protocols.tasks.Call.Phase;
+import dev.mesh.protocols.tasks.messages.Answer.TaskView;
+import dev.mesh.protocols.tasks.messages.Call.Phase;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

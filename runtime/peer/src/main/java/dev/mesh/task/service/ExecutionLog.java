@@ -1,6 +1,6 @@
 package dev.mesh.task.service;
 
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -3,14 +3,14 @@ package dev.mesh.task.service;
 import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.Orders.AwardId;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.Orders.StepId;
-import dev.mesh.protocols.tasks.WorkerReport.Outcome;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.Orders.StepId;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.steps.Vote;
@@ -36,7 +36,7 @@ public final class Executions implements AutoCloseable {
     /** Called when a handler waits until the ledger has stored its commands. */
     void stepped(AwardId run, List<StepCommand> commands);
 
-    /** Called when a run has ended; see {@link dev.mesh.protocols.tasks.Worker#ended}. */
+    /** Called when a run has ended; see {@link dev.mesh.protocols.tasks.worker.Worker#ended}. */
     void ended(Result result, long nanos);
 
     /** Called when the last thread has left a run that was stopped and has ended. */

@@ -1,6 +1,6 @@
 package dev.mesh.task.service;
 
-import dev.mesh.protocols.tasks.state.Outcomes;
+import dev.mesh.protocols.tasks.workflows.Outcomes;
 import dev.mesh.task.Task;
 import java.net.URI;
 

@@ -1,10 +1,10 @@
 package dev.mesh.task.service;
 
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.tasks.WorkerReport.Result;
-import dev.mesh.protocols.tasks.ledger.EntryNames;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.replay.RunOutput;

@@ -6,18 +6,18 @@ import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
-import dev.mesh.protocols.tasks.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
-import dev.mesh.protocols.tasks.ledger.Attempts;
-import dev.mesh.protocols.tasks.ledger.Limit;
-import dev.mesh.protocols.tasks.ledger.Predecessors;
-import dev.mesh.protocols.tasks.ledger.Queueing;
-import dev.mesh.protocols.tasks.ledger.Serial;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
-import dev.mesh.protocols.tasks.ledger.TaskSpec;
-import dev.mesh.protocols.tasks.ledger.Tenant;
-import dev.mesh.protocols.tasks.ledger.Trace;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.spec.Attempts;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.Predecessors;
+import dev.mesh.protocols.tasks.spec.Queueing;
+import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.spec.Tenant;
+import dev.mesh.protocols.tasks.spec.Trace;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
@@ -163,7 +163,7 @@ public final class TaskContents {
         award.token(),
         Optional.of(deadline).filter(it -> it != Long.MAX_VALUE).map(Instant::ofEpochMilli),
         metadataOf(award.content()),
-        new HistoryPage(award.steps(), award.isCut()),
+        new HistoryPage(award.entries(), award.isCut()),
         maxResult);
   }
 

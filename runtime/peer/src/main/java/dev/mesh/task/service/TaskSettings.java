@@ -6,7 +6,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
-import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.security.PeerKeys;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;

@@ -1,6 +1,6 @@
 package dev.mesh.task.service;
 
-import dev.mesh.protocols.tasks.ledger.Trace;
+import dev.mesh.protocols.tasks.spec.Trace;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
 import io.opentelemetry.api.trace.Span;

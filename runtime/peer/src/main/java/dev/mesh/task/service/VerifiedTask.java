@@ -8,7 +8,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.Agreement;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;

@@ -2,7 +2,7 @@ package dev.mesh.task.values;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
-import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import java.util.List;

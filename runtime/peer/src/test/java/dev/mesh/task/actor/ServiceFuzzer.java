@@ -17,8 +17,8 @@ import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.locks.LockAnswer;
 import dev.mesh.protocols.locks.LockCommand;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.ledger.TaskContent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.List;
 import java.util.function.Consumer;
 

@@ -10,7 +10,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.http.FakeMemory;
 import dev.mesh.process.LeftProcess;
-import dev.mesh.protocols.tasks.Orders.AwardId;
+import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.service.ExecSettings;
 import dev.mesh.task.service.TaskSettings;

@@ -12,7 +12,7 @@ import dev.mesh.peer.Peer;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.activity.KindWorker;
 import dev.mesh.protocols.tasks.activity.Minute;
-import dev.mesh.protocols.tasks.ledger.LedgerId;
+import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims.Claim;

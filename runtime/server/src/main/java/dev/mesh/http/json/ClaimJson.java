@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.EntryKind;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.replay.HistoryPage;
@@ -69,7 +69,7 @@ public final class ClaimJson {
     return LargeValue.lengthBehind(run.task().payload())
         + run.history().entries().stream()
             .filter(it -> EntryKind.AFTER.matches(it.name()))
-            .mapToLong(Steps.Step::largeBytes)
+            .mapToLong(HistoryEntry::largeBytes)
             .sum();
   }
 
@@ -123,7 +123,7 @@ public final class ClaimJson {
 
   private static List<Claiming.Predecessor> predecessors(HistoryPage history) {
     Map<String, Claiming.Predecessor> byId = new LinkedHashMap<>();
-    for (Steps.Step entry : history.entries()) {
+    for (HistoryEntry entry : history.entries()) {
       Optional<Bytes> value = Optional.of(entry.result());
       if (EntryKind.AFTER.matches(entry.name())) {
         String id = EntryKind.AFTER.subjectOf(entry.name());

@@ -9,7 +9,7 @@ import dev.mesh.http.route.Call;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.ledger.Trace;
+import dev.mesh.protocols.tasks.spec.Trace;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.Tasks;

@@ -1,7 +1,8 @@
 package dev.mesh.task.json.runs;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.Steps;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.wire.Wire;
@@ -71,7 +72,7 @@ public final class Claiming {
 
     public HistoryPage toPage() {
       return new HistoryPage(
-          steps.stream().map(it -> new Steps.Step(it.name(), 0, it.value())).toList(), moreSteps);
+          steps.stream().map(it -> new HistoryEntry(it.name(), 0, it.value())).toList(), moreSteps);
     }
   }
 

@@ -2,7 +2,7 @@ package dev.mesh.task.json.runs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.ledger.StepCommand;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.wire.Wire;

@@ -1,6 +1,6 @@
 package dev.mesh.task.schedule.rules;
 
-import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.spec.Serial;
 import java.time.Instant;
 import java.util.Optional;
 

@@ -1,7 +1,7 @@
 package dev.mesh.task.schedule.rules;
 
 import dev.mesh.protocols.Backoff;
-import dev.mesh.protocols.tasks.ledger.Serial;
+import dev.mesh.protocols.tasks.spec.Serial;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

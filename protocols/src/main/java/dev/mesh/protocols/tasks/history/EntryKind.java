@@ -1,0 +1,337 @@
+package dev.mesh.protocols.tasks.history;
+
+import static dev.mesh.protocols.tasks.history.EntryKind.Author.HANDLER;
+import static dev.mesh.protocols.tasks.history.EntryKind.Author.LEDGER;
+import static dev.mesh.protocols.tasks.history.EntryKind.Author.SENDER;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.ABOUT_AN_ENTRY;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.CALL;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.EXACT;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.OF_LAST_RUN;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.OUTLIVES_RUNS;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.REPLACING;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.REPLAYED;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.REQUEST;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.SELF_CONTAINED;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.SHOWN;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.SHOWN_WHOLE;
+
+import dev.mesh.protocols.tasks.data.StreamEvent;
+import dev.mesh.protocols.tasks.spec.Attempts;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The kinds of entries in a task's history, each with the rules that apply to it.
+ *
+ * <p>The name of an entry is the prefix of its kind and a <i>subject</i>, such as {@code failed:}
+ * and {@code pay}. The names that users choose have no colon. Stored tasks and workers in other
+ * languages depend on these prefixes. {@link EntryNames} has the subjects that have several parts.
+ */
+public enum EntryKind {
+  // ---- what a handler stores
+
+  /** The result of a step. */
+  STEP("", HANDLER, REPLAYED, SHOWN, SELF_CONTAINED),
+  /** {@code failed:X} is the failure of X that the handler has acted on. */
+  FAILED("failed:", HANDLER, REPLAYED, SHOWN, ABOUT_AN_ENTRY),
+  /**
+   * {@code unseen:NAME:N} is the failure of a parallel step, or is empty if an attempt has failed
+   * since. The highest N counts.
+   */
+  UNSEEN("unseen:", HANDLER, REPLAYED),
+  /** {@code taken:X} says that the handler has acted on the signal X. */
+  TAKEN("taken:", HANDLER, REPLAYED, CALL, ABOUT_AN_ENTRY),
+  /** {@code first:NAME} has the name of the entry that came first. */
+  FIRST("first:", HANDLER, REPLAYED, CALL, SHOWN),
+  /** {@code reply:X} says that the handler has replied to the signal X. It lacks the reply. */
+  REPLY("reply:", HANDLER, REPLAYED, CALL, SHOWN),
+  /** {@code version:NAME} says that the task takes the new way. */
+  VERSION("version:", HANDLER, REPLAYED, CALL, SHOWN),
+  /** The call at which the handler saw the cancel; {@code cancelled:sticky} has no value. */
+  CANCELLED("cancelled:", HANDLER, REPLAYED, CALL, SHOWN),
+  /** {@code start:X} is the start of a timer or a child, see {@link Started}. */
+  START("start:", HANDLER, REPLAYED, CALL, SHOWN, ABOUT_AN_ENTRY),
+  /** The latest published state. */
+  STATE("state:", HANDLER, EXACT, REPLACING, SHOWN, SHOWN_WHOLE, OUTLIVES_RUNS),
+  /** Says that the handler uses steps, so that a cancel must reach it. */
+  BEGUN("begun:", HANDLER, EXACT),
+  /** A name that only begins like {@link #STATE}. Workers may store it, and no library does. */
+  LIKE_STATE("state:", HANDLER, REPLAYED, SHOWN),
+  /** A name that only begins like {@link #BEGUN}. Workers may store it, and no library does. */
+  LIKE_BEGUN("begun:", HANDLER, REPLAYED),
+
+  // ---- notes, each with the largest size of its value
+
+  /** Where the handler stands, see {@link WaitNote}. The ledger writes this note, too. */
+  NOTE("note:", 40 * 1024, EXACT, OF_LAST_RUN),
+  /** The hashes of the types that the handler reads. */
+  TYPES("note:types", 2 * 1024, EXACT),
+  /** The retries and the time-out of a typed kind, see {@link Attempts#toNote}. */
+  POLICY("note:policy", 270, EXACT),
+  /** The fencing token of a failed run, a space, and its exception. */
+  FAILURE("note:failure", 8 * 1024, EXACT, OF_LAST_RUN),
+  /** The checkpoints of the handler's open steps. */
+  CHECKPOINTS("note:checkpoints", 32 * 1024, EXACT, OF_LAST_RUN),
+  /** The next state of the task's key. An empty value removes the state. */
+  NEXT_KEY_STATE("note:key", History.MAX_VALUE_BYTES, EXACT, OF_LAST_RUN),
+  /** Says that steps of the run may still work. */
+  WORKING("note:working", 270, EXACT, REQUEST),
+  /** Removes the entry {@code failed:VALUE}, and the pauses after it. */
+  UNDO("note:undo", 270, EXACT, REQUEST),
+  /** {@code note:tag:NAME} sets a tag of the task. Tags have bounds of their own. */
+  TAG("note:tag:", History.MAX_VALUE_BYTES, REQUEST),
+  /** Adds a chunk to the task's stream, see {@link EntryNames#chunk}. */
+  CHUNK("note:chunk:", StreamEvent.MAX_CHUNK_BYTES, REQUEST),
+  /** A note that this build does not know, and refuses from workers. */
+  UNKNOWN_NOTE("note:", 0),
+
+  // ---- what a sender stores
+
+  /** A signal, see {@link EntryNames#signal}. */
+  SIGNAL("signal:", SENDER, SHOWN),
+  /** {@code sent:NAME:ID} has a checksum of the signal with this id. */
+  SENT("sent:", SENDER, SHOWN),
+
+  // ---- the outcomes that the ledger stores
+
+  /** {@code sleep:N} says that a sleep is over. */
+  SLEEP("sleep:", LEDGER, REPLAYED, SHOWN),
+  /** {@code timer:NAME} says that a timer is over. */
+  TIMER("timer:", LEDGER, REPLAYED, SHOWN),
+  /** {@code retry:NAME:N} says that the pause before the retry of a step is over. */
+  RETRY("retry:", LEDGER, REPLAYED, SHOWN),
+  /** {@code run:N} is the result of a child without a name. */
+  RUN("run:", LEDGER, REPLAYED, SHOWN),
+  /** {@code child:NAME} is the result of a child. */
+  CHILD("child:", LEDGER, REPLAYED, SHOWN),
+  /** {@code after:ID} is the result of a predecessor. */
+  AFTER("after:", LEDGER, OUTLIVES_RUNS),
+  /** {@code shared:X} reaches a handler as the entry X, see {@link SharedValue}. */
+  SHARED("shared:", LEDGER, OUTLIVES_RUNS),
+  /** {@code ended:X} says why that task has no result. It is empty once that task is retried. */
+  ENDED("ended:", LEDGER, SHOWN, ABOUT_AN_ENTRY),
+  /** {@code cause:X}, right before {@code ended:X}, is the exception that has ended that child. */
+  CAUSE("cause:", LEDGER, ABOUT_AN_ENTRY),
+  /** {@code unkept:X} says that this task has completed, but that its result is not kept. */
+  UNKEPT("unkept:", LEDGER, ABOUT_AN_ENTRY),
+
+  // ---- the marks that the ledger stores
+
+  /** The state of the key when the task got it; empty if there was no state. */
+  KEY("key:", LEDGER),
+  /** The id of the task that this one has replaced. */
+  REPLACES("replaces:", LEDGER, SHOWN, SELF_CONTAINED),
+  /** The id of the task that this one gives way to. */
+  SUPERSEDED("superseded:", LEDGER, SHOWN, SELF_CONTAINED),
+  /** In the proxy of a child with a key, the id of that child. */
+  PROXY_OF("call:", LEDGER, SHOWN, SELF_CONTAINED),
+  /** In the proxy of a child with a key, the end of that child. */
+  RETURNED("returned:", LEDGER),
+  /** A manual retry. The last one counts. */
+  RETRIED("retried:", LEDGER),
+  /** The id of the parent that has gone on from this task's failure. */
+  HANDLED("handled:", LEDGER, SHOWN, SELF_CONTAINED, OUTLIVES_RUNS),
+  /** {@code sibling:ID} has the ids under which this task has asked for the predecessor ID. */
+  SIBLING("sibling:", LEDGER),
+  /** In an ended task, {@code untaken:NAME} counts the signals of that name that have no mark. */
+  UNTAKEN("untaken:", LEDGER, SHOWN, OF_LAST_RUN),
+  /** The id of the task that this one cleans up after. */
+  CANCEL("cancel:", LEDGER, SHOWN),
+  /** The id of the task that cleans up after this one. */
+  CLEANUP("cleanup:", LEDGER, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
+  /** In a shortened history, the number of the oldest entries that are left out. */
+  OMITTED("omitted:", LEDGER, SHOWN),
+  /** At level 1, {@code earlier:ID} names a child from before the task was continued. */
+  EARLIER("earlier:", LEDGER),
+  /** Says that the entries before it are of data format 4. */
+  UPGRADED("upgraded:", LEDGER),
+
+  /** Any other name with a colon. */
+  UNKNOWN("", LEDGER, SHOWN);
+
+  /** Who writes an entry. Each author has room of its own in a history. */
+  public enum Author {
+    HANDLER,
+    SENDER,
+    LEDGER,
+    /** Notes replace each other, so they need no room. */
+    NOTE
+  }
+
+  /** A rule that applies to some kinds. */
+  public enum Trait {
+    /** The name is the prefix alone. A longer name is of another kind. */
+    EXACT,
+    /** Every later run of the handler must come across the entry. */
+    REPLAYED,
+    /** The entry stands for a call, see {@link EntryKind#isCall}. */
+    CALL,
+    /** The subject is the name of another entry, and a repair cuts both off together. */
+    ABOUT_AN_ENTRY,
+    /** The entry takes the place of the one with the same name. */
+    REPLACING,
+    /** A worker sends the name as a request, and the history gets no such entry. */
+    REQUEST,
+    /** Users see the entry, see {@link EntryKind#isShown}. */
+    SHOWN,
+    /** The previews of a history never cut the value, and keep the entry. */
+    SHOWN_WHOLE,
+    /** No hidden entry belongs to this one, so previews can tell all of it. */
+    SELF_CONTAINED,
+    /** The entry describes the last run or the end, so a repair drops it wherever it stands. */
+    OF_LAST_RUN,
+    /** The entry stays when its task continues as new. */
+    OUTLIVES_RUNS
+  }
+
+  /** The kinds by the first letter of their prefixes, the most specific one first. */
+  private static final EntryKind[][] BY_LETTER =
+      IntStream.rangeClosed('a', 'z')
+          .mapToObj(EntryKind::beginningWith)
+          .toArray(EntryKind[][]::new);
+
+  private final String prefix;
+  private final Author author;
+  private final int maxNoteBytes;
+
+  @SuppressWarnings("ImmutableEnumChecker") // only the constructors change it
+  private final Set<Trait> traits = EnumSet.noneOf(Trait.class);
+
+  EntryKind(String prefix, Author author, Trait... traits) {
+    this.prefix = prefix;
+    this.author = author;
+    this.maxNoteBytes = 0;
+    this.traits.addAll(List.of(traits));
+  }
+
+  /** Declares a note. */
+  EntryKind(String prefix, int maxBytes, Trait... traits) {
+    this.prefix = prefix;
+    this.author = Author.NOTE;
+    this.maxNoteBytes = maxBytes;
+    this.traits.addAll(List.of(traits));
+    this.traits.add(REPLACING);
+  }
+
+  private static EntryKind[] beginningWith(int letter) {
+    return Stream.of(values())
+        .filter(it -> it.prefix.indexOf(letter) == 0)
+        .sorted(
+            Comparator.<EntryKind, Boolean>comparing(it -> !it.has(EXACT))
+                .thenComparing(it -> -it.prefix.length()))
+        .toArray(EntryKind[]::new);
+  }
+
+  // ---- names
+
+  /** Returns the kind of the entry with this name. */
+  public static EntryKind of(String name) {
+    return of(name, 0);
+  }
+
+  private static EntryKind of(String name, int from) {
+    if (name.indexOf(':', from) < 0) {
+      return STEP;
+    }
+    char letter = name.charAt(from);
+    if (letter >= 'a' && letter <= 'z') {
+      for (EntryKind kind : BY_LETTER[letter - 'a']) {
+        if (name.startsWith(kind.prefix, from)
+            && (!kind.has(EXACT) || name.length() == from + kind.prefix.length())) {
+          return kind;
+        }
+      }
+    }
+    return UNKNOWN;
+  }
+
+  public boolean matches(String name) {
+    return name.startsWith(prefix) && of(name) == this;
+  }
+
+  /** Returns the name of an entry that has no subject. */
+  public String entry() {
+    return prefix;
+  }
+
+  /** Returns the name of the entry with this subject. */
+  public String entry(String subject) {
+    return prefix + subject;
+  }
+
+  /** Returns what follows the prefix in a name of this kind. */
+  public String subjectOf(String name) {
+    return name.substring(prefix.length());
+  }
+
+  /**
+   * Returns the kind of X in a name such as {@code start:X}; {@link #UNKNOWN} if the name is not of
+   * this kind.
+   */
+  public EntryKind kindOfSubject(String name) {
+    return name.startsWith(prefix) ? of(name, prefix.length()) : UNKNOWN;
+  }
+
+  // ---- rules
+
+  public Author author() {
+    return author;
+  }
+
+  public boolean has(Trait trait) {
+    return traits.contains(trait);
+  }
+
+  public boolean isNote() {
+    return author == Author.NOTE;
+  }
+
+  /** Returns the largest size of a note's value; 0 for any other kind. */
+  public int maxNoteBytes() {
+    return maxNoteBytes;
+  }
+
+  public boolean isTimer() {
+    return this == SLEEP || this == TIMER || this == RETRY;
+  }
+
+  public boolean isChild() {
+    return this == RUN || this == CHILD;
+  }
+
+  /** Returns whether a handler may store such an entry with any value. */
+  public boolean isStoredByHandler() {
+    return author == HANDLER && this != START;
+  }
+
+  /** Returns whether the value may be a reference to a large value. States and notes never are. */
+  public boolean mayBeLarge() {
+    return !has(REPLACING) && this != KEY;
+  }
+
+  /** Returns whether the entry shows something that the handler has done, and must do again. */
+  public boolean isActOfHandler() {
+    return author == HANDLER && has(REPLAYED);
+  }
+
+  /**
+   * Returns whether an entry stands for a call, so that such entries have the order of the code.
+   * The pause before a retry is no call.
+   */
+  public static boolean isCall(String name) {
+    return of(name).has(CALL) && START.kindOfSubject(name) != RETRY;
+  }
+
+  /**
+   * Returns whether users see an entry among the steps of a task. Of the starts, they see those of
+   * retries and of named children.
+   */
+  static boolean isShown(String name) {
+    EntryKind started = START.kindOfSubject(name);
+    return of(name).has(SHOWN) && started != SLEEP && started != TIMER && started != RUN;
+  }
+}

@@ -1,0 +1,57 @@
+package dev.mesh.protocols.tasks.history;
+
+import java.util.regex.Pattern;
+
+/** Builds and reads the names of the entries whose subjects have several parts. */
+public final class EntryNames {
+  private static final Pattern WHOLE_CHUNK =
+      Pattern.compile(EntryKind.CHUNK.entry("[1-9][0-9]{0,17}:[A-Za-z0-9._-]{0,120}"));
+
+  private EntryNames() {}
+
+  /** Returns the entry of a signal; {@code number} counts the signals of that name from 1. */
+  public static String signal(String name, int number) {
+    return EntryKind.SIGNAL.entry(number == 1 ? name : name + ":" + number);
+  }
+
+  /** Returns the name that users have given to the signal with this entry. */
+  public static String signalOf(String entry) {
+    return secondPart(entry);
+  }
+
+  /** Returns the entry that remembers the id of a queued signal. */
+  public static String sent(String name, String signalId) {
+    return EntryKind.SENT.entry(name + ":" + signalId);
+  }
+
+  /** Returns the step in the name of a {@link EntryKind#RETRY} or an {@link EntryKind#UNSEEN}. */
+  public static String stepOf(String entry) {
+    return secondPart(entry);
+  }
+
+  private static String secondPart(String entry) {
+    int start = entry.indexOf(':') + 1;
+    int end = entry.indexOf(':', start);
+    return entry.substring(start, end < 0 ? entry.length() : end);
+  }
+
+  /**
+   * Returns the name of the request for a chunk.
+   *
+   * @param number counts the chunks of one run from 1, so that a repeated report adds none
+   * @param step empty text outside steps
+   */
+  public static String chunk(long number, String step) {
+    return EntryKind.CHUNK.entry(number + ":" + step);
+  }
+
+  /** Returns whether a name has all parts of a {@link #chunk}. */
+  public static boolean isChunk(String name) {
+    return EntryKind.CHUNK.matches(name) && WHOLE_CHUNK.matcher(name).matches();
+  }
+
+  /** Returns the id of a child, unless another task has that id. */
+  public static String childId(String parent, String entry) {
+    return parent + entry.substring(entry.indexOf(':'));
+  }
+}

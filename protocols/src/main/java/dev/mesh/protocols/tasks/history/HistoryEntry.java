@@ -1,0 +1,69 @@
+package dev.mesh.protocols.tasks.history;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.LargeValue;
+
+/**
+ * An entry of a {@link History}.
+ *
+ * @param name see {@link EntryKind}
+ * @param at the time of the entry, in wall clock milliseconds
+ * @param peer the id of the peer that has run the step; empty if no peer has
+ */
+public record HistoryEntry(String name, long at, Bytes result, String peer) {
+  public HistoryEntry(String name, long at, Bytes result) {
+    this(name, at, result, "");
+  }
+
+  /** Creates an entry that has no subject. */
+  public HistoryEntry(EntryKind kind, long at, Bytes result) {
+    this(kind.entry(), at, result);
+  }
+
+  /** Returns the entry of the first signal with this name. */
+  public static HistoryEntry signal(String name, long at, Bytes value) {
+    return new HistoryEntry(signalName(name), at, value);
+  }
+
+  /** Returns the name of the entry of the first signal with this name. */
+  public static String signalName(String signal) {
+    return EntryNames.signal(signal, 1);
+  }
+
+  public EntryKind kind() {
+    return EntryKind.of(name);
+  }
+
+
+  public boolean isSignal() {
+    return EntryKind.SIGNAL.matches(name);
+  }
+
+  /** Returns the number of bytes of the name and the result. */
+  public int bytes() {
+    return name.length() + result.length();
+  }
+
+  /**
+   * Returns the size of the large value that the entry refers to; 0 if it refers to none. States
+   * and notes never do.
+   */
+  public int largeBytes() {
+    int length = LargeValue.lengthBehind(result);
+    return length == 0 || !EntryKind.of(name).mayBeLarge() ? 0 : length;
+  }
+
+  public HistoryEntry withResult(Bytes other) {
+    return new HistoryEntry(name, at, other, peer);
+  }
+
+  public void writeTo(BinaryWriter out) {
+    out.text(name).i64(at).bytes(result).text(peer);
+  }
+
+  public static HistoryEntry readFrom(BinaryReader in) {
+    return new HistoryEntry(in.text(), in.i64(), in.bytes(), in.text());
+  }
+}

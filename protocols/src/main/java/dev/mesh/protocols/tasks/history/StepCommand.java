@@ -1,0 +1,201 @@
+package dev.mesh.protocols.tasks.history;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Tags;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/**
+ * What a handler adds to the history of its task. A command has no effect if the history has its
+ * entry already, so it may be repeated.
+ */
+public sealed interface StepCommand {
+  /** The most bytes that the ledger adds to the entry of a child or a timer. */
+  int START_BYTES = 400;
+
+  int STORE = 1;
+  int START_TIMER = 2;
+  int START_CHILD = 3;
+  int REFUSE_CHILD = 4;
+
+  /** Stores a value under a name that is {@link EntryKind#isStoredByHandler}. */
+  record Store(String name, Bytes value) implements StepCommand {
+    /** Says that the first step may have had an effect. */
+    public static final Store BEGUN = new Store(EntryKind.BEGUN.entry(), Bytes.EMPTY);
+
+    /** Says that steps of the run may still work. From level 2 on. */
+    public static final Store WORKING = new Store(EntryKind.WORKING.entry(), Bytes.EMPTY);
+
+    /** Returns tags with the one that this command sets, see {@link #isTag}. */
+    public Tags addTo(Tags tags) {
+      return tags.plus(EntryKind.TAG.subjectOf(name), value.asUtf8());
+    }
+  }
+
+  /** Starts a timer, whose end becomes the entry {@code name}. */
+  record StartTimer(String name, long millis, String note) implements StepCommand {}
+
+  /**
+   * Submits a child, whose result becomes the entry {@code name}.
+   *
+   * @param check see {@link Started.Child}
+   * @param notification the task that reports the end of the child to a URL
+   */
+  record StartChild(
+      String name,
+      String check,
+      boolean isDetached,
+      TaskContent content,
+      Optional<TaskContent> notification)
+      implements StepCommand {}
+
+  /** Records a child that the mesh does not accept. For the handler, that child has failed. */
+  record RefuseChild(String name, String check, String why) implements StepCommand {}
+
+  String name();
+
+  /** Returns the kind that {@link #name} has: that of a timer or a child for its start. */
+  default EntryKind kind() {
+    return EntryKind.of(name());
+  }
+
+  default boolean isNote() {
+    return kind().isNote();
+  }
+
+  default boolean isReply() {
+    return EntryKind.REPLY.matches(name());
+  }
+
+  default boolean isChunk() {
+    return EntryKind.CHUNK.matches(name());
+  }
+
+  default boolean isTag() {
+    return EntryKind.TAG.matches(name());
+  }
+
+  /** Returns the name of the entry that the command adds. */
+  default String entry() {
+    return this instanceof Store ? name() : EntryKind.START.entry(name());
+  }
+
+  /** Returns at least the size of the entry that the command adds. */
+  default int entryBytes() {
+    if (this instanceof Store it) {
+      return it.name().length() + (isReply() ? 0 : it.value().length());
+    }
+    return START_BYTES + (this instanceof StartTimer it ? it.note().length() : 0);
+  }
+
+  /** Returns the approximate size of the binary form. */
+  default int bytes() {
+    if (this instanceof Store it) {
+      return it.name().length() + it.value().length();
+    }
+    return entryBytes() + (this instanceof StartChild it ? it.content().length() : 0);
+  }
+
+  /** Returns at least the size of the binary form. */
+  default int encodedBytes() {
+    int fields = 32 + name().length();
+    if (this instanceof Store it) {
+      return fields + it.value().length();
+    } else if (this instanceof StartTimer it) {
+      return fields + Bytes.utf8(it.note()).length();
+    } else if (this instanceof RefuseChild it) {
+      return fields + it.check().length() + Bytes.utf8(it.why()).length();
+    }
+    StartChild it = (StartChild) this;
+    return fields
+        + it.check().length()
+        + it.content().length()
+        + it.notification().map(task -> 16 + task.length()).orElse(0);
+  }
+
+  /** Returns at least the size of the binary forms. */
+  static int bytes(List<StepCommand> commands) {
+    int sum = 0;
+    for (StepCommand command : commands) {
+      sum += command.encodedBytes();
+    }
+    return sum;
+  }
+
+  /** Splits commands into runs of at most {@code max}. A larger command is a run of its own. */
+  static List<List<StepCommand>> split(
+      List<StepCommand> commands, ToLongFunction<StepCommand> size, long max) {
+    List<List<StepCommand>> runs = new ArrayList<>(1);
+    int first = 0;
+    long sum = 0;
+    for (int i = 0; i < commands.size(); i++) {
+      long more = size.applyAsLong(commands.get(i));
+      if (i > first && sum + more > max) {
+        runs.add(commands.subList(first, i));
+        first = i;
+        sum = 0;
+      }
+      sum += more;
+    }
+    runs.add(commands.subList(first, commands.size()));
+    return runs;
+  }
+
+  /**
+   * Moves the chunks and outcomes of steps in front of the child at a position, so that they are
+   * stored even if that child has to wait. A step begins only when all earlier commands are stored,
+   * so such a step has begun before the child.
+   */
+  static List<StepCommand> withStepsBefore(int child, List<StepCommand> commands) {
+    List<StepCommand> all = new ArrayList<>(commands);
+    all.subList(child, all.size()).sort(Comparator.comparing(it -> !isOutcomeOfStep(it)));
+    return all;
+  }
+
+  private static boolean isOutcomeOfStep(StepCommand command) {
+    return command instanceof Store
+        && (command.kind() == EntryKind.STEP
+            || command.isChunk()
+            || EntryKind.UNSEEN.matches(command.name()));
+  }
+
+  default void writeTo(BinaryWriter out) {
+    if (this instanceof Store it) {
+      out.u8(STORE).text(it.name()).bytes(it.value());
+    } else if (this instanceof StartTimer it) {
+      out.u8(START_TIMER).text(it.name()).i64(it.millis()).text(it.note());
+    } else if (this instanceof StartChild it) {
+      out.u8(START_CHILD).text(it.name()).text(it.check()).flag(it.isDetached());
+      it.content().writeTo(out);
+      out.optional(it.notification(), TaskContent::writeTo);
+    } else if (this instanceof RefuseChild it) {
+      out.u8(REFUSE_CHILD).text(it.name()).text(it.check()).text(it.why());
+    } else {
+      throw new IllegalStateException("no form for " + this);
+    }
+  }
+
+  static StepCommand readFrom(BinaryReader in) {
+    int code = in.u8();
+    return switch (code) {
+      case STORE -> new Store(in.text(), in.bytes());
+      case START_TIMER -> new StartTimer(in.text(), in.i64(), in.text());
+      case START_CHILD ->
+          new StartChild(
+              in.text(),
+              in.text(),
+              in.flag(),
+              TaskContent.readChecked(in),
+              in.optional(TaskContent::readChecked));
+      case REFUSE_CHILD -> new RefuseChild(in.text(), in.text(), in.text());
+      default ->
+          throw new BinaryReader.MalformedException("a command has the unknown kind " + code);
+    };
+  }
+}

@@ -1,0 +1,118 @@
+package dev.mesh.protocols.tasks.messages;
+
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import java.util.List;
+
+/**
+ * A message from the ledger's leader to a worker.
+ *
+ * @param incarnation the incarnation of the worker that the orders are for. The streams between
+ *     peers may deliver orders late, when the worker has already restarted
+ * @param awardsSent the number of awards (task assignments) that this leader has sent to the
+ *     worker, including those in this message. The number shows the worker which awards are late or
+ *     duplicates. The worker repeats the number in its {@link WorkerReport}, so that the leader
+ *     knows which awards the report covers
+ * @param bid the number of the latest {@link WorkerReport.StandingBid} that the leader has
+ *     received; 0 for none
+ * @param awards tasks to run; a repeated award has no effect
+ * @param confirmed results that the worker can drop, because the ledger has committed or rejected
+ *     them
+ * @param stored steps that the ledger has stored, so that their handlers can continue
+ * @param revoked tasks to stop, because their results are no longer wanted
+ * @param recalled tasks that another peer could run at once; the worker returns them unless they
+ *     have started
+ */
+public record Orders(
+    long incarnation,
+    long awardsSent,
+    long bid,
+    List<AwardedTask> awards,
+    List<AwardId> confirmed,
+    List<StepId> stored,
+    List<AwardId> revoked,
+    List<AwardId> recalled) {
+  /** In place of a {@link #bid}, makes the worker report its bid and its load again. */
+  public static final long REPORT_AGAIN = -1;
+
+  /** Asks a worker for its standing bid, because the leader has none. */
+  public static Orders askingForBid(WorkerId worker) {
+    return new Orders(
+        worker.incarnation(), 0, 0, List.of(), List.of(), List.of(), List.of(), List.of());
+  }
+
+  /**
+   * Returns one part of orders that are too large for one message. The awards are spread over the
+   * parts; all other lists go into the first part.
+   *
+   * @param later the number of awards in the parts that follow
+   */
+  public Orders part(List<AwardedTask> some, int later, boolean first) {
+    return first
+        ? new Orders(
+            incarnation, awardsSent - later, bid, some, confirmed, stored, revoked, recalled)
+        : new Orders(
+            incarnation, awardsSent - later, bid, some, List.of(), List.of(), List.of(), List.of());
+  }
+
+  /** Returns whether the leader asks for the worker's bid, because it does not know the worker. */
+  public boolean asksForBid() {
+    return bid == 0;
+  }
+
+  /**
+   * A task to run.
+   *
+   * @param at when the task was awarded, by the ledger's clock
+   * @param steps the task's history, or its beginning
+   * @param isCut whether the history has more entries, see {@link Call.ReadSteps}
+   */
+  public record AwardedTask(
+      String id,
+      long token,
+      int attempt,
+      long at,
+      TaskContent content,
+      List<HistoryEntry> entries,
+      boolean isCut) {
+    /** Returns the latest award of a task, with the first entries of its history. */
+    public static AwardedTask of(TaskRecord task, List<HistoryEntry> first) {
+      TaskRecord.Award latest = task.award().orElseThrow();
+
+      boolean isCut = first.size() < task.history().entries().size();
+      return new AwardedTask(
+          task.id(), latest.token(), latest.attempt(), latest.at(), task.content(), first, isCut);
+    }
+
+    /** Returns the approximate size of the binary form. */
+    public int bytes() {
+      return content.length()
+          + (entries.isEmpty() ? 0 : entries.stream().mapToInt(History::bytesOf).sum());
+    }
+  }
+
+  /**
+   * Identifies a stored report of a run.
+   *
+   * @param name its {@link WorkerReport.Result#lastEntry}, which several reports may share
+   * @param number its {@link WorkerReport.Result#number}; 0 if the worker or the leader is of
+   *     release 0.3, which knows only the name
+   */
+  public record StepId(AwardId run, String name, long number) {
+    public static StepId of(WorkerReport.Result report) {
+      return new StepId(
+          new AwardId(report.id(), report.token()), report.lastEntry(), report.number());
+    }
+
+    /** Returns whether this confirms a report. */
+    public boolean confirms(WorkerReport.Result report) {
+      return number == 0 ? name.equals(report.lastEntry()) : number == report.number();
+    }
+  }
+
+  /** The id of a task and the fencing token of one of its awards. */
+  public record AwardId(String id, long token) {}
+}

@@ -1,0 +1,92 @@
+package dev.mesh.protocols.tasks.queues;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.spec.Serial;
+import java.util.Optional;
+
+/**
+ * The row of a key. Times are by the steady clock.
+ *
+ * @param head the id of the task that has the key; empty text while the key is idle
+ * @param waiting the number of tasks behind the head
+ * @param first no task in the queue has a lower number
+ * @param next the number for the next task that joins
+ * @param ttlMillis how long the state of the idle key is kept; 0 for ever
+ * @param idleUntil when the state is removed; 0 if it is not
+ * @param owed the answer for the caller of a stopped head, until nothing of that head works
+ */
+public record KeyQueue(
+    Phase phase,
+    String head,
+    long waiting,
+    long first,
+    long next,
+    long ttlMillis,
+    long idleUntil,
+    Optional<Letter.Returned> owed) {
+
+  public static final KeyQueue IDLE = idle(0, 0);
+
+  /** The phases of a key. The order is part of the binary form. */
+  public enum Phase {
+    IDLE,
+    /** The head is open. */
+    BUSY,
+    /** The head has failed. */
+    BLOCKED,
+    /** The head was stopped, and its run may still work. */
+    STOPPING
+  }
+
+  public static KeyQueue idle(long ttlMillis, long until) {
+    return new KeyQueue(Phase.IDLE, "", 0, 0, 0, ttlMillis, until, Optional.empty());
+  }
+
+  public KeyQueue headedBy(String id, Serial serial) {
+    long ttl = serial.ttlMillis() == 0 ? ttlMillis : serial.ttlMillis();
+    return new KeyQueue(Phase.BUSY, id, waiting, first, next, ttl, 0, owed);
+  }
+
+  public KeyQueue in(Phase other) {
+    return new KeyQueue(other, head, waiting, first, next, ttlMillis, idleUntil, owed);
+  }
+
+  public KeyQueue owing(Optional<Letter.Returned> answer) {
+    return new KeyQueue(phase, head, waiting, first, next, ttlMillis, idleUntil, answer);
+  }
+
+  public KeyQueue joined() {
+    return new KeyQueue(phase, head, waiting + 1, first, next + 1, ttlMillis, idleUntil, owed);
+  }
+
+  /** Returns the row after a task has left, so that no task has a number below {@code lowest}. */
+  public KeyQueue left(long lowest) {
+    return new KeyQueue(phase, head, waiting - 1, lowest, next, ttlMillis, idleUntil, owed);
+  }
+
+  public boolean isOver(long now) {
+    return idleUntil != 0 && idleUntil <= now;
+  }
+
+  Bytes toBytes() {
+    BinaryWriter out = new BinaryWriter(64 + head.length()).constant(phase).text(head);
+    out.i64(waiting).i64(first).i64(next).i64(ttlMillis).i64(idleUntil);
+    return out.optional(owed, Letter::writeTo).done();
+  }
+
+  static KeyQueue fromBytes(Bytes bytes) {
+    BinaryReader in = new BinaryReader(bytes);
+    return new KeyQueue(
+        in.constant(Phase.values()),
+        in.text(),
+        in.i64(),
+        in.i64(),
+        in.i64(),
+        in.i64(),
+        in.i64(),
+        in.optional(it -> (Letter.Returned) Letter.readFrom(it)));
+  }
+}

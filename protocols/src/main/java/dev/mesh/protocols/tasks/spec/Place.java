@@ -1,0 +1,42 @@
+package dev.mesh.protocols.tasks.spec;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import java.util.Comparator;
+
+/** A position in a line. */
+public record Place(Line line, Position position) {
+  /** A task waits this much less for each level of its priority. */
+  public static final long MILLIS_PER_PRIORITY = 10_000;
+
+  /**
+   * The order in which due tasks are served: by {@link Position#since}, less {@value
+   * #MILLIS_PER_PRIORITY} ms for each level of priority. So low priorities do not starve.
+   */
+  public static final Comparator<Place> BY_RANK =
+      Comparator.<Place>comparingLong(
+              it -> it.position().since() - it.line().priority() * MILLIS_PER_PRIORITY)
+          .thenComparingLong(it -> it.position().order())
+          .thenComparing(it -> it.position().id());
+
+  public boolean isDue(Stamp now) {
+    return line.isFair() || position.due() <= line.time(now);
+  }
+
+  /** Returns for how long the task has been due; in a fair line, since its round began. */
+  public long waitMillis(Stamp now) {
+    return line.time(now) - (line.isFair() ? position.since() : position.due());
+  }
+
+  public Place with(Line.Purpose purpose) {
+    return new Place(line.with(purpose), position);
+  }
+
+  public void writeTo(BinaryWriter out) {
+    position.writeTo(out.bytes(line.toBytes()));
+  }
+
+  public static Place readFrom(BinaryReader in) {
+    return new Place(Line.fromBytes(in.bytes()), Position.readFrom(in));
+  }
+}

@@ -1,0 +1,76 @@
+package dev.mesh.protocols.tasks.spec;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The key of a task. Tasks with the same key run one at a time, in order, and share a state. Their
+ * ids begin with the key and {@link #MARK}, so one ledger has them all.
+ *
+ * @param ttlMillis how long the state outlives the key's last task; 0 leaves that as it is
+ * @param waitMillis how long a child waits for the key while its ancestors hold other keys
+ * @param caller present if a handler has started the task
+ */
+public record Serial(
+    String key, Mode mode, long ttlMillis, long waitMillis, Optional<Caller> caller) {
+
+  /** Ends the key in an id. No id of release 0.3 has this character. */
+  public static final char MARK = '~';
+
+  public static final long DEFAULT_WAIT_MILLIS = 60_000;
+
+  /** What a task does about one of the same key, kind and mode. The order is stored. */
+  public enum Mode {
+    /** Runs after that task. */
+    QUEUE,
+    /** Replaces that task, unless a worker has had it. */
+    DEBOUNCE,
+    /** Is dropped while that task is open, or blocks the key. */
+    SINGLETON
+  }
+
+  /**
+   * The proxy of a child in its parent's ledger.
+   *
+   * @param heldKeys the keys of the ancestors that cannot end before the child
+   */
+  public record Caller(String task, boolean isAttached, List<String> heldKeys) {}
+
+  public static Serial of(String key, Mode mode) {
+    return new Serial(key, mode, 0, DEFAULT_WAIT_MILLIS, Optional.empty());
+  }
+
+  /** Returns the key with which an id begins. A child of a keyed task has that beginning, too. */
+  public static Optional<String> keyOf(String id) {
+    int mark = id.indexOf(MARK);
+    return mark < 0 ? Optional.empty() : Optional.of(id.substring(0, mark));
+  }
+
+  public Serial calledBy(Caller other) {
+    return new Serial(key, mode, ttlMillis, waitMillis, Optional.of(other));
+  }
+
+  public boolean isAttached() {
+    return caller.isPresent() && caller.get().isAttached();
+  }
+
+  public List<String> heldKeys() {
+    return caller.map(Caller::heldKeys).orElse(List.of());
+  }
+
+  void writeTo(BinaryWriter out) {
+    out.text(key).constant(mode).i64(ttlMillis).i64(waitMillis);
+    out.optional(caller, (it, to) -> to.text(it.task()).flag(it.isAttached()).texts(it.heldKeys()));
+  }
+
+  static Serial readFrom(BinaryReader in) {
+    return new Serial(
+        in.text(),
+        in.constant(Mode.values()),
+        in.i64(),
+        in.i64(),
+        in.optional(it -> new Caller(it.text(), it.flag(), List.copyOf(it.texts()))));
+  }
+}

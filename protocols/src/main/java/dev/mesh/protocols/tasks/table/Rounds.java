@@ -1,0 +1,163 @@
+package dev.mesh.protocols.tasks.table;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Line;
+import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Position;
+import dev.mesh.protocols.tasks.spec.Tenant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The weighted rounds between the tenants of a fair {@link Line}. A task gets its round when it is
+ * due, and the line is sorted by round. A round takes as many of a tenant's tasks as its weight.
+ *
+ * <p>The rounds of one tenant are two numbers apart, and a newcomer gets the number after the
+ * line's present one. So a newcomer waits for at most one round of each other tenant. It does not
+ * get the present number, because a stream of newcomers would then keep the line from moving on.
+ */
+public final class Rounds {
+
+  /**
+   * The row of a line, which goes with its last task.
+   *
+   * @param round the highest round that has had an award
+   * @param beganAt when that round began, by the steady clock
+   */
+  private record Present(long round, long beganAt, long tasks) {
+    static Optional<Present> read(BufferedRows rows, Key key) {
+      return rows.get(key)
+          .map(BinaryReader::new)
+          .map(in -> new Present(in.i64(), in.i64(), in.i64()));
+    }
+  }
+
+  /**
+   * The row of a tenant in a line, which goes with its last task.
+   *
+   * @param used how many of the tenant's tasks have got that round
+   */
+  private record Last(long round, long used, long tasks) {
+    static Optional<Last> read(BufferedRows rows, Key key) {
+      return rows.get(key).map(BinaryReader::new).map(in -> new Last(in.i64(), in.i64(), in.i64()));
+    }
+  }
+
+  private final BufferedRows rows;
+  private final CurrentEntry entry;
+
+  public Rounds(BufferedRows rows, CurrentEntry entry) {
+    this.rows = rows;
+    this.entry = entry;
+  }
+
+  public static Key keyOf(Line line) {
+    return Table.ROUNDS.key().plus(line.toBytes());
+  }
+
+  public static Key keyOf(Line line, String tenant) {
+    return Table.TENANT_ROUNDS.key().plus(line.toBytes()).endingIn(tenant);
+  }
+
+  /**
+   * Against other lines, a fair line ranks by when its round began, and not by the age of a flood.
+   */
+  public static Place ranked(BufferedRows rows, Place place) {
+    if (!place.line().isFair()) {
+      return place;
+    }
+    Position it = place.position();
+    long beganAt = Present.read(rows, keyOf(place.line())).map(Present::beganAt).orElse(0L);
+    return new Place(
+        place.line(),
+        new Position(it.due(), it.order(), it.id(), Math.max(it.since(), beganAt), it.bytes()));
+  }
+
+  /**
+   * Follows a change of a task, and returns the changed task with its round. An award moves the
+   * line on, unless the awarded task has lost its round.
+   */
+  public TaskRow update(Optional<TaskRow> before, TaskRow after) {
+    if (after.spec().tenant().isEmpty()) {
+      return after;
+    }
+    Tenant tenant = after.spec().tenant().get();
+    Optional<Line> was = before.flatMap(TaskRow::turnForPermits).map(Place::line);
+    Optional<Line> is =
+        after
+            .turnForRound()
+            .filter(it -> it.isDue(entry.stamp()))
+            .map(it -> it.line().with(Line.Timing.FAIR));
+    if (was.equals(is)) {
+      return after;
+    }
+    was.ifPresent(line -> leave(line, tenant, after.record().isHeld() ? after.seat().round() : 0));
+    return after.with(after.seat().inRound(is.map(line -> join(line, tenant)).orElse(0L)));
+  }
+
+  /** Counts a task in, and returns its round. */
+  public long join(Line line, Tenant tenant) {
+    Present present = Present.read(rows, keyOf(line)).orElse(new Present(0, entry.steady(), 0));
+    Key key = keyOf(line, tenant.name());
+    Optional<Last> last = Last.read(rows, key);
+    boolean hasRoom =
+        last.filter(it -> it.used() < tenant.weight() && it.round() >= present.round()).isPresent();
+    long round =
+        hasRoom
+            ? last.get().round()
+            : Math.max(last.map(it -> it.round() + 2).orElse(0L), present.round() + 1);
+    write(
+        key,
+        last.isPresent(),
+        round,
+        hasRoom ? last.get().used() + 1 : 1,
+        last.map(Last::tasks).orElse(0L) + 1);
+    write(
+        keyOf(line), present.tasks() > 0, present.round(), present.beganAt(), present.tasks() + 1);
+    return round;
+  }
+
+  /**
+   * Counts a task out.
+   *
+   * @param served the task's round if its turn has come; otherwise 0
+   */
+  public void leave(Line line, Tenant tenant, long served) {
+    Present present = Present.read(rows, keyOf(line)).orElseThrow();
+    Key key = keyOf(line, tenant.name());
+    Last last = Last.read(rows, key).orElseThrow();
+    write(key, true, last.round(), last.used(), last.tasks() - 1);
+    write(
+        keyOf(line),
+        true,
+        Math.max(served, present.round()),
+        served > present.round() ? entry.steady() : present.beganAt(),
+        present.tasks() - 1);
+  }
+
+  private void write(Key key, boolean exists, long round, long detail, long tasks) {
+    if (exists) {
+      rows.delete(key);
+    }
+    if (tasks > 0) {
+      rows.add(key, new BinaryWriter(3 * Long.BYTES).i64(round).i64(detail).i64(tasks).done());
+    }
+  }
+
+  /** Returns the number of tasks in each row of a line or of a tenant. Reads the whole ledger. */
+  public Map<Key, Long> counts() {
+    Map<Key, Long> counts = new HashMap<>();
+    rows.forEach(
+        Table.ROUNDS.key(),
+        (key, any) -> counts.put(key, Present.read(rows, key).orElseThrow().tasks()));
+    rows.forEach(
+        Table.TENANT_ROUNDS.key(),
+        (key, any) -> counts.put(key, Last.read(rows, key).orElseThrow().tasks()));
+    return counts;
+  }
+}

@@ -1,0 +1,461 @@
+package dev.mesh.protocols.tasks.table;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.data.Tags;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.Line;
+import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Position;
+import dev.mesh.protocols.tasks.spec.Stamp;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * An open or a failed task, with what only its ledger knows about it. Times are by the steady
+ * clock.
+ *
+ * @param since when the task was submitted or, if it has failed, when it failed
+ * @param page the page of ended tasks that has the id of a failed task; 0 for an open task
+ * @param requeuedAt when the task went to the back of its line; 0 if it has the rank of its
+ *     submission
+ * @param unreadBytes the size of the payload and the steps, if the record was read without them
+ */
+public record TaskRow(
+    TaskRecord record,
+    TaskSpec spec,
+    String kind,
+    long since,
+    int page,
+    Waits waits,
+    Ties ties,
+    Permit permit,
+    Seat seat,
+    long requeuedAt,
+    int unreadBytes) {
+  /** How long a task keeps the permit of another ledger without getting a worker. */
+  static final long UNUSED_PERMIT_MILLIS = 5_000;
+
+  /**
+   * The other tasks that a task waits for. This is the task's own copy of their outcomes: a task
+   * leaves the list when its end has done, and is never looked up again.
+   *
+   * @param failed a predecessor that has ended without completing
+   * @param overAt when the latest wait for a task or a signal was over; 0 if there was none
+   * @param unfit the workers that must not get the task for now
+   */
+  public record Waits(List<String> tasks, Optional<String> failed, long overAt, Unfit unfit) {
+    public static final Waits NONE = new Waits(List.of(), Optional.empty(), 0, Unfit.NONE);
+
+    public Waits forTasks(List<String> others) {
+      return new Waits(others, Optional.empty(), overAt, unfit);
+    }
+
+    public Waits overAt(long time) {
+      return new Waits(tasks, failed, time, unfit);
+    }
+
+    public Waits with(Unfit next) {
+      return new Waits(tasks, failed, overAt, next);
+    }
+  }
+
+  /**
+   * The workers whose code could not run a task, during a rolling deploy.
+   *
+   * @param until when these workers may try again
+   * @param rounds how often all workers were allowed to try again
+   */
+  public record Unfit(List<String> workers, long until, int rounds) {
+    public static final int MAX_WORKERS = 200;
+
+    /** How long a round takes. */
+    public static final long MILLIS = 10_000;
+
+    static final Unfit NONE = new Unfit(List.of(), 0, 0);
+
+    Unfit plus(String worker, long now) {
+      List<String> all = Stream.concat(workers.stream(), Stream.of(worker)).sorted().toList();
+      return new Unfit(all, now + MILLIS, rounds);
+    }
+
+    public Unfit nextRound() {
+      return new Unfit(List.of(), 0, rounds + 1);
+    }
+  }
+
+  /**
+   * How a task belongs to others.
+   *
+   * @param isWatched whether other tasks wait, or have waited, for this one
+   * @param isContinued whether the task has started afresh under its id
+   */
+  public record Ties(boolean isWatched, boolean isContinued, Optional<Owner> owner) {
+    static final Ties NONE = new Ties(false, false, Optional.empty());
+  }
+
+  /**
+   * The task whose handler has started a child.
+   *
+   * @param step the entry of the parent's history that gets the child's result
+   * @param hasCancelled whether the parent was stopped, so that the leader must cancel the child
+   */
+  public record Owner(String parent, String step, boolean hasCancelled) {}
+
+  /**
+   * A task's permit for its {@link Limit}.
+   *
+   * @param ticket the number of the request to another ledger; 0 if there is none
+   * @param at when the task got the permit
+   * @param isShelved see {@link Change.Shelve}
+   */
+  public record Permit(long ticket, boolean isHeld, long at, boolean isShelved) {
+    public static final Permit NONE = new Permit(0, false, 0, false);
+
+    public Permit granted(long now) {
+      return new Permit(ticket, true, now, isShelved);
+    }
+  }
+
+  public static TaskRow of(TaskRecord record, long since) {
+    TaskSpec spec = record.content().readSpec();
+    String kind = Requirement.kindOf(spec.requirement());
+    return new TaskRow(
+        record, spec, kind, since, 0, Waits.NONE, Ties.NONE, Permit.NONE, Seat.NONE, 0, 0);
+  }
+
+  public String id() {
+    return record.id();
+  }
+
+  public TaskRow with(TaskRecord next) {
+    return new TaskRow(
+        next, spec, kind, since, page, waits, ties, permit, seat, requeuedAt, unreadBytes);
+  }
+
+  public TaskRow with(Waits next) {
+    return new TaskRow(
+        record, spec, kind, since, page, next, ties, permit, seat, requeuedAt, unreadBytes);
+  }
+
+  public TaskRow with(Permit next) {
+    return new TaskRow(
+        record, spec, kind, since, page, waits, ties, next, seat, requeuedAt, unreadBytes);
+  }
+
+  public TaskRow with(Ties next) {
+    return new TaskRow(
+        record, spec, kind, since, page, waits, next, permit, seat, requeuedAt, unreadBytes);
+  }
+
+  public TaskRow with(Seat next) {
+    return new TaskRow(
+        record, spec, kind, since, page, waits, ties, permit, next, requeuedAt, unreadBytes);
+  }
+
+  public TaskRow with(Tags tags) {
+    return new TaskRow(
+        record.with(tags),
+        spec.with(tags),
+        kind,
+        since,
+        page,
+        waits,
+        ties,
+        permit,
+        seat,
+        requeuedAt,
+        unreadBytes);
+  }
+
+  public TaskRow at(Seat.Stage stage) {
+    return with(seat.at(stage));
+  }
+
+  public TaskRow requeued(long now) {
+    return new TaskRow(
+        record, spec, kind, since, page, waits, ties, permit, seat, now, unreadBytes);
+  }
+
+  /**
+   * Returns a task whose start time, once it has come, hides no later wait in {@link #ownTurn}. The
+   * wall clock may have jumped forward since the submission. The task keeps its rank.
+   */
+  public TaskRow pastStartTime(Stamp now) {
+    long skipped = spec.notBefore() - record.submittedAt() - (now.steady() - since);
+    return spec.notBefore() <= record.submittedAt() || spec.notBefore() > now.wall() || skipped <= 0
+        ? this
+        : new TaskRow(
+            record,
+            spec,
+            kind,
+            since - skipped,
+            page,
+            waits,
+            ties,
+            permit,
+            seat,
+            Math.max(since, requeuedAt),
+            unreadBytes);
+  }
+
+  TaskRow without(int bytes) {
+    return new TaskRow(
+        record, spec, kind, since, page, waits, ties, permit, seat, requeuedAt, bytes);
+  }
+
+  /** Returns the approximate size of the whole task, as a worker gets it. */
+  public int bytes() {
+    return record.bytes() + record.history().sharedBytes() + unreadBytes;
+  }
+
+  /**
+   * Returns the work of a change to the task, see {@link LedgerBounds#lotBytes}. Its shared results
+   * do not count: only an award and a failure read them.
+   */
+  public int weight() {
+    return LedgerBounds.TOUCH_BYTES + record.bytes() + unreadBytes;
+  }
+
+  public TaskRow with(History history) {
+    return with(record.withData(record.content().payload(), history));
+  }
+
+  /** Returns the task with news in its history, behind the timers that have ended before. */
+  public TaskRow informed(UnaryOperator<History> news, Stamp now) {
+    TaskRow next = with(news.apply(record.history().withDueTimers(now)));
+    boolean wakes = sleepsUntil() != 0 && next.sleepsUntil() == 0;
+    return wakes ? next.with(waits.overAt(Math.min(now.steady(), sleepsUntil()))) : next;
+  }
+
+  /** Returns the task after its worker has found that it cannot run it. */
+  public TaskRow unfit(long now) {
+    String worker = record.award().orElseThrow().worker().peer().value();
+    return with(waits.with(waits.unfit().plus(worker, now)));
+  }
+
+  /** Returns the task after its worker has got on with it. */
+  public TaskRow fit() {
+    return with(waits.with(Unfit.NONE));
+  }
+
+  public boolean isWatched() {
+    return ties.isWatched();
+  }
+
+  public TaskRow watched() {
+    return with(new Ties(true, ties.isContinued(), ties.owner()));
+  }
+
+  public TaskRow continued() {
+    return with(new Ties(ties.isWatched(), true, ties.owner()));
+  }
+
+  public TaskRow ownedBy(Owner owner) {
+    return with(new Ties(ties.isWatched(), ties.isContinued(), Optional.of(owner)));
+  }
+
+  public boolean isChildOf(String parent) {
+    return ties.owner().isPresent() && ties.owner().get().parent().equals(parent);
+  }
+
+  /** Returns whether the task must be cancelled: with its parent, or because it is unwanted. */
+  public boolean isAbandoned() {
+    return seat.isUnwanted() || (ties.owner().isPresent() && ties.owner().get().hasCancelled());
+  }
+
+  /** Returns whether the task is only the proxy of a child with a key, see {@code ChildProxies}. */
+  public boolean isProxy() {
+    return spec.queueing().called().isPresent();
+  }
+
+  /** Returns whether the task has its key. A failed task blocks the key then. */
+  public boolean isHead() {
+    return seat.stage() == Seat.Stage.HEAD;
+  }
+
+  /** Returns whether the task has left the queue of its key, and must not run again. */
+  public boolean hasPassed() {
+    return seat.stage() == Seat.Stage.PASSED;
+  }
+
+  /** Returns the binary form of the {@link Requirement} for the next worker. */
+  public Bytes requirement() {
+    List<String> unfit = waits.unfit().workers();
+    return unfit.isEmpty()
+        ? spec.requirement()
+        : Requirement.fromBytes(spec.requirement()).avoiding(unfit).toBytes();
+  }
+
+  /** Returns the row of a task that has ended, or is open again. */
+  public TaskRow moved(TaskRecord next, long now, int nextPage) {
+    return new TaskRow(next, spec, kind, now, nextPage, waits, ties, permit, seat, 0, unreadBytes);
+  }
+
+  /** Returns a copy that does not share its bytes with a larger array, such as a log entry. */
+  TaskRow copy() {
+    TaskRecord copy = record.copy();
+    return new TaskRow(
+        copy,
+        copy.content().readSpec(),
+        kind,
+        since,
+        page,
+        waits,
+        ties,
+        permit,
+        seat,
+        requeuedAt,
+        unreadBytes);
+  }
+
+  Table table() {
+    if (!record.isOpen()) {
+      return Table.FAILED;
+    }
+    return record.isHeld() ? Table.HELD : Table.WAITING;
+  }
+
+  // ---- when the task is due
+
+  /** Returns until when the handler sleeps or waits for a signal; 0 if it does not. */
+  public long sleepsUntil() {
+    return record.history().unfinishedWait().isPresent() ? record.history().until() : 0;
+  }
+
+  /** Returns whether the task waits for an event, a sleep, its key or one of its first limits. */
+  public boolean isBlocked(long now) {
+    return hasOwnWait(now) || lacksKey() || lacksFirstPermits();
+  }
+
+  private boolean hasOwnWait(long now) {
+    return !waits.tasks().isEmpty() || sleepsUntil() > now || isAbandoned() || isProxy();
+  }
+
+  private boolean lacksKey() {
+    return spec.serial().isPresent() && !isHead();
+  }
+
+  private boolean lacksFirstPermits() {
+    return seat.heldPermits() < spec.queueing().firstLimits().size();
+  }
+
+  /** Returns whether a worker has the task under a rate limit, and its start is not recorded. */
+  public boolean awaitsStart() {
+    return record.isHeld() && permit.isHeld() && spec.limit().orElseThrow().isRate();
+  }
+
+  /**
+   * Returns the place at which the task waits for a worker; empty if it waits for anything else.
+   */
+  public Optional<Place> turn() {
+    return lacksFirstPermits() ? Optional.empty() : turnForPermits();
+  }
+
+  /** Returns the place of a task that has its key and its round, if it needs these. */
+  public Optional<Place> turnForPermits() {
+    if (spec.tenant().isEmpty()) {
+      return turnForRound();
+    }
+    return turnForRound()
+        .filter(any -> seat.round() != 0)
+        .map(it -> place(it.line().with(Line.Timing.FAIR), seat.round()));
+  }
+
+  /** Returns the place of a task that has its key, if it needs one. */
+  Optional<Place> turnForRound() {
+    return lacksKey() ? Optional.empty() : ownTurn();
+  }
+
+  /** Returns the place that follows from the task's own waits; empty if it waits for an event. */
+  public Optional<Place> ownTurn() {
+    if (table() != Table.WAITING || hasOwnWait(Long.MAX_VALUE - 1)) {
+      return Optional.empty();
+    }
+    long due = Math.max(since, Math.max(waits.overAt(), record.tries().notBefore()));
+    due = Math.max(due, sleepsUntil());
+    boolean startsLater = spec.notBefore() > record.submittedAt() + (due - since);
+    Line.Timing bySteadyClock = due == since ? Line.Timing.AT_ONCE : Line.Timing.STEADY;
+    boolean byHash = Requirement.wayOf(spec.requirement()) == Requirement.Way.HASH;
+    Line line =
+        new Line(
+            Line.Purpose.WORKER,
+            requirement(),
+            spec.priority(),
+            byHash ? HashPlacement.shardOf(id()) : 0,
+            startsLater ? Line.Timing.WALL : bySteadyClock);
+    return Optional.of(place(line, startsLater ? spec.notBefore() : due));
+  }
+
+  /** Returns the task's places in the lines. {@code Limits} adds those that need a permit. */
+  public List<Place> places() {
+    if (!record.isOpen()
+        || (record.isHeld() && spec.deadline() == Long.MAX_VALUE && !isAbandoned())) {
+      return List.of();
+    } else if (isProxy()) {
+      boolean isDue =
+          seat.stage() == Seat.Stage.RETURNED
+              || (isAbandoned() && seat.stage() != Seat.Stage.STOPPING);
+      return isDue ? List.of(place(Line.CHORES, 0)) : List.of();
+    }
+    List<Place> places = new ArrayList<>(2);
+    if (spec.limit().isEmpty() || permit.isHeld() || permit.isShelved()) {
+      turn().ifPresent(places::add);
+    }
+    if (spec.deadline() != Long.MAX_VALUE) {
+      places.add(place(Line.DEADLINES, Math.max(0, spec.deadline())));
+    }
+    if (!spec.queueing().isEmpty() && !record.isHeld()) {
+      revisit().ifPresent(places::add);
+    }
+    if (waits.failed().isPresent() || isAbandoned() || hasPassed()) {
+      places.add(place(Line.CHORES, 0));
+    } else if (!waits.unfit().workers().isEmpty() && !record.isHeld() && !permit.isHeld()) {
+      places.add(place(Line.CHORES, waits.unfit().until()));
+    } else if (permit.isHeld() && !record.isHeld()) {
+      places.add(place(Line.CHORES, permit.at() + UNUSED_PERMIT_MILLIS));
+    }
+    return places;
+  }
+
+  /** Returns when a waiting task needs {@link Change.Revisit}. */
+  private Optional<Place> revisit() {
+    if (seat.stage() == Seat.Stage.QUEUED) {
+      return keyWaitEnd().map(it -> place(Line.REVISITS, it));
+    } else if (seat.heldPermits() > 0) {
+      return Optional.of(place(Line.REVISITS, seat.yieldsAt()));
+    }
+    boolean isEarly = lacksKey() ? !hasPassed() : spec.tenant().isPresent() && seat.round() == 0;
+    return ownTurn()
+        .filter(any -> isEarly)
+        .map(
+            it ->
+                place(
+                    it.line().timing() == Line.Timing.WALL
+                        ? Line.REVISITS.with(Line.Timing.WALL)
+                        : Line.REVISITS,
+                    it.position().due()));
+  }
+
+  /** Returns when a queued task gives up, because it may be part of a deadlock. */
+  public Optional<Long> keyWaitEnd() {
+    return spec.serial()
+        .filter(it -> !it.heldKeys().isEmpty() && record.award().isEmpty())
+        .map(it -> seat.joinedAt() + it.waitMillis());
+  }
+
+  private Place place(Line line, long due) {
+    return new Place(
+        line, new Position(due, record.order(), id(), Math.max(since, requeuedAt), bytes()));
+  }
+}

@@ -1,0 +1,156 @@
+package dev.mesh.protocols.tasks.values;
+
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.messages.Call.Filter;
+import dev.mesh.protocols.tasks.messages.ListKey;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * Finds tasks by their tags. Each tag has a list of its open tasks, and one for each way to end, in
+ * the order of submission. The kind and the group of a tagged task have such lists, too. A search
+ * lets the lists skip to each other's next task (a zig-zag join), so its work follows the rarest
+ * tag.
+ */
+public final class TagIndex {
+  private static final String KIND = ":kind";
+  private static final String GROUP = ":group";
+  private static final int ROWS_PER_READ = 64;
+
+  /** A search is cut after so many reads. */
+  private static final int MAX_READS = 200;
+
+  private final BufferedRows rows;
+  private final Filter filter;
+  private final boolean backwards;
+  private int reads;
+
+  private TagIndex(BufferedRows rows, Filter filter) {
+    this.rows = rows;
+    this.filter = filter;
+    this.backwards = filter.byTime().orElseThrow().newestFirst();
+  }
+
+  private static List<Key> lists(
+      Map<String, String> tags,
+      Optional<String> kind,
+      Optional<String> group,
+      Optional<Status> end) {
+    Map<String, String> all = new TreeMap<>(tags);
+    kind.ifPresent(it -> all.put(KIND, it));
+    group.ifPresent(it -> all.put(GROUP, it));
+    return all.entrySet().stream()
+        .map(
+            it ->
+                Table.TAGGED
+                    .key()
+                    .plus(it.getKey())
+                    .plus(it.getValue())
+                    .plus(end.map(Status::name).orElse("")))
+        .toList();
+  }
+
+  private static Key keyOf(Key list, ListKey task) {
+    return list.plus(task.submittedAt()).endingIn(task.id());
+  }
+
+  /** Returns the rows of a task; none for a task without tags. */
+  public static List<Key> keysOf(TaskRecord task, TaskSpec spec, String kind) {
+    return spec.tags().isEmpty()
+        ? List.of()
+        : lists(
+                spec.tags().all(),
+                Optional.of(kind),
+                spec.group(),
+                task.end().map(TaskRecord.End::status))
+            .stream()
+            .map(it -> keyOf(it, ListKey.of(task)))
+            .toList();
+  }
+
+  /**
+   * Offers the tasks with all these tags in the order of a filter by time, until {@code offer}
+   * returns false. Returns up to where the search has come, if it was cut.
+   *
+   * @param end how the tasks have ended; empty for open tasks
+   */
+  public static Optional<ListKey> search(
+      BufferedRows rows,
+      Filter filter,
+      Map<String, String> tags,
+      Optional<Status> end,
+      Predicate<ListKey> offer) {
+    return new TagIndex(rows, filter)
+        .join(lists(tags, filter.byTime().orElseThrow().kind(), filter.group(), end), offer);
+  }
+
+  private Optional<ListKey> join(List<Key> lists, Predicate<ListKey> offer) {
+    List<Cursor> cursors = lists.stream().map(Cursor::new).toList();
+    Optional<ListKey> done =
+        filter.after().map(id -> new ListKey(filter.byTime().orElseThrow().afterMillis(), id));
+    while (reads < MAX_READS) {
+      // No task before the furthest of the next ones is in all lists.
+      Optional<ListKey> next = cursors.get(0).seek(done, false);
+      for (int i = 1; i < cursors.size() && next.isPresent(); i++) {
+        next = cursors.get(i).seek(next, true);
+      }
+      Optional<ListKey> task = next;
+      if (task.isEmpty()
+          || (cursors.stream().allMatch(it -> it.seek(task, true).equals(task))
+              && !offer.test(task.get()))) {
+        return Optional.empty();
+      }
+      done = task;
+    }
+    return done;
+  }
+
+  /** Reads one list, some rows at a time. */
+  private final class Cursor {
+    private final Key list;
+    private final Deque<ListKey> ahead = new ArrayDeque<>();
+    private final Comparator<ListKey> order = filter.order();
+
+    Cursor(Key list) {
+      this.list = list;
+    }
+
+    /** Returns the first task after a place, or at that place if {@code orAt}. */
+    Optional<ListKey> seek(Optional<ListKey> place, boolean orAt) {
+      Predicate<ListKey> isPassed =
+          it -> place.isPresent() && order.compare(it, place.get()) < (orAt ? 0 : 1);
+      while (!ahead.isEmpty() && isPassed.test(ahead.peek())) {
+        ahead.remove();
+      }
+      if (ahead.isEmpty()) {
+        read(place.map(it -> keyOf(list, it)));
+        ahead.removeIf(isPassed);
+      }
+      return Optional.ofNullable(ahead.peek());
+    }
+
+    private void read(Optional<Key> start) {
+      reads++;
+      Key from = list.plus(Math.max(0, filter.earliest()));
+      Key to = list.plus(Math.max(0, filter.latest() + 1));
+      rows.scan(
+          start.filter(it -> !backwards && it.compareTo(from) > 0).orElse(from),
+          start.filter(it -> backwards && it.compareTo(to) < 0).map(Key::next).orElse(to),
+          backwards,
+          (key, value) ->
+              ahead.add(new ListKey(key.partsAfter(list).i64(), key.endingAfter(list, 1)))
+                  && ahead.size() < ROWS_PER_READ);
+    }
+  }
+}

@@ -1,0 +1,335 @@
+package dev.mesh.protocols.tasks.workflows;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.Letter;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.queues.KeyQueue;
+import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.queues.Mail;
+import dev.mesh.protocols.tasks.spec.IdHash;
+import dev.mesh.protocols.tasks.spec.Predecessors;
+import dev.mesh.protocols.tasks.spec.Queueing;
+import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.Seat;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskStore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Children with a key. Such a child lives in the ledger of its key, so its parent gets a proxy:
+ * an ordinary child that never runs, and that ends as the real one does. The rules for histories,
+ * cancels and clean-ups thus need to know nothing of other ledgers.
+ *
+ * <table>
+ *   <caption>The stages of a proxy</caption>
+ *   <tr><th>event</th><th>letter</th><th>stage</th></tr>
+ *   <tr><td>it is accepted</td><td>{@link Letter.Start}</td><td>outside</td></tr>
+ *   <tr><td>it is cancelled</td><td>{@link Letter.Stop}</td><td>stopping; it stays open, because the child may have completed</td></tr>
+ *   <tr><td>the child has ended</td><td>{@link Letter.Returned}</td><td>returned; the leader ends it as a chore</td></tr>
+ * </table>
+ */
+public final class ChildProxies {
+
+  /** The kind of all proxies. */
+  public static final String KIND = "keyed-child";
+
+  private static final TaskSpec SPEC =
+      new TaskSpec(
+          new Requirement(KIND, Set.of(), Requirement.Way.AUCTION).toBytes(),
+          0,
+          0,
+          0,
+          Long.MAX_VALUE,
+          Predecessors.NONE,
+          Optional.empty(),
+          Optional.empty());
+
+  private final WorkflowRules rules;
+  private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final TaskStore tasks;
+  private final EndedTasks endedTasks;
+  private final KeyRows keyRows;
+  private final Mail mail;
+
+  ChildProxies(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      TaskStore tasks,
+      EndedTasks endedTasks,
+      KeyRows keyRows,
+      Mail mail) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.tasks = tasks;
+    this.endedTasks = endedTasks;
+    this.keyRows = keyRows;
+    this.mail = mail;
+  }
+
+  /** Returns the id of the child whose proxy a task is. */
+  public static Optional<String> childOf(TaskRecord proxy) {
+    return proxy.history().find(EntryKind.PROXY_OF).map(it -> it.result().asUtf8());
+  }
+
+  /**
+   * Returns whether an entry is the result of a keyed child. It has the kind in place of a peer.
+   */
+  static boolean isResult(HistoryEntry entry) {
+    return entry.peer().equals(KIND);
+  }
+
+  /**
+   * Returns the history of a clean-up that has not begun, with the results of its keyed children
+   * before the cancel. Such a child has changed a state, so its parent must not take it for
+   * cancelled.
+   */
+  static History withResultsBeforeCancel(History history) {
+    List<HistoryEntry> entries = new ArrayList<>(history.entries());
+    int cancel =
+        (int) entries.stream().takeWhile(it -> !EntryKind.CANCEL.matches(it.name())).count();
+    entries.subList(cancel, entries.size()).sort(Comparator.comparing(it -> !isResult(it)));
+    return new History(entries, history.awaits(), history.until());
+  }
+
+  // ---- the parent's ledger
+
+  /** Returns the keys of a task, and of the ancestors that cannot end before it. */
+  List<String> keysHeldFor(TaskRow task) {
+    for (Optional<TaskRow> next = Optional.of(task);
+        next.isPresent();
+        next = attachedParent(next.get())) {
+      Optional<Serial> serial = next.get().spec().serial();
+      if (serial.isPresent()) {
+        return Stream.concat(serial.get().heldKeys().stream(), Stream.of(serial.get().key()))
+            .toList();
+      }
+    }
+    return List.of();
+  }
+
+  /** Only a descendant of a keyed task has a key in its id. */
+  private Optional<TaskRow> attachedParent(TaskRow task) {
+    return Serial.keyOf(task.id())
+        .flatMap(any -> rules.children.attachedTo(task))
+        .flatMap(any -> tasks.findBrief(task.ties().owner().orElseThrow().parent()))
+        .filter(it -> it.record().isOpen());
+  }
+
+  /** Returns why a child could never get its key, or its predecessors. */
+  static Optional<String> refusal(TaskSpec child, List<String> heldKeys) {
+    String key = child.serial().orElseThrow().key();
+    if (heldKeys.contains(key)) {
+      return Optional.of(
+          "it needs the key '%s', which one of its ancestors holds; start it detached, or leave the key out"
+              .formatted(key));
+    }
+    return child.after().isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "a child with a key cannot have predecessors; wait for them, and start it then");
+  }
+
+  /** Starts a child, and returns its proxy. */
+  TaskRow start(TaskContent child, Serial.Caller caller) {
+    TaskSpec spec = child.readSpec();
+    TaskSpec called = spec.with(spec.queueing().with(spec.serial().orElseThrow().calledBy(caller)));
+    return withNewChild(
+        tasks.newTask(caller.task(), child.with(SPEC.with(Queueing.ofProxyFor(called)))));
+  }
+
+  private TaskRow withNewChild(TaskRow proxy) {
+    IdHash hash = IdHash.of(proxy.id() + "/" + proxy.record().order());
+    String id =
+        calledBy(proxy).serial().orElseThrow().key()
+            + Serial.MARK
+            + HexFormat.of().toHexDigits(hash.high())
+            + HexFormat.of().toHexDigits(hash.low());
+    return asked(
+        proxy.with(
+            History.of(
+                List.of(new HistoryEntry(EntryKind.PROXY_OF, entry.wall(), Bytes.utf8(id))))));
+  }
+
+  private static TaskSpec calledBy(TaskRow proxy) {
+    return proxy.spec().queueing().called().orElseThrow();
+  }
+
+  /** Sends the letter to which an open proxy has no answer yet. It may be sent again. */
+  public TaskRow asked(TaskRow proxy) {
+    String id = childOf(proxy.record()).orElseThrow();
+    if (proxy.seat().stage() == Seat.Stage.STOPPING) {
+      mail.send(entry.ledger().homeOf(id), new Letter.Stop(id, proxy.id()));
+    } else if (proxy.seat().stage() == Seat.Stage.OUTSIDE) {
+      mail.send(
+          entry.ledger().homeOf(id),
+          new Letter.Start(id, proxy.record().content().with(calledBy(proxy))));
+    }
+    return proxy;
+  }
+
+  /**
+   * Returns a proxy that is open again. An attached child has left its key, and so is replaced.
+   */
+  public TaskRow retried(TaskRow proxy) {
+    TaskRow open =
+        proxy.at(Seat.Stage.OUTSIDE).with(proxy.record().history().without(EntryKind.RETURNED));
+    return calledBy(open).serial().orElseThrow().isAttached() ? withNewChild(open) : asked(open);
+  }
+
+  /** Returns the end of a proxy's child. Without one, passes the cancel on to that child. */
+  public Optional<End> stop(TaskRow proxy) {
+    if (proxy.seat().stage() == Seat.Stage.OUTSIDE) {
+      tasks.replace(proxy, asked(proxy.at(Seat.Stage.STOPPING)));
+    }
+    return proxy
+        .record()
+        .history()
+        .find(EntryKind.RETURNED)
+        .map(it -> End.readFrom(new BinaryReader(it.result())))
+        .map(it -> new End(it.status(), it.output(), 0, entry.wall(), it.isPermanent()));
+  }
+
+  public void receive(Letter.Returned letter) {
+    entry.workOn(letter.caller());
+    entry.charge(letter.bytes());
+    tasks
+        .find(letter.caller())
+        .filter(it -> it.record().isOpen() && it.seat().stage() != Seat.Stage.RETURNED)
+        .filter(it -> childOf(it.record()).equals(Optional.of(letter.task())))
+        .ifPresent(it -> tasks.replace(it, returned(it, letter)));
+  }
+
+  private TaskRow returned(TaskRow proxy, Letter.Returned letter) {
+    entry.charge(proxy.weight());
+    BinaryWriter end = new BinaryWriter(letter.bytes());
+    letter.end().writeTo(end);
+    History history =
+        proxy
+            .record()
+            .history()
+            .without(EntryKind.FAILURE)
+            .plus(new HistoryEntry(EntryKind.RETURNED, entry.wall(), end.done()));
+    if (letter.largeValue().isPresent()) { // an entry of its own keeps the value
+      history =
+          history.plus(
+              new HistoryEntry(
+                  EntryKind.RETURNED.entry("value"), entry.wall(), letter.end().output()));
+    }
+    // The note begins with a fencing token, and a proxy has none.
+    Optional<HistoryEntry> cause =
+        letter
+            .cause()
+            .map(
+                it ->
+                    new HistoryEntry(
+                        EntryKind.FAILURE, entry.wall(), Bytes.utf8("0 " + it.asUtf8())));
+    return proxy.with(cause.map(history::plus).orElse(history)).at(Seat.Stage.RETURNED);
+  }
+
+  // ---- the key's ledger
+
+  public void receive(Letter.Start letter) {
+    entry.workOn(letter.task());
+    entry.charge(letter.bytes());
+    Serial serial = letter.content().readSpec().serial().orElseThrow();
+    String caller = serial.caller().orElseThrow().task();
+    if (entry.has(Behaviour.OWED_CHILD_STARTS_ONCE) && isOwed(letter.task())) {
+      return; // a restore has repeated the letter, and the child's id may be forgotten by now
+    }
+    if (tasks.isKnown(letter.task())) {
+      answerAgain(letter.task(), caller);
+    } else if (keyRows.waiting(serial.key()) >= bounds.keyQueue()) {
+      fail(letter.task(), caller, whyFull(serial.key(), bounds));
+    } else {
+      tasks.accept(tasks.newTask(letter.task(), letter.content()));
+    }
+  }
+
+  public static String whyFull(String key, LedgerBounds bounds) {
+    return "%s tasks wait for the key '%s'; submit again when some have ended"
+        .formatted(bounds.keyQueue(), key);
+  }
+
+  public void receive(Letter.Stop letter) {
+    entry.workOn(letter.task());
+    Optional<TaskRow> open = tasks.find(letter.task()).filter(it -> it.record().isOpen());
+    if (open.isPresent()) {
+      entry.charge(open.get().weight());
+      tasks.replace(open.get(), open.get().with(open.get().seat().unwanted()));
+    } else if (tasks.isKnown(letter.task())) {
+      answerAgain(letter.task(), letter.caller());
+    } else {
+      send(
+          new Letter.Returned(
+              letter.task(),
+              letter.caller(),
+              new End(Status.CANCELLED, Bytes.EMPTY, 0, entry.wall()),
+              Optional.empty()));
+    }
+  }
+
+  /** Answers for a known task, unless an answer is yet to come. */
+  private void answerAgain(String id, String caller) {
+    Optional<TaskRecord> task = tasks.find(id).map(TaskRow::record).or(() -> endedTasks.find(id));
+    entry.charge(bounds.pageWeight() / 8 + task.map(TaskRecord::bytes).orElse(0));
+    if (task.isEmpty()) {
+      fail(
+          id,
+          caller,
+          "task '%s' has ended and is no longer kept (mesh.tasks.retention)".formatted(id));
+    } else if (!isOwed(id)) {
+      task.get().end().flatMap(end -> answerOf(task.get(), end)).ifPresent(this::send);
+    }
+  }
+
+  /** Returns whether the answer for a stopped child waits until nothing of that child works. */
+  private boolean isOwed(String id) {
+    KeyQueue key = keyRows.read(Serial.keyOf(id).orElseThrow());
+    return key.owed().filter(it -> it.task().equals(id)).isPresent();
+  }
+
+  private void fail(String id, String caller, String error) {
+    send(
+        new Letter.Returned(
+            id,
+            caller,
+            new End(Status.FAILED, Bytes.utf8(error), 0, entry.wall()),
+            Optional.empty()));
+  }
+
+  /** Returns the letter for the caller of a keyed task, if it has a caller. */
+  static Optional<Letter.Returned> answerOf(TaskRecord task, End end) {
+    return task.content()
+        .readQueueing()
+        .serial()
+        .flatMap(Serial::caller)
+        .map(it -> new Letter.Returned(task.id(), it.task(), end, Outcomes.causeOf(task, end)));
+  }
+
+  void send(Letter.Returned answer) {
+    mail.send(entry.ledger().homeOf(answer.caller()), answer);
+  }
+}

@@ -1,0 +1,300 @@
+package dev.mesh.protocols.tasks.workflows;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.ended.Archive;
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.Previews;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.KindTable;
+import dev.mesh.protocols.tasks.table.ListIndex;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskStore;
+import dev.mesh.protocols.tasks.values.Attachments;
+import dev.mesh.protocols.tasks.values.EventLog;
+import dev.mesh.protocols.tasks.values.Retentions;
+import dev.mesh.protocols.tasks.values.SharedResults;
+import dev.mesh.protocols.tasks.values.Space;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Where a task is kept when it has ended without failing, and how it goes.
+ *
+ * <table>
+ *   <caption>The places of an ended task</caption>
+ *   <tr><th>the task</th><th>its page has</th><th>the archive has</th></tr>
+ *   <tr><td>is of a kind with its own retention</td><td>the id</td><td>all, for that retention</td></tr>
+ *   <tr><td>has {@link Attachments}, or more history than previews tell</td><td>previews</td><td>all, as long as the page</td></tr>
+ *   <tr><td>is any other</td><td>previews</td><td>nothing</td></tr>
+ * </table>
+ */
+public final class KeptTasks {
+  private final WorkflowRules rules;
+  private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final BufferedRows rows;
+  private final TaskStore tasks;
+  private final EndedTasks endedTasks;
+  private final KindTable kinds;
+  private final Attachments attachments;
+  private final SharedResults shared;
+  private final Archive archive;
+  private final Retentions retentions;
+
+  KeptTasks(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      BufferedRows rows,
+      TaskStore tasks,
+      EndedTasks endedTasks,
+      KindTable kinds,
+      Attachments attachments,
+      SharedResults shared) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.rows = rows;
+    this.tasks = tasks;
+    this.endedTasks = endedTasks;
+    this.kinds = kinds;
+    this.attachments = attachments;
+    this.shared = shared;
+    this.archive = endedTasks.archive();
+    this.retentions = new Retentions(rows);
+  }
+
+  public Retentions retentions() {
+    return retentions;
+  }
+
+  // ---- adding
+
+  /**
+   * Keeps a task that ends now.
+   *
+   * @param task the task before its end
+   * @param shown its record for a page
+   */
+  public void add(TaskRow task, TaskRecord shown) {
+    long now = entry.steady();
+    boolean isOnPage = shown.hasFailed() || retentions.of(task.kind()).isEmpty();
+    if (entry.has(Behaviour.ARCHIVE)
+        && !shown.hasFailed()
+        && (!isOnPage
+            || shown.largeBytes() > 0
+            || attachments.hasAny(task)
+            || Previews.wouldLose(task.record(), bounds)
+            || losesStepsToCleanup(shown))) {
+      TaskRecord whole = shown.withData(task.record().content().payload(), historyOf(task, shown));
+      add(new Archive.Entry(whole, now, endedTasks.number(), isOnPage, whole.bytes()));
+    }
+    if (isOnPage) {
+      endedTasks.add(shown, task.kind(), now);
+    } else {
+      endedTasks.addArchived(shown, now);
+    }
+  }
+
+  /** The entry that names a clean-up takes its share of the previews, too. */
+  private boolean losesStepsToCleanup(TaskRecord shown) {
+    return entry.has(Behaviour.ARCHIVE_OF_CANCELLED)
+        && shown.history().has(EntryKind.CLEANUP)
+        && !Previews.areWhole(shown.history(), bounds);
+  }
+
+  /**
+   * Only a completed workflow gets its own copy of shared results: a cancel ends many tasks in one
+   * archived.
+   */
+  private History historyOf(TaskRow task, TaskRecord shown) {
+    boolean copies =
+        shown.end().orElseThrow().status() == Status.COMPLETED
+            && task.record().history().hasBegun();
+    History history = (copies ? shared.withCopies(task) : task).record().history();
+    history = history.hasSignals() ? Signals.withUntaken(history, entry.wall()) : history;
+    return shown.history().find(EntryKind.CLEANUP).map(history::with).orElse(history);
+  }
+
+  private void add(Archive.Entry archived) {
+    TaskRow task = rowOf(archived);
+    archive.add(archived);
+    attachments.added(task);
+    attachments.moveStreams(task);
+    attachments.space().add(Attachments.accountOf(task), archived.bytes());
+    attachments.space().put(task.kind(), shelfOf(archived), attachments.itemOf(task));
+    if (!archived.isOnPage()) {
+      ListIndex.keysOfArchived(task).forEach(it -> rows.add(it, Bytes.EMPTY));
+    }
+  }
+
+  public static TaskRow rowOf(Archive.Entry archived) {
+    return TaskRow.of(archived.record(), archived.at())
+        .moved(archived.record(), archived.at(), archived.page());
+  }
+
+  private static Space.Shelf shelfOf(Archive.Entry archived) {
+    return archived.isOnPage() ? Space.Shelf.PAGE : Space.Shelf.KIND;
+  }
+
+  /**
+   * Takes over the archived tasks of another ledger that belong here, for a restore. Their pages
+   * are here already.
+   */
+  public void copy(KeptTasks source, long offset, Runnable afterEach) {
+    retentions.copy(source.retentions);
+    source.archive.forEach(
+        it -> {
+          TaskRecord task = it.record().withWaitsMoved(offset);
+          if (entry.ledger().keeps(task.id())) {
+            attachments.copy(task, source.attachments, afterEach);
+            int page = it.isOnPage() ? endedTasks.pageOf(task.id()) : EndedTasks.UNKNOWN;
+            add(new Archive.Entry(task, it.at() + offset, page, it.isOnPage(), task.bytes()));
+            if (!it.isOnPage()) {
+              kinds.add(task.content().readKind(), task);
+            }
+            afterEach.run();
+          }
+        });
+  }
+
+  // ---- reading
+
+  /** Returns any task that is kept, with as much of its history as the ledger has. */
+  public Optional<TaskRecord> findWhole(String id) {
+    return tasks
+        .find(id)
+        .map(TaskRow::record)
+        .or(() -> archive.find(id).map(Archive.Entry::record))
+        .or(() -> endedTasks.find(id));
+  }
+
+  /** Returns whether a task from {@link #findWhole} has all of its history. */
+  public boolean isWhole(TaskRecord task) {
+    return task.isOpen()
+        || task.hasFailed()
+        || archive.findBrief(task.id()).isPresent()
+        || Previews.areWhole(task.history(), bounds);
+  }
+
+  /** Returns the tasks whose ids the next task with this id would need again. */
+  private static List<String> companionsOf(String id) {
+    return List.of(Cleanups.idFor(id), id + ":" + Outcomes.NOTIFY_KIND);
+  }
+
+  /** Returns why the id of a task cannot be freed now. */
+  public Optional<String> obstacleToDelete(String id) {
+    return Stream.of(List.of(id), companionsOf(id), rules.holds.cleanupOf(id).stream().toList())
+        .flatMap(List::stream)
+        .flatMap(it -> ownObstacle(it).stream())
+        .findFirst();
+  }
+
+  private Optional<String> ownObstacle(String id) {
+    Optional<TaskRow> task = tasks.findBrief(id);
+    if (task.filter(it -> it.record().isOpen()).isPresent()) {
+      return Optional.of("task '" + id + "' is open; wait for its end, or cancel it");
+    } else if (task.filter(TaskRow::isHead).isPresent()) {
+      return Optional.of("task '" + id + "' blocks its key; retry or skip it first");
+    } else if (rules.watchers.isTelling(id)
+        || rules.children.hasEstate(id)
+        || rules.holds.isStopping(id)) {
+      return Optional.of(
+          "the end of task '"
+              + id
+              + "' has yet to reach its run, its children or its successors; try again in a moment");
+    }
+    return Optional.empty();
+  }
+
+  /** Returns why a signal can neither reach a task of this kind nor start one. */
+  public Optional<String> obstacleToStart(String id, String kind) {
+    Optional<TaskRecord> task = tasks.findRecord(id);
+    Optional<String> failed =
+        Stream.of(id, Cleanups.idFor(id))
+            .filter(it -> tasks.findBrief(it).filter(row -> row.record().hasFailed()).isPresent())
+            .findFirst();
+    if (task.filter(it -> !it.content().readKind().equals(kind)).isPresent()) {
+      return Optional.of(
+          "task '"
+              + id
+              + "' is of the kind '"
+              + task.get().content().readKind()
+              + "', not '"
+              + kind
+              + "'; choose another id");
+    } else if (task.filter(TaskRecord::isOpen).isPresent()) {
+      return Optional.empty();
+    }
+    return failed
+        .map(
+            it ->
+                "task '"
+                    + it
+                    + "' has failed, and a new start would lose its history; retry or delete it first")
+        .or(() -> obstacleToDelete(id));
+  }
+
+  // ---- removing
+
+  /**
+   * Drops an archived task. Previews on a page stay, unless they would refer to something that goes
+   * now.
+   */
+  public boolean drop(String id, long order) {
+    Optional<Archive.Entry> archived = archive.find(id).filter(it -> it.record().order() == order);
+    if (archived.isPresent()) {
+      if (archived.get().isOnPage() && attachments.hasAny(rowOf(archived.get()))) {
+        removeFromPage(id);
+      }
+      remove(archived.get());
+      attachments.streams().of(id).forEach(EventLog::delete);
+    }
+    return archived.isPresent();
+  }
+
+  /**
+   * Deletes a task with its clean-up and its notification, and frees their ids. There must be no
+   * {@link #obstacleToDelete}.
+   *
+   * @param keepsStreams whether the next task under this id takes the streams over
+   */
+  public void delete(String id, boolean keepsStreams) {
+    deleteOne(id, keepsStreams);
+    companionsOf(id).forEach(it -> deleteOne(it, false));
+  }
+
+  private void deleteOne(String id, boolean keepsStreams) {
+    tasks.find(id).ifPresent(tasks::removeFailed);
+    archive.find(id).ifPresent(this::remove);
+    removeFromPage(id);
+    endedTasks.freeId(id, entry.steady());
+    if (!keepsStreams) {
+      attachments.streams().of(id).forEach(EventLog::delete);
+    }
+  }
+
+  private void removeFromPage(String id) {
+    endedTasks.removeRecord(id).ifPresent(it -> kinds.remove(it.content().readKind(), it));
+  }
+
+  private void remove(Archive.Entry archived) {
+    TaskRow task = rowOf(archived);
+    archive.remove(archived);
+    attachments.removed(task);
+    attachments.space().add(Attachments.accountOf(task), -archived.bytes());
+    attachments.space().remove(task.kind(), shelfOf(archived), task.id(), archived.at());
+    if (!archived.isOnPage()) {
+      ListIndex.keysOfArchived(task).forEach(rows::delete);
+      kinds.remove(task.kind(), archived.record());
+    }
+  }
+}

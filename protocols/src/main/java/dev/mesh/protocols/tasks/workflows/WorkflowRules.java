@@ -1,0 +1,59 @@
+package dev.mesh.protocols.tasks.workflows;
+
+import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.queues.Mail;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.KindTable;
+import dev.mesh.protocols.tasks.table.TaskStore;
+import dev.mesh.protocols.tasks.values.Attachments;
+import dev.mesh.protocols.tasks.values.SharedResults;
+
+/**
+ * Creates the rules of this package, and gives each the tables that it needs. The rules call each
+ * other through this class, which has no table itself. They do so directly, because all replicas
+ * must share the order of these calls.
+ */
+public final class WorkflowRules {
+  public final Workflows workflows;
+  public final Children children;
+  public final ChildProxies proxies;
+  public final Signals signals;
+  public final Cleanups cleanups;
+  public final Holds holds;
+  public final Dependencies dependencies;
+  public final Watchers watchers;
+  public final Keys keys;
+  public final KeptTasks kept;
+  public final Release02 release02;
+  public final Release03 release03;
+  final Outcomes outcomes;
+
+  public WorkflowRules(
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      BufferedRows rows,
+      TaskStore tasks,
+      EndedTasks ended,
+      KindTable kinds,
+      Attachments attachments,
+      SharedResults shared,
+      KeyRows keyRows,
+      Mail mail) {
+    workflows = new Workflows(this, entry, bounds, tasks, attachments);
+    children = new Children(this, entry, bounds, rows, tasks);
+    proxies = new ChildProxies(this, entry, bounds, tasks, ended, keyRows, mail);
+    signals = new Signals(this, entry, bounds, tasks, attachments);
+    cleanups = new Cleanups(this, entry, tasks, ended, shared);
+    holds = new Holds(this, entry, bounds, rows, tasks);
+    dependencies = new Dependencies(this, entry, bounds, rows, tasks, mail);
+    watchers = new Watchers(this, entry, bounds, rows, tasks, ended, attachments, mail);
+    keys = new Keys(this, entry, bounds, tasks, keyRows);
+    kept = new KeptTasks(this, entry, bounds, rows, tasks, ended, kinds, attachments, shared);
+    outcomes = new Outcomes(entry, bounds, tasks, attachments, shared);
+    release02 = new Release02(this, entry, tasks);
+    release03 = new Release03(this, entry, bounds, tasks, mail);
+  }
+}

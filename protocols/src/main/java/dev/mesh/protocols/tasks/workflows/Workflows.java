@@ -1,0 +1,343 @@
+package dev.mesh.protocols.tasks.workflows;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.Tags;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind.Trait;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.Notes;
+import dev.mesh.protocols.tasks.history.QueuedSignals;
+import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.Tries;
+import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskRow.Owner;
+import dev.mesh.protocols.tasks.table.TaskStore;
+import dev.mesh.protocols.tasks.values.Attachments;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * The rules for tasks with durable steps: what the commands of a handler do, and how the end of a
+ * child gets into its parent's history. A child is in its parent's ledger, so one change updates
+ * both. {@link Cleanups} has what follows from a cancel.
+ */
+public final class Workflows {
+  /** The longest id of a child. An id that the ledger derives from it stays below 250. */
+  private static final int MAX_ID = 220;
+
+  private final WorkflowRules rules;
+  private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final TaskStore tasks;
+  private final Attachments attachments;
+
+  Workflows(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      TaskStore tasks,
+      Attachments attachments) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.tasks = tasks;
+    this.attachments = attachments;
+  }
+
+  // ---- commands
+
+  /** Returns a held task with its due timers and the entries of the commands. */
+  public TaskRow carryOut(TaskRow held, List<StepCommand> commands) {
+    TaskRow task = held;
+    if (entry.has(Behaviour.STREAMS)) {
+      attachments.follow(task, task.record().award().orElseThrow().token(), commands);
+    }
+    String worker = task.record().award().orElseThrow().worker().peer().value();
+    History history = task.record().history().withDueTimers(entry.stamp());
+    boolean hasAdvanced = false;
+    for (StepCommand command : commands) {
+      hasAdvanced =
+          hasAdvanced
+              || (entry.has(Behaviour.PROGRESS_CLEARS_LOSSES) && isProgress(history, command));
+      if (entry.has(Behaviour.HANDLED_FAILURES)) {
+        markHandled(task, history, command);
+      }
+      history = Notes.before(history, command.entry());
+      if (command instanceof StepCommand.Store it && it.isTag()) {
+        task = task.with(it.addTo(task.spec().tags()));
+      } else if (command instanceof StepCommand.Store it) {
+        history =
+            Notes.stored(
+                history,
+                new HistoryEntry(
+                    it.name(), entry.wall(), it.isReply() ? Bytes.EMPTY : it.value(), worker));
+      } else if (!history.has(command.entry())) {
+        history = start(task, history, command);
+      }
+    }
+    TaskRecord record = task.record();
+    return (hasAdvanced ? task.with(record.withoutLosses()) : task).with(history);
+  }
+
+  /** A task that gets further is not what has killed its earlier workers. */
+  private static boolean isProgress(History history, StepCommand command) {
+    return EntryKind.of(command.entry()).has(Trait.REPLAYED)
+        && !EntryKind.UNSEEN.matches(command.entry())
+        && !history.has(command.entry());
+  }
+
+  private History start(TaskRow task, History history, StepCommand command) {
+    if (command instanceof StepCommand.StartTimer it) {
+      Bytes timer = new Started.Timer(entry.steady() + it.millis(), it.note()).toBytes();
+      return history.plus(new HistoryEntry(it.entry(), entry.wall(), timer));
+    }
+    String id = EntryNames.childId(task.id(), command.name());
+    if (command instanceof StepCommand.RefuseChild it) {
+      // A child from before a fresh start may have the id, and must not pass for this one.
+      String unused = entry.has(Behaviour.TRUE_CHILD_IDS) ? tasks.freeId(id) : id;
+      return refused(history, it.name(), new Started.Child(unused, it.check(), true), it.why());
+    }
+    StepCommand.StartChild it = (StepCommand.StartChild) command;
+    return rules
+        .release02
+        .withSubmitted(task, history, it, id)
+        .orElseGet(() -> submit(task, history, it, tasks.freeId(id)));
+  }
+
+  private History submit(
+      TaskRow parent, History history, StepCommand.StartChild command, String id) {
+    Started.Child child = new Started.Child(id, command.check(), command.isDetached());
+    if (id.length() > MAX_ID) {
+      return refused(
+          history,
+          command.name(),
+          child,
+          "its id is too long; give its parent or itself a shorter name");
+    }
+    TaskContent content = withTagsOf(parent, withTenantOf(parent, command.content()));
+    boolean hasKey = content.readQueueing().serial().isPresent();
+    List<String> heldKeys =
+        hasKey && !command.isDetached() ? rules.proxies.keysHeldFor(parent) : List.of();
+    Optional<String> why =
+        hasKey ? ChildProxies.refusal(content.readSpec(), heldKeys) : Optional.empty();
+    why =
+        why.or(
+            () ->
+                Optional.of(
+                        "with those of its parent, it would have more than " + Tags.MAX + " tags")
+                    .filter(any -> content.readTags().all().size() > Tags.MAX));
+    if (why.isPresent()) {
+      return refused(history, command.name(), child, why.get());
+    }
+    TaskRow task =
+        hasKey
+            ? rules.proxies.start(content, new Serial.Caller(id, !command.isDetached(), heldKeys))
+            : Siblings.newChild(entry, tasks, parent.id(), history, id, content);
+    why =
+        tasks
+            .unknownPredecessor(task)
+            .map("it cannot wait for task '%s', which was not submitted before it"::formatted);
+    if (why.isPresent()) {
+      return refused(history, command.name(), child, why.get());
+    }
+    tasks.accept(task.ownedBy(new Owner(parent.id(), command.name(), false)));
+    String notification = id + ":" + Outcomes.NOTIFY_KIND;
+    command
+        .notification()
+        .filter(any -> !tasks.isKnown(notification))
+        .map(it -> TaskContent.of(it.readSpec().afterAny(id), it.payload(), it.readTrace()))
+        .ifPresent(it -> tasks.accept(tasks.newTask(notification, it)));
+    return started(history, command.name(), child);
+  }
+
+  private static TaskContent withTenantOf(TaskRow parent, TaskContent child) {
+    return parent
+        .spec()
+        .tenant()
+        .filter(any -> child.readQueueing().tenant().isEmpty())
+        .map(it -> child.with(child.readSpec().with(child.readQueueing().with(it))))
+        .orElse(child);
+  }
+
+  private static TaskContent withTagsOf(TaskRow parent, TaskContent child) {
+    Tags tags = parent.spec().tags();
+    return tags.isEmpty()
+        ? child
+        : child.with(child.readSpec().with(child.readTags().inheriting(tags)));
+  }
+
+  History started(History history, String name, Started.Child child) {
+    return history.with(
+        new HistoryEntry(EntryKind.START.entry(name), entry.wall(), child.toBytes()));
+  }
+
+  private History refused(History history, String name, Started.Child child, String why) {
+    String error = "task '%s' was not accepted: %s".formatted(child.id(), why);
+    return started(history, name, child).plus(Outcomes.failure(name, entry.wall(), error));
+  }
+
+  // ---- children
+
+  /** Returns a waiting task with the history for its next run. */
+  public TaskRow woken(TaskRow task) {
+    History history = noted(task.record().history());
+    // The state that an earlier run has sent must not commit with the result of this run.
+    history = task.isHead() ? history.without(EntryKind.NEXT_KEY_STATE) : history;
+    return task.with(rules.release02.withCaughtChildren(task.id(), history).woken(entry.stamp()));
+  }
+
+  History noted(History history) {
+    return entry.has(Behaviour.NOTES) ? Notes.withWait(history) : history;
+  }
+
+  /** Tells the parent of a task, and passes a cancel on. Returns the record to keep. */
+  public TaskRecord ended(TaskRow task, End end) {
+    History history = task.record().history();
+    TaskRecord shown =
+        entry.has(Behaviour.UNTAKEN_SIGNALS) && history.hasSignals()
+            ? task.with(Signals.withUntaken(history, entry.wall())).record()
+            : task.record();
+    TaskRecord ended = shown.ended(end, bounds);
+    task.ties()
+        .owner()
+        .ifPresent(it -> tell(it, ended, steps -> rules.outcomes.withEnd(steps, it.step(), ended)));
+    return rules
+        .cleanups
+        .ended(task, end)
+        .map(id -> shown.stepped(new HistoryEntry(EntryKind.CLEANUP, entry.wall(), Bytes.utf8(id))))
+        .map(it -> it.ended(end, bounds))
+        .orElse(ended);
+  }
+
+  /** Tells a child whether its parent has gone on from its failure, for retries of many tasks. */
+  private void markHandled(TaskRow parent, History history, StepCommand command) {
+    rules
+        .children
+        .judgedBy(history, command)
+        .flatMap(tasks::find)
+        .filter(it -> rules.children.parentOf(it).equals(Optional.of(parent.id())))
+        .ifPresent(
+            child ->
+                tasks.replaceKept(
+                    child,
+                    command.isNote()
+                        ? child.with(child.record().history().without(EntryKind.HANDLED))
+                        : rules.children.handled(child, parent.id())));
+  }
+
+  /** Lets the parent of a failed task that runs again wait for its new end. */
+  public void reopened(TaskRow task) {
+    task.ties()
+        .owner()
+        .ifPresent(
+            it ->
+                tell(
+                    it,
+                    task.record(),
+                    history -> history.plus(Outcomes.failure(it.step(), entry.wall(), ""))));
+  }
+
+  /** Changes the history of a parent, unless its handler has acted on a failure of the child. */
+  private void tell(Owner owner, TaskRecord child, UnaryOperator<History> change) {
+    Predicate<TaskRow> hasStarted =
+        parent ->
+            parent
+                .record()
+                .history()
+                .find(EntryKind.START.entry(owner.step()))
+                .filter(it -> Started.Child.of(it).id().equals(child.id()))
+                .isPresent();
+    entry.workOn(owner.parent());
+    tasks
+        .find(owner.parent())
+        .filter(hasStarted)
+        .filter(it -> !it.record().history().has(EntryKind.FAILED.entry(owner.step())))
+        .ifPresent(it -> tasks.replace(it, informed(it, change, child)));
+    entry.workOn(child.id());
+  }
+
+  private TaskRow informed(TaskRow parent, UnaryOperator<History> change, TaskRecord child) {
+    TaskRow next = parent.informed(change, entry.stamp());
+    return parent.record().award().isEmpty() && child.history().has(EntryKind.PROXY_OF)
+        ? next.with(ChildProxies.withResultsBeforeCancel(next.record().history()))
+        : next;
+  }
+
+  // ---- marks
+
+  /** Returns the task with a mark that its handler uses steps, unless its history shows that. */
+  public TaskRow begun(TaskRow task) {
+    History history = task.record().history();
+    return history.hasBegun()
+        ? task
+        : task.with(history.plus(new HistoryEntry(EntryKind.BEGUN, entry.wall(), Bytes.EMPTY)));
+  }
+
+  /** Returns a failed task as it runs again. A mark gives its steps their retries back. */
+  public TaskRow retried(TaskRow task) {
+    if (!entry.has(Behaviour.FRESH_RETRIES)) {
+      return task;
+    }
+    History history = task.record().history().without(EntryKind.UNTAKEN);
+    boolean hasFailedSteps =
+        history.entries().stream()
+            .map(HistoryEntry::name)
+            .anyMatch(
+                it ->
+                    EntryKind.START.kindOfSubject(it) == EntryKind.RETRY
+                        || EntryKind.UNSEEN.matches(it));
+    HistoryEntry mark = new HistoryEntry(EntryKind.RETRIED, entry.wall(), Bytes.EMPTY);
+    return task.with(hasFailedSteps ? history.without(EntryKind.RETRIED).plus(mark) : history);
+  }
+
+  /** Returns the id under which a handler knows its task. A clean-up has the stopped task's. */
+  static String handlerId(String id, History history) {
+    return history.find(EntryKind.CANCEL).map(it -> it.result().asUtf8()).orElse(id);
+  }
+
+  // ---- continuing as new
+
+  /** Returns a task with a new payload, and with only those entries that are still needed. */
+  public TaskRow continued(TaskRow task, Continuation next) {
+    History old = task.record().history();
+    List<String> lastTaken =
+        entry.has(Behaviour.REQUESTS) ? Signals.lastOf(old, next.lastTaken()) : next.lastTaken();
+    List<HistoryEntry> kept =
+        new ArrayList<>(QueuedSignals.left(old, lastTaken, entry.has(Behaviour.REQUESTS)));
+    attachments
+        .chunksOf(task.id())
+        .ifPresent(it -> it.continued(task.record().award().orElseThrow().token()));
+    old.entries().stream().filter(Workflows::isKept).forEach(kept::add);
+    kept.addAll(rules.children.continued(task));
+    TaskRecord fresh =
+        task.record()
+            .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
+            .withData(next.payload(), History.of(kept));
+    TaskRow continued = task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
+    // With its old rank, an endless workflow would come before every later task for ever.
+    return entry.has(Behaviour.REQUEUE_ON_CONTINUE)
+        ? continued.requeued(entry.steady())
+        : continued;
+  }
+
+  private static boolean isKept(HistoryEntry step) {
+    boolean isOfPredecessor =
+        EntryKind.UNKEPT.kindOfSubject(step.name()) == EntryKind.AFTER
+            || EntryKind.ENDED.kindOfSubject(step.name()) == EntryKind.AFTER;
+    return isOfPredecessor || step.kind().has(Trait.OUTLIVES_RUNS);
+  }
+}

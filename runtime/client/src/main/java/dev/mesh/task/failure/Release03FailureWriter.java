@@ -1,0 +1,84 @@
+package dev.mesh.task.failure;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.mesh.task.TasksException;
+import dev.mesh.task.failure.Release03Failures.OptionalCopy;
+import dev.mesh.task.failure.Release03Failures.RecordCopy;
+import dev.mesh.wire.WireException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.ObjectOutputStream;
+import java.io.OutputStream;
+import java.io.Serializable;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Writes a failure in the form of release 0.3, which {@link Release03Failures} reads. Stack traces
+ * are left out, and a value that the form does not allow becomes null.
+ */
+final class Release03FailureWriter extends ObjectOutputStream {
+
+  private Release03FailureWriter(OutputStream out) throws IOException {
+    super(out);
+    enableReplaceObject(true);
+  }
+
+  /** Returns the copy as base64; empty if 0.3 would have stored none either. */
+  static Optional<String> copyOf(Throwable failure) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (Release03FailureWriter out = new Release03FailureWriter(bytes)) {
+      out.writeObject(failure);
+    } catch (IOException | RuntimeException | StackOverflowError notSerializable) {
+      return Optional.empty();
+    }
+    String copy = bytes.toString(ISO_8859_1);
+    for (Class<?> substitute : List.of(OptionalCopy.class, RecordCopy.class)) {
+      String oldName = Release03Failures.OLD_NAME + "$" + substitute.getSimpleName();
+      copy = copy.replace(descriptorOf(substitute.getName()), descriptorOf(oldName));
+    }
+    return Optional.of(copy.getBytes(ISO_8859_1))
+        .filter(it -> it.length <= Release03Failures.MAX_BYTES)
+        .map(Base64.getEncoder()::encodeToString);
+  }
+
+  /** Returns how a stream begins to describe a class whose name is short and in ASCII. */
+  private static String descriptorOf(String name) {
+    return new String(new char[] {(char) TC_CLASSDESC, 0, (char) name.length()}) + name;
+  }
+
+  @Override
+  protected Object replaceObject(Object value) {
+    if (value instanceof StackTraceElement[]) {
+      return new StackTraceElement[0];
+    } else if (value instanceof Optional<?> it) {
+      return new OptionalCopy(it.orElse(null));
+    } else if (value instanceof Record it && !(value instanceof Serializable)) {
+      return substituteFor(it).orElse(null);
+    } else if (value instanceof TasksException.NoRoom it) { // 0.3 lacks this class and the next
+      return new TasksException(it.code(), it.getMessage());
+    } else if (value instanceof WireException it) {
+      return new RuntimeException(it.getMessage());
+    }
+    return Release03Failures.isAllowed(value.getClass()) ? value : null;
+  }
+
+  private static Optional<RecordCopy> substituteFor(Record value) {
+    List<Object> components = new ArrayList<>();
+    try {
+      for (RecordComponent component : value.getClass().getRecordComponents()) {
+        Method accessor = component.getAccessor();
+        accessor.trySetAccessible();
+        components.add(accessor.invoke(value));
+      }
+    } catch (ReflectiveOperationException closedModule) {
+      return Optional.empty();
+    }
+    return Optional.of(new RecordCopy(value.getClass().getName(), components));
+  }
+}

@@ -1,0 +1,325 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The requests of a run that the ledger does not have yet. Thread-safe.
+ *
+ * <p>Requests wait for the handler's next wait or step, and keep their order. Results of steps
+ * overtake them: they leave by themselves, because the handler may compute for long before its next
+ * call. They linger only so long that a quick next call can share their commit.
+ */
+final class UnsentRequests {
+  /** Requests are sent before they grow beyond this size together. */
+  private static final int BATCH_BYTES = 128 * 1024;
+
+  private static final long RESULT_LINGER_MILLIS = 1;
+
+  /** A first step that ends sooner needs no report of its start. */
+  private static final long START_LINGER_MILLIS = 10;
+
+  /** All chunks but the first wait so long for further ones. */
+  private static final long CHUNK_LINGER_MILLIS = 20;
+
+  private final RunHost host;
+  private final Deque<StepRequest> results = new ArrayDeque<>();
+  private final Deque<StepRequest> others = new ArrayDeque<>();
+  private int bytes;
+
+  /**
+   * Chunks join the results only between two sendings, so that a steady stream lets each sending
+   * end.
+   */
+  private final List<StepRequest> gathered = new ArrayList<>();
+
+  private long chunks;
+
+  /** The requests that say that the first step has begun. The step does not wait for them. */
+  private List<StepRequest> start = List.of();
+
+  /** A request that goes with the next batch, and is not worth one of its own. */
+  private Optional<StepRequest> rider = Optional.empty();
+
+  private long batches;
+  private boolean isSending;
+  private boolean isClosed;
+
+  /** The thread that sends lingering requests now. */
+  private Optional<Thread> background = Optional.empty();
+
+  /** Whether the ledger knows that the handler uses steps. */
+  private volatile boolean isBegunStored;
+
+  UnsentRequests(RunHost host) {
+    this.host = host;
+  }
+
+  static StepRequest store(String name, Bytes value) {
+    return new StepRequest.Plain(new StepCommand.Store(name, value));
+  }
+
+  boolean isBegunStored() {
+    return isBegunStored;
+  }
+
+  void markBegunStored() {
+    isBegunStored = true;
+  }
+
+  // ---- adding
+
+  void add(StepRequest request) throws InterruptedException {
+    if (wouldExceed(request.bytes(), BATCH_BYTES)) {
+      flush();
+    }
+    synchronized (this) {
+      others.add(request);
+      bytes += request.bytes();
+    }
+  }
+
+  private synchronized boolean wouldExceed(int more, int max) {
+    return bytes + more > max;
+  }
+
+  synchronized void addResult(String step, Bytes value) {
+    if (!isClosed) {
+      releaseChunks();
+      results.add(store(step, value));
+      bytes += results.getLast().bytes();
+      long present = batches;
+      linger(RESULT_LINGER_MILLIS, () -> batches == present && !results.isEmpty());
+    }
+  }
+
+  /**
+   * Sends what leaves by itself, if so many more bytes would be too much. Any thread may call this.
+   */
+  void makeRoom(int more) throws InterruptedException {
+    if (wouldExceed(more, BATCH_BYTES)) {
+      sendResults();
+    }
+  }
+
+  synchronized void addChunk(String step, Bytes data) {
+    if (isClosed) {
+      throw new CancellationException("this run of the handler has ended, and emits nothing more");
+    }
+    StepRequest chunk = store(EntryNames.chunk(++chunks, step), data);
+    gathered.add(chunk);
+    bytes += chunk.bytes();
+    if (gathered.size() == 1) {
+      lingerChunks();
+    }
+  }
+
+  private void lingerChunks() {
+    linger(chunks == 1 ? 0 : CHUNK_LINGER_MILLIS, () -> !gathered.isEmpty());
+  }
+
+  private void releaseChunks() {
+    results.addAll(gathered);
+    gathered.clear();
+  }
+
+  /** Sends a note by itself after a time, unless the run has ended by then. */
+  void addLater(String note, Bytes value, long millis) {
+    host.later(millis, () -> addResult(note, value));
+  }
+
+  synchronized void addStart(List<StepRequest> requests) {
+    start = requests;
+    linger(START_LINGER_MILLIS, () -> !start.isEmpty());
+  }
+
+  synchronized void addRider(StepRequest request) {
+    rider = Optional.of(request);
+  }
+
+  /** Takes a request back, and returns false if it has left already. */
+  synchronized boolean withdraw(String entry) {
+    return others.removeIf(it -> it.entry().equals(entry));
+  }
+
+  // ---- sending
+
+  /** Returns when the ledger has all requests. */
+  void flush() throws InterruptedException {
+    synchronized (this) {
+      awaitSent();
+      beginSending();
+    }
+    send(true);
+  }
+
+  /** Returns when the ledger has all that leaves by itself. Any thread may call this. */
+  void sendResults() throws InterruptedException {
+    synchronized (this) {
+      awaitSent();
+      if (isClosed) {
+        throw new CancellationException("the run of this step has ended");
+      }
+      beginSending();
+    }
+    send(false);
+  }
+
+  private synchronized void awaitSent() throws InterruptedException {
+    while (isSending) {
+      wait();
+    }
+  }
+
+  private void linger(long millis, BooleanSupplier isDue) {
+    host.later(
+        millis,
+        () -> {
+          synchronized (this) {
+            // A thread that sends now goes on until nothing is left.
+            if (isClosed || isSending || !isDue.getAsBoolean()) {
+              return;
+            }
+          }
+          try {
+            host.execute(this::sendLingering);
+          } catch (RejectedExecutionException stopping) {
+            // The handler's next call sends the requests.
+          }
+        });
+  }
+
+  private void sendLingering() {
+    synchronized (this) {
+      if (isClosed || isSending) {
+        return;
+      }
+      beginSending();
+      background = Optional.of(Thread.currentThread());
+    }
+    try {
+      send(false);
+    } catch (InterruptedException | RuntimeException e) {
+      // The requests stay here, so the handler's next call meets the same failure.
+    } finally {
+      synchronized (this) {
+        background = background.filter(it -> !it.equals(Thread.currentThread()));
+        if (isClosed) {
+          Thread.interrupted();
+        }
+      }
+    }
+  }
+
+  private void send(boolean withOthers) throws InterruptedException {
+    List<StepRequest> batch = nextBatch(withOthers);
+    try {
+      while (!batch.isEmpty()) {
+        host.store(batch);
+        isBegunStored = isBegunStored || batch.stream().anyMatch(StepRequest::showsSteps);
+        forget(batch);
+        batch = nextBatch(withOthers);
+      }
+    } finally {
+      if (!batch.isEmpty()) {
+        endSending();
+      }
+    }
+  }
+
+  /** Returns the requests for one report. If there are none, the sending has ended. */
+  private synchronized List<StepRequest> nextBatch(boolean withOthers) {
+    List<StepRequest> batch = new ArrayList<>();
+    int size = 0;
+    for (StepRequest it : withOthers ? queued() : results) {
+      size += it.bytes();
+      if (size > BATCH_BYTES && !batch.isEmpty()) {
+        break;
+      }
+      batch.add(it);
+    }
+    boolean hasNote = batch.stream().anyMatch(it -> EntryKind.NOTE.matches(it.entry()));
+    if (!hasNote && (!batch.isEmpty() || !withOthers)) {
+      batch.addAll(0, start);
+    }
+    if (batch.isEmpty()) {
+      endSending();
+      return batch;
+    }
+    batches++;
+    rider.ifPresent(batch::add);
+    // Without a note, a refused report would pass for the last one, and let a clean-up begin.
+    if (!hasNote && start.isEmpty() && host.takesNotes()) {
+      batch.add(store(EntryKind.WORKING.entry(), Bytes.EMPTY));
+    }
+    return batch;
+  }
+
+  private List<StepRequest> queued() {
+    List<StepRequest> all = new ArrayList<>(results);
+    all.addAll(others);
+    return all;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // an equal request may have been added since
+  private synchronized void forget(List<StepRequest> sent) {
+    // The first step may have begun while a batch of chunks was under way.
+    if (sent.stream().anyMatch(it -> EntryKind.NOTE.matches(it.entry()))) {
+      start = List.of();
+    }
+    for (StepRequest it : sent) {
+      if (results.peek() == it || others.peek() == it) {
+        bytes -= (results.peek() == it ? results : others).remove().bytes();
+      }
+      rider = rider.filter(request -> request != it);
+    }
+  }
+
+  private void beginSending() {
+    isSending = true;
+    releaseChunks();
+  }
+
+  private synchronized void endSending() {
+    isSending = false;
+    if (!gathered.isEmpty()) {
+      lingerChunks();
+    }
+    notifyAll();
+  }
+
+  // ---- the end
+
+  /** Returns the requests that go with an output of this size, and sends those that do not fit. */
+  List<StepRequest> takeRest(int outputBytes, boolean withRider) throws InterruptedException {
+    synchronized (this) {
+      awaitSent();
+      isClosed = true;
+      releaseChunks();
+    }
+    if (wouldExceed(outputBytes, 2 * BATCH_BYTES)) {
+      flush();
+    }
+    synchronized (this) {
+      List<StepRequest> rest = queued();
+      rider.filter(any -> withRider).ifPresent(rest::add);
+      return rest;
+    }
+  }
+
+  /** Lets nothing leave by itself any more. */
+  synchronized void close() {
+    isClosed = true;
+    background.filter(it -> !it.equals(Thread.currentThread())).ifPresent(Thread::interrupt);
+  }
+}
