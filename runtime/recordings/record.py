@@ -247,7 +247,7 @@ def prepare(checkout: Path, work: Path) -> dict[str, list[Any]]:
     jars = checkout / "runtime/cli/target/lib/*"
     subprocess.run(["javac", "-encoding", "UTF-8", "-proc:none", "-cp", jars, "-d", work, JAVA_SOURCE], check=True)
     shutil.copytree(checkout / "runtime/python/mesh", work / "mesh")
-    shutil.copy(RUNTIME / "python/recorded_workflows.py", work)
+    shutil.copy(RUNTIME / "python/tests/recorded_workflows.py", work)
     package = work / "typescript"
     shutil.copytree(checkout / "runtime/typescript", package, ignore=shutil.ignore_patterns("test", "dist", "node_*"))
     (package / "test").mkdir()

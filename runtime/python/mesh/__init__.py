@@ -23,7 +23,7 @@ request at the next peer, and _Connection speaks HTTP.
 The build joins the modules of runtime/python/mesh into a single file mesh.py. So their names share one
 namespace, and a leading underscore means private to the library. List a new module in single-file.xml,
 import its names with `from ._module import name`, and use each top-level name once; test_layout.py checks that.
-`python3 -m unittest` in runtime/python runs the tests; most need a peer in MESH_URL.
+`python3 -m unittest discover -s tests` in runtime/python runs the tests; most need a peer in MESH_URL.
 """
 
 from __future__ import annotations

@@ -12,7 +12,7 @@ class PackageApiIT {
   @Test
   void pythonKeepsItsNamesAndArguments() throws IOException, InterruptedException {
     Languages.assumePython();
-    verify("python", shell(Languages.PYTHON, "python3 -B surface.py"));
+    verify("python", shell(Languages.PYTHON, "PYTHONPATH=. python3 -B tests/surface.py"));
   }
 
   @Test

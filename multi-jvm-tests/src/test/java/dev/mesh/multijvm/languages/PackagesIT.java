@@ -17,7 +17,8 @@ class PackagesIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void pythonPassesItsTests(MeshCluster cluster) throws Exception {
     Languages.assumePython();
-    assertHas("\nOK", shell(Languages.PYTHON, "MESH_URL=$1 python3 -Bm unittest", cluster.urls()));
+    String tests = "MESH_URL=$1 python3 -Bm unittest discover -s tests";
+    assertHas("\nOK", shell(Languages.PYTHON, tests, cluster.urls()));
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -39,6 +40,6 @@ class PackagesIT {
         PYTHONPATH=$1 python3 -Bm unittest test_layout test_histories test_recordings test_failures \
         test_processes.Leases.test_a_lease_process_that_has_died_is_replaced
         """;
-    assertHas("\nOK", shell(built, tests, Languages.PYTHON));
+    assertHas("\nOK", shell(built, tests, Languages.PYTHON.resolve("tests")));
   }
 }

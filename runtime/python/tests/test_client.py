@@ -15,9 +15,8 @@ import uuid
 from dataclasses import dataclass
 from typing import Any, AsyncIterator
 
-from lossy_proxy import LossyProxy
-
 import mesh
+from lossy_proxy import LossyProxy
 
 URL = os.environ.get("MESH_URL", "").split(",")[0]
 SEED = int(os.environ.get("SEED", random.randrange(10 ** 9)))

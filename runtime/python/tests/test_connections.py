@@ -9,9 +9,8 @@ import threading
 import unittest
 from typing import Any
 
-from test_client import done, following
-
 import mesh
+from test_client import done, following
 
 CHUNKED = b"HTTP/1.1 200 OK\r\ntransfer-ENCODING: chunked\r\n\r\n"
 

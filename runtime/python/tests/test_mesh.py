@@ -1,4 +1,4 @@
-"""Tests the library against a running peer: MESH_URL=http://127.0.0.1:7070 python3 test_mesh.py"""
+"""Tests the library against a running peer, which MESH_URL names."""
 
 import asyncio
 import contextlib
@@ -20,7 +20,7 @@ from pathlib import Path
 import internals
 import mesh
 
-HERE = Path(__file__).parent
+EXAMPLES = Path(__file__).parents[2] / "examples"
 PATIENCE = 60
 if not (URL := os.environ.get("MESH_URL")):
     raise unittest.SkipTest("MESH_URL names no peer")
@@ -476,7 +476,7 @@ class Workers(Case):
         return process
 
     def test_the_example_ships_one_order_and_undoes_the_other(self):
-        example = self.python(str(HERE.parent / "examples" / "order.py"), URL)
+        example = self.python(str(EXAMPLES / "order.py"), URL)
         self.assertEqual(
             ["reserving the book", "shipping the book", "paid 1200 cents", "reserving the piano",
              "releasing the piano and refunding any payment", "not shipped: 900000 cents are too much"],

@@ -1,4 +1,4 @@
-"""Tests typed kinds and async workers against a running peer: MESH_URL=http://127.0.0.1:7070 python3 test_kinds.py"""
+"""Tests typed kinds and async workers against a running peer, which MESH_URL names."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tests the copies of failures, without a peer: SEEDS=300 python3 test_failures.py"""
+"""Tests the copies of failures, without a peer. SEEDS=N sets how many are drawn."""
 
 import array
 import ast

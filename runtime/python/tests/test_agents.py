@@ -1,4 +1,4 @@
-"""Tests streams, replies, large values, tags and votes at a running peer: MESH_URL=... python3 test_agents.py"""
+"""Tests streams, replies, large values, tags and votes at a running peer, which MESH_URL names."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tests async handlers on a mesh in memory, with real threads: python3 test_async.py. SEED=N draws other workflows."""
+"""Tests async handlers on a mesh in memory, with real threads. SEED=N draws other workflows."""
 
 from __future__ import annotations
 

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, Callable
 from unittest import mock
 
+import internals
 import mesh
 from mesh.testing import WorkflowKit
 
@@ -167,12 +168,11 @@ class Kit(unittest.TestCase):
 
     @unittest.skipUnless(importlib.util.find_spec("pytest"), "needs pytest")
     def test_the_example_of_the_manual_passes_under_pytest(self) -> None:
-        here = Path(__file__).parent
-        manual = (here.parent / "docs/testing.md").read_text(encoding="utf-8")
+        manual = (Path(__file__).parents[2] / "docs/testing.md").read_text(encoding="utf-8")
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "test_trial.py").write_text(re.findall(r"(?s)```python\n(.*?)```", manual)[0])
             done = subprocess.run([sys.executable, "-m", "pytest", "-p", "mesh.testing.pytest_plugin", folder],
-                                  cwd=here, env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
+                                  cwd=internals.FOLDER, env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
                                   capture_output=True, text=True, timeout=60)
         self.assertIn("1 passed", done.stdout)
 

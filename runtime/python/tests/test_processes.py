@@ -1,4 +1,4 @@
-"""Tests connections, forks and the lease process against a mock of a peer: python3 test_processes.py"""
+"""Tests connections, forks and the lease process against a mock of a peer."""
 
 import contextlib
 import hashlib

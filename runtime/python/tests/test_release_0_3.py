@@ -1,4 +1,4 @@
-"""Tests the handlers and the feature level of release 0.3, without a peer: python3 test_release_0_3.py"""
+"""Tests the handlers and the feature level of release 0.3, without a peer."""
 
 from __future__ import annotations
 
@@ -12,11 +12,10 @@ import unittest
 from decimal import Decimal
 from typing import Any, Callable
 
-from test_async import Mesh, Run
-
 import internals
 import mesh
 from mesh.testing import WorkflowKit
+from test_async import Mesh, Run
 
 
 @dataclasses.dataclass

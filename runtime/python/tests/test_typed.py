@@ -1,4 +1,4 @@
-"""Tests the conversion of values by annotations: python3 test_typed.py. SEED=N draws other types."""
+"""Tests the conversion of values by annotations. SEED=N draws other types."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from typing import Any, Callable, Generic, Literal, NamedTuple, Optional, TypedDict, TypeVar, Union
 
-from test_async import Mesh
-
 import internals
 import mesh
+from test_async import Mesh
 
 SEED = int(os.environ.get("SEED", 0))
 HAS_PYDANTIC = importlib.util.find_spec("pydantic_core") is not None

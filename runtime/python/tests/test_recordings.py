@@ -1,4 +1,4 @@
-"""Replays what released workers have written, as docs/histories.md says, without a peer: python3 test_recordings.py"""
+"""Replays what released workers have written, as docs/histories.md says, without a peer."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import mesh
 from recorded_workflows import Workflows
 from test_histories import Json, Values
 
-RECORDINGS = Path(__file__).parent.parent / "recordings"
+RECORDINGS = Path(__file__).parents[2] / "recordings"
 
 
 def end_of(report: Json) -> Json:

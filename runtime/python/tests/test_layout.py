@@ -1,4 +1,4 @@
-"""Tests what keeps the package and the single file alike: python3 test_layout.py"""
+"""Tests what keeps the package and the single file alike."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from typing import Iterator
 import internals
 import mesh
 
-HERE = Path(__file__).parent
-MODULES = {it.stem: ast.parse(it.read_bytes(), feature_version=(3, 9)) for it in (HERE / "mesh").glob("*.py")}
+ROOT = Path(__file__).parents[1]
+MODULES = {it.stem: ast.parse(it.read_bytes(), feature_version=(3, 9)) for it in (ROOT / "mesh").glob("*.py")}
 
 
 def names_of(module: str) -> Iterator[tuple[str, str]]:
@@ -29,7 +29,7 @@ def names_of(module: str) -> Iterator[tuple[str, str]]:
 
 class Layout(unittest.TestCase):
     def test_the_single_file_has_each_module_after_those_that_it_imports(self) -> None:
-        order = re.findall(r"\b(_\w+)\.py", (HERE / "single-file.xml").read_text())
+        order = re.findall(r"\b(_\w+)\.py", (ROOT / "single-file.xml").read_text())
         self.assertCountEqual(MODULES, order)
         for at, module in enumerate(order[1:], 1):
             self.assertEqual([], [it for _, it in names_of(module) if it in order[at + 1:]], module)
