@@ -13,7 +13,7 @@
 Whatever a handler has seen and acted on is stored with its task, and every later run sees the same.
 
 Begin with Client, Worker and Task. _Flow has the rules of a replay, _Steps runs and retries steps,
-_Cancellation delivers a cancel, _Outbox sends what _History adds, and _Execution ends a run. They follow
+_Cancellation delivers a cancel, _UnsentRequests sends what _History adds, and _Execution ends a run. They follow
 docs/histories.md, like the Java package dev.mesh.task.replay. _Freezer and _Thawer copy failures,
 and _LeaseKeeper starts a process that renews leases.
 

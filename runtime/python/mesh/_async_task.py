@@ -9,6 +9,7 @@ from typing import Any, Awaitable, Callable, Generator, Generic, Iterable, NoRet
 from ._awaiting import AsyncPending, _Driver
 from ._background import _running_loop
 from ._base_task import _BaseTask
+from ._entries import _EntryKind
 from ._flow import _Flow
 from ._kinds import Kind, P, R, Signal
 from ._pending import Pending
@@ -82,9 +83,9 @@ class AsyncTask(_BaseTask):
 
     def emit(self, chunk: str | bytes) -> Awaitable[None]:
         """Adds a chunk like Task.emit(). The await lasts while too much is unsent; plain work needs none."""
-        outbox = self._flow.history.outbox
+        unsent = self._flow.history.unsent
         self._plain.emit(chunk)
-        return _Rest(outbox.send_chunks if outbox.is_half_full() else None)
+        return _Rest(unsent.send_chunks if unsent.is_half_full() else None)
 
     @overload
     def step(self, name: str, work: Callable[..., Awaitable[T]], *args: Any, retries: int | None = None,
@@ -128,7 +129,7 @@ class AsyncTask(_BaseTask):
         """Waits without a slot, unlike asyncio.sleep(). Sleeps are known by their order."""
         def start() -> Pending[None]:
             with self._flow.call() as flow:
-                return flow.start_timer(flow.next("sleep:"), span)
+                return flow.start_timer(flow.next(_EntryKind.SLEEP), span)
 
         return self._later("a sleep", lambda: self._plain.sleep(span), start)
 
@@ -183,7 +184,7 @@ class AsyncTask(_BaseTask):
             started = [it._started() for it in listed]
             return listed[started.index(self._plain.first(name, started))]
 
-        return self._later(f"'first:{name}'", get)
+        return self._later(f"'{_EntryKind.FIRST.prefix}{name}'", get)
 
     def _listed(self, pending: Iterable[AsyncPending[T]]) -> list[AsyncPending[T]]:
         listed = list(pending)

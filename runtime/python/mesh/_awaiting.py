@@ -9,6 +9,7 @@ import types
 from typing import Any, Callable, Coroutine, Generator, Iterator, NoReturn
 
 from ._background import _running_loop
+from ._entries import _EntryKind
 from ._errors import _Left
 from ._flow import _Flow
 from ._pending import Pending
@@ -208,7 +209,7 @@ class _Driver:
                 return [_Outcome(calls[0]._block())]
             pending = [it._started() for it in calls]
             with self._flow.call(pending) as flow:
-                return flow.outcomes(flow.next("all:"), pending)
+                return flow.outcomes(flow.next(_EntryKind.ALL), pending)
 
         whole = await self._on_thread(coroutine, calls, block)
         for wrapper, outcome in zip(wrapped, whole.value or [whole] * len(calls)):

@@ -9,14 +9,12 @@ import uuid
 from typing import Any, Iterator
 
 from ._classes import _UNSET
+from ._entries import _EntryKind
 from ._errors import _text_of
 from ._flow import _Flow
 from ._routes import _tag_value
 from ._typed import _is_beyond_json, _write, _write_json
-from ._values import (
-    _MAX_STATE_BYTES,
-    _MAX_VALUE_BYTES,
-)
+from ._values import _MAX_STATE_BYTES, _MAX_VALUE_BYTES
 
 
 class _BaseTask:
@@ -25,7 +23,7 @@ class _BaseTask:
     def __init__(self, flow: _Flow) -> None:
         self._flow = flow
         claimed = flow.run.claimed
-        cancel = flow.history.entries.get("cancel:")
+        cancel = flow.history.entries.get(_EntryKind.CANCEL.entry())
         self.id: str = cancel.value.decode() if cancel else claimed["id"]
         self.kind: str = claimed["kind"]
         self._attempt: int = claimed["attempt"]
@@ -125,4 +123,4 @@ class _BaseTask:
     def version(self, name: str) -> bool:
         """Returns False for a task that older code has taken beyond this point, and else True."""
         with self._flow.call() as flow:
-            return flow.version("version:" + flow.checked(name))
+            return flow.version(_EntryKind.VERSION.entry(flow.checked(name)))

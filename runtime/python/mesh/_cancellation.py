@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ._entries import _EntryKind
 from ._errors import Cancelled
 from ._history import _History
 from ._pending import Pending, _Signal
@@ -30,27 +31,27 @@ class _Cancellation:
         self._repeats = 0
 
     def is_pending(self) -> bool:
-        return not self._is_seen and "cancel:" in self._history
+        return not self._is_seen and self._history.is_cleanup()
 
     def is_due(self) -> bool:
         return self.shields == 0 and self.is_pending()
 
     def is_sticking(self) -> bool:
-        return self._is_seen and "cancelled:sticky" in self._history
+        return self._is_seen and _EntryKind.STICKY_CANCEL.entry() in self._history
 
     def deliver(self, call: str) -> None:
         """Raises the cancel from a new call, if it is due."""
         if self.is_due():
-            self._history.store("cancelled:", call.encode())
+            self._history.store(_EntryKind.CANCELLED.entry(), call.encode())
             if self.wants_sticky:
-                self._history.store("cancelled:sticky")
+                self._history.store(_EntryKind.STICKY_CANCEL.entry())
             raise self.cancel()
 
     def replay(self, call: str) -> None:
         """Raises the cancel if an earlier run has got it from this call."""
-        if self.is_due() and self._history.text("cancelled:") == call:
-            self._history.meet_call("cancelled:")
-            self._history.meet_call("cancelled:sticky")
+        if self.is_due() and self._history.text(_EntryKind.CANCELLED.entry()) == call:
+            self._history.meet_call(_EntryKind.CANCELLED.entry())
+            self._history.meet_call(_EntryKind.STICKY_CANCEL.entry())
             raise self.cancel()
 
     def cancel(self) -> Cancelled:
@@ -60,7 +61,7 @@ class _Cancellation:
         for step in self._steps.all:
             if not (step.is_shielded or step in self._steps.running or self._steps.is_settled(step)):
                 self._steps.give_up(step)
-                step.failure = _Failure(self._history.position("cancel:"), cancelled, b"")
+                step.failure = _Failure(self._history.position(_EntryKind.CANCEL.entry()), cancelled, b"")
         return cancelled
 
     def check_may_start(self) -> None:
@@ -75,6 +76,7 @@ class _Cancellation:
         """Lets a sticky clean-up ask only for outcomes from before the cancel, such as a booking."""
         if self.is_sticking() and pending not in self.known:
             position = self._history.position
-            if isinstance(pending, _Signal) or not any(
-                    0 <= position(it + pending._entry()) < position("cancel:") for it in ("", "failed:", "ended:")):
+            entry, cancel = pending._entry(), position(_EntryKind.CANCEL.entry())
+            outcomes = (entry, _EntryKind.FAILED.entry(entry), _EntryKind.ENDED.entry(entry))
+            if isinstance(pending, _Signal) or not any(0 <= position(it) < cancel for it in outcomes):
                 self.check_may_start()

@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import contextlib
-import re
 import weakref
 from typing import Any, Callable
 
+from ._entries import _EntryKind, _kind_of, _starts_pause
 from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _Left, _log, _text_of, _with_causes
 from ._failures import _freeze
 from ._flow import _Flow
 from ._kinds import Kind
-from ._outbox import _BY_HANDLER
 from ._run import _storing
 from ._steps import _value_of
 from ._typed import _write
@@ -35,7 +34,7 @@ class _Execution:
 
     def execute(self, handler: Callable[[], Any]) -> Json | None:
         """Calls the handler, and returns the report of its end; None if the run is lost."""
-        run, outbox, is_own_end = self.run, self.history.outbox, False
+        run, unsent, is_own_end = self.run, self.history.unsent, False
         with contextlib.suppress(_Left):
             self.history.load()
             self._announce_policy()
@@ -49,17 +48,17 @@ class _Execution:
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
                 self._add_last_requests(run.end, is_own_end)
-        outbox.close()
+        unsent.close()
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
-                outbox.make_room_for(run.end)
-        return None if run.is_lost else {**(run.end or {}), "steps": outbox.rest()}
+                unsent.make_room_for(run.end)
+        return None if run.is_lost else {**(run.end or {}), "steps": unsent.rest()}
 
     def _announce_policy(self) -> None:
         """Tells the mesh the kind's time-out, or that the kind no longer has the noted one."""
-        kind, noted = self._kind, self.history.text("note:policy")
+        kind, noted = self._kind, self.history.text(_EntryKind.POLICY.entry())
         if kind and (noted != kind._policy if noted else kind.timeout):
-            self.history.outbox.add_policy(_storing("note:policy", kind._policy.encode()))
+            self.history.unsent.add_policy(_storing(_EntryKind.POLICY.entry(), kind._policy.encode()))
 
     def _warn_of_level_1(self) -> None:
         kind = self.flow.kind
@@ -70,12 +69,12 @@ class _Execution:
 
     def _note_failure(self, policy: str) -> None:
         """Adds the kind's retries to a failure, and for a child its exception."""
-        run, outbox = self.run, self.history.outbox
-        outbox.add(_storing("note:policy", policy.encode()))
-        if isinstance(self._thrown, Exception) and (":" in run.id or "key:" in self.history):
+        run, unsent = self.run, self.history.unsent
+        unsent.add(_storing(_EntryKind.POLICY.entry(), policy.encode()))
+        if isinstance(self._thrown, Exception) and (":" in run.id or self.history.key_state() is not None):
             note = b"%d %s" % (run.token, _freeze(self._thrown))
             if len(note) <= self.MAX_FAILURE_BYTES:
-                outbox.add(_storing("note:failure", note))
+                unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
 
     def _call_handler(self, handler: Callable[[], Any]) -> Json:
         try:
@@ -83,7 +82,7 @@ class _Execution:
                 result = _checked("the result", _value_of(handler(), self.run), _write, _MAX_LARGE_BYTES)
             except Exception as error:
                 is_cancel = any(isinstance(it, Cancelled) for it in _with_causes(error))
-                if not is_cancel or "cancel:" not in self.history:
+                if not is_cancel or not self.history.is_cleanup():
                     raise
                 result = b""
             with self.flow.call():
@@ -117,30 +116,31 @@ class _Execution:
     def _undo(self, names: list[str]) -> bool:
         """Removes stored failures that end the attempt, if the handler has done nothing since but pause."""
         history = self.history
-        step = min(names, key=lambda it: history.position("failed:" + it))
+        step = min(names, key=lambda it: history.position(_EntryKind.FAILED.entry(it)))
+        failed_at = history.position(_EntryKind.FAILED.entry(step))
         since = [name for name, entry in history.entries.items()
-                 if entry.position >= history.position("failed:" + step) and _BY_HANDLER.match(name)
-                 and not name.startswith(("start:sleep:", "start:timer:"))]
-        if self.run.takes_notes and not self.flow.marks and all(re.fullmatch("failed:[^:]*", it) for it in since):
+                 if entry.position >= failed_at and _kind_of(name).is_by_handler and not _starts_pause(name)]
+        has_only_failed = all(_EntryKind.FAILED.wraps(it, _EntryKind.STEP) for it in since)
+        if self.run.takes_notes and not self.flow.marks and has_only_failed:
             for name in since:
                 del history.entries[name]
-            history.outbox.add(_storing("note:undo", step.encode()))
+            history.unsent.add(_storing(_EntryKind.UNDO.entry(), step.encode()))
             history.awaited, self._has_undone = [step], True
         return self._has_undone
 
     def _add_last_requests(self, end: Json, is_own_end: bool) -> None:
-        history, lapsed = self.history, self.flow.lapsed
+        history, timed_out = self.history, self.flow.timed_out
         # If the last call has timed out, the mesh decides whether a signal has come after all.
-        is_withdrawn = (is_own_end and "wrongVersion" not in end and self.run.takes_notes
-                        and lapsed[:1] == [history.last_call] and history.outbox.withdraw(lapsed[0]))
+        is_withdrawn = (is_own_end and "wrongVersion" not in end and self.run.takes_notes and timed_out
+                        and timed_out.lapsed == history.last_call and history.unsent.withdraw(timed_out.lapsed))
         if self._kind and "error" in end and "wrongVersion" not in end:
             self._note_failure(self._kind._policy)
         history.add_tags()
         history.add_state()
         state = self.flow.next_key_state
-        if state is not None and state != history.entries["key:"].value and not end.keys() & {"error", "waitFor"}:
-            history.outbox.add(_storing("note:key", state))
-        if is_withdrawn:
-            history.outbox.add(_storing("note:", " ".join(lapsed).encode()))
+        if state is not None and state != history.key_state() and not end.keys() & {"error", "waitFor"}:
+            history.unsent.add(_storing(_EntryKind.NEXT_KEY_STATE.entry(), state))
+        if timed_out and is_withdrawn:
+            history.unsent.add(_storing(_EntryKind.NOTE.entry(), timed_out.encode()))
         elif "error" in end and (self.run.has_run_step or self._has_undone):
             history.note(self.flow.steps.running)  # a failed step is no longer open, so that a fix may replace it

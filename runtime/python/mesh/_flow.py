@@ -9,12 +9,13 @@ from collections import Counter
 from typing import Any, Callable, Iterable, Iterator
 
 from ._cancellation import _Cancellation
+from ._entries import _EntryKind, _kind_of, _signal_entry, _WaitNote
 from ._errors import Cancelled, NotCompleted, PermanentFailure, WrongVersion, _Left, _log
 from ._failures import _freeze, _thaw
-from ._history import _OLD_WAY, _TIMERS, _Entry, _History
+from ._history import _OLD_WAY, _Entry, _History
 from ._kinds import Kind
 from ._large import _LONGEST_REFERENCE, _needs_reference, _reference_in
-from ._pending import Pending, _Signal, _signal_entry
+from ._pending import Pending, _Signal
 from ._routes import _has_tags
 from ._run import _BEGUN, _Outcome, _outcome_of, _Run
 from ._steps import _current_try, _Failure, _Step, _Steps
@@ -58,11 +59,12 @@ class _Flow:
         self._has_warned_of_unkept = False
         self._names: set[str] = set()
         self._counts: Counter[str] = Counter()
+        self._repeats: Counter[str] = Counter()
         self._versions: dict[str, bool] = {}
         self._caught: dict[str, _Failure] = {}  # stored as soon as the handler goes on
         self.marks: dict[str, bytes] = {}  # of taken signals; the same
         self.stored: dict[str, Exception] = {}  # the failures that every later run gets, too
-        self.lapsed: list[str] = []  # the note of the latest wait for signals that has timed out
+        self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
         self._noted = ""  # the call of the latest note
 
     # -- the calls of the handler
@@ -92,24 +94,25 @@ class _Flow:
                                   " or '-'; choose another")
         return name
 
-    def unique(self, prefix: str, name: str) -> str:
-        entry = prefix + self.checked(name)
+    def unique(self, kind: _EntryKind, name: str) -> str:
+        entry = kind.entry(self.checked(name))
         if entry in self._names and self.kind:
-            self._counts["again:" + entry] += 1
-            return self.unique(prefix, self._latest_use(prefix, name))
+            self._repeats[entry] += 1
+            return self.unique(kind, self._latest_use(kind, name))
         if entry in self._names:
             raise self.run.refuse(
                 f"the handler uses the step '{entry}' twice; give each step a name of its own")
         self._names.add(entry)
         return entry
 
-    def _latest_use(self, prefix: str, name: str) -> str:
-        repeats = self._counts[f"again:{prefix}{name}"]
+    def _latest_use(self, kind: _EntryKind, name: str) -> str:
+        repeats = self._repeats[kind.entry(f"{name}")]
         return f"{name}.{repeats + 1}" if repeats else name
 
-    def next(self, prefix: str) -> str:
-        self._counts[prefix] += 1
-        return f"{prefix}{self._counts[prefix]}"
+    def next(self, kind: _EntryKind, subject: str = "") -> str:
+        series = kind.entry(f"{subject}")
+        self._counts[series] += 1
+        return kind.numbered(subject, self._counts[series])
 
     def encode(self, what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: int) -> bytes:
         try:
@@ -125,14 +128,14 @@ class _Flow:
                                          " and retry this task, or submit a new task with a value that fits") from None
 
     def sleep(self, span: Seconds) -> None:
-        timer = self.next("sleep:")
+        timer = self.next(_EntryKind.SLEEP)
         is_late = self.history.is_late_timer(timer, bool(self.marks))
         self.get(self.start_timer(timer, span))
         self._check_place(timer, is_late)
 
     def comes_in_time(self, pending: _Signal, span: Seconds) -> bool:
         """Waits for a signal, and returns False if the time is over first."""
-        timer, first = self.next(f"timer:{pending._name}:"), self.next(f"first:{pending._name}:")
+        timer, first = self.next(_EntryKind.TIMER, pending._name), self.next(_EntryKind.FIRST, pending._name)
         is_late = self.history.is_late_timer(timer, bool(self.marks))
         both: list[Pending[Any]] = [pending, self.start_timer(timer, span)]
         if is_late and timer in self.history and first not in self.history:
@@ -169,7 +172,7 @@ class _Flow:
             fields = {"task": task, "check": kind, "detached": is_detached or self.cancels.shields > 0}
             self.history.start(entry, fields, len(data) + len(_dump(task.get("tags"))))
         else:
-            child, check, _ = self.history.text("start:" + entry).split(" ")
+            child, check, _ = self.history.text(_EntryKind.START.entry(entry)).split(" ")
             if check != kind:
                 raise self.run.wrong_version(
                     f"the handler asks for a task of kind '{kind}' as '{entry}', but an earlier run"
@@ -182,13 +185,14 @@ class _Flow:
             for what, task, payload in uploads:
                 task.update(_field("payload", self.run.upload(what, payload)))
         except _Left:
-            self.history.outbox.drop_from_first_child()
+            self.history.unsent.drop_from_first_child()
             raise
 
     def child_id(self, name: str) -> str:
-        name = self._latest_use("child:", name)
-        start = f"start:child:{name}"
-        if f"child:{name}" not in self._names or start not in self.history:
+        name = self._latest_use(_EntryKind.CHILD, name)
+        child = _EntryKind.CHILD.entry(f"{name}")
+        start = _EntryKind.START.entry(child)
+        if child not in self._names or start not in self.history:
             raise self.run.refuse(f"the handler asks for the id of child '{name}'; start that child first")
         if not self.history.text(start):
             self.history.flush()
@@ -197,7 +201,7 @@ class _Flow:
 
     def _is_new(self, entry: str) -> bool:
         """Returns whether no earlier run has started a timer or a child, so that this run must."""
-        start = "start:" + entry
+        start = _EntryKind.START.entry(entry)
         self.cancels.check_may_start()
         self.cancels.replay(start)
         self.history.meet(entry)
@@ -208,10 +212,10 @@ class _Flow:
         return True
 
     def key_state(self) -> bytes:
-        if "key:" not in self.history:
+        if (state := self.history.key_state()) is None:
             raise self.run.refuse("the handler uses the state of a key, but its task has no key;"
                                   " submit the task with one")
-        return self.history.entries["key:"].value if self.next_key_state is None else self.next_key_state
+        return state if self.next_key_state is None else self.next_key_state
 
     def version(self, mark: str) -> bool:
         history = self.history
@@ -225,7 +229,7 @@ class _Flow:
         return self._versions[mark]
 
     def reply(self, signal: str, data: bytes) -> None:
-        entry = "reply:" + signal
+        entry = _EntryKind.REPLY.entry(signal)
         self.run.require_notes(f"the handler replies to '{signal}'")
         if entry in self._names:
             raise self.run.refuse(f"the handler replies to '{signal}' twice; reply once to each request")
@@ -250,19 +254,19 @@ class _Flow:
             with current.lock:
                 if current.is_over:
                     raise RuntimeError(f"step '{current.step.name}' has ended; emit before its work returns")
-                self.history.outbox.add_chunk(current.step.name, data)
+                self.history.unsent.add_chunk(current.step.name, data)
         elif self._is_own_caller() or not self.steps.running:
-            self.history.outbox.add_chunk("", data)
+            self.history.unsent.add_chunk("", data)
         else:
             raise run.refuse("a thread emits while steps work, and its step is unknown; let the step start"
                              " that thread's function with contextvars.copy_context().run")
 
     def prepare_continuation(self) -> None:
         """Returns when the task may start afresh. A cancelled task may not."""
-        self.cancels.replay("continueAsNew:")
+        self.cancels.replay(_EntryKind.CONTINUE_AS_NEW.entry())
         self.await_started()
-        self.begin_new("continueAsNew:")
-        if "cancel:" in self.history:
+        self.begin_new(_EntryKind.CONTINUE_AS_NEW.entry())
+        if self.history.is_cleanup():
             raise self.cancels.cancel()
 
     def await_started(self) -> None:
@@ -278,7 +282,7 @@ class _Flow:
     # -- the border between the replay and new work
 
     def begin_new(self, call: str) -> None:
-        self.check_replayed(f"asks for '{call.removeprefix('start:')}'")
+        self.check_replayed(f"asks for '{_EntryKind.START.subject(call)}'")
         self.history.wait_ahead.clear()
         self.cancels.deliver(call)
 
@@ -288,7 +292,7 @@ class _Flow:
             raise self.run.wrong_version(self.history.left_out(what))
         self.history.add_tags()
         for name, failure in self._caught.items():
-            self.history.store("failed:" + name, failure.frozen)
+            self.history.store(_EntryKind.FAILED.entry(name), failure.frozen)
             self.stored[name] = failure.error
         self._caught.clear()
         self.steps.store_unseen_failures()
@@ -299,7 +303,7 @@ class _Flow:
     def mark_taken(self, name: str, number: int) -> None:
         """Notes that the handler has got a signal. The history gets the mark when it goes on."""
         signal = _signal_entry(name, number)
-        mark = "taken:" + signal
+        mark = _EntryKind.TAKEN.entry(signal)
         self.history.meet_mark(name, mark)
         if mark not in self.history:
             if number > 1 and not self.history.is_replayed():  # release 0.2 had no marks, and only first signals
@@ -311,16 +315,17 @@ class _Flow:
     def _position(self, pending: Pending[Any]) -> int | None:
         """Returns the position of an outcome in the history; None if there is none yet."""
         entries, name = self.history.entries, pending._entry()
-        if "failed:" + name in entries:
-            return entries["failed:" + name].position
+        if failed := entries.get(_EntryKind.FAILED.entry(name)):
+            return failed.position
         found: _Entry | _Failure | None = entries.get(name)
         if self.cancels.is_due():
-            if found and not isinstance(pending, _Step) and found.position > entries["cancel:"].position:
+            cancel = entries[_EntryKind.CANCEL.entry()]
+            if found and not isinstance(pending, _Step) and found.position > cancel.position:
                 found = None  # the cancel came first, and has caused the ends of the children
         elif isinstance(pending, _Step):
             found = found or pending.failure
-        elif not found and self.history.text("ended:" + name):
-            found = entries["ended:" + name]
+        elif not found and self.history.text(_EntryKind.ENDED.entry(name)):
+            found = entries[_EntryKind.ENDED.entry(name)]
         return found.position if found else None
 
     def _await_any(self, call: str, awaited: list[Pending[Any]]) -> Pending[Any]:
@@ -363,10 +368,10 @@ class _Flow:
         has_long_payload = len(run.payload) > self.MAX_KEPT_PAYLOAD or _reference_in(run.payload)
         if run.has_run_step or history.entries or has_long_payload:
             if not run.has_run_step and not run.is_begun_stored:
-                history.store("begun:")  # from now on, a cancel starts a clean-up
+                history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
             history.note(self.steps.running)
         else:
-            history.outbox.add_start([_BEGUN, history.note_of(self.steps.running)] if run.takes_notes else [_BEGUN])
+            history.unsent.add_start([_BEGUN, history.note_of(self.steps.running)] if run.takes_notes else [_BEGUN])
 
     # -- outcomes
 
@@ -376,22 +381,22 @@ class _Flow:
         self.cancels.known.add(pending)
         if isinstance(pending, _Step):
             pending.is_seen = True
-        if stored := history.entries.get("failed:" + name):
+        if stored := history.entries.get(_EntryKind.FAILED.entry(name)):
             if name not in self.stored:
                 self.stored[name] = self.steps.thaw(name, stored.value)
             return self.stored[name]
         if name in history:
             return None
-        if "unkept:" + name in history:
-            self._refuse_or_warn(history.text("ended:" + name))
+        if _EntryKind.UNKEPT.entry(name) in history:
+            self._refuse_or_warn(history.text(_EntryKind.ENDED.entry(name)))
         if isinstance(pending, _Step) and pending.failure:
             if isinstance(pending.failure.error, Cancelled):
                 return pending.failure.error
             self._caught[name] = pending.failure
         elif name not in self._caught:
-            ended = NotCompleted(history.text("ended:" + name))
+            ended = NotCompleted(history.text(_EntryKind.ENDED.entry(name)))
             frozen = self._cause_of(name) or _freeze(ended, not self.run.takes_notes)
-            self._caught[name] = _Failure(history.position("ended:" + name), _thaw(frozen), frozen)
+            self._caught[name] = _Failure(history.position(_EntryKind.ENDED.entry(name)), _thaw(frozen), frozen)
         return self._caught[name].error
 
     def _refuse_or_warn(self, reason: str) -> None:
@@ -405,8 +410,8 @@ class _Flow:
 
     def _cause_of(self, child: str) -> bytes | None:
         """Returns the exception of a child of a typed kind, if this code knows its class."""
-        cause = self.history.entries.get("cause:" + child)
-        if self.kind and cause and cause.position == self.history.position("ended:" + child) - 1:
+        cause = self.history.entries.get(_EntryKind.CAUSE.entry(child))
+        if self.kind and cause and cause.position == self.history.position(_EntryKind.ENDED.entry(child)) - 1:
             with contextlib.suppress(Exception):
                 return _freeze(_thaw(cause.value))
         return None
@@ -481,5 +486,5 @@ class _Flow:
         winner = self._await_any(entry, awaited)._entry()
         self.history.store(entry, winner.encode())
         signals = [it._entry() for it in awaited if isinstance(it, _Signal)]
-        if winner.startswith(_TIMERS) and signals:
-            self.lapsed = [entry, winner, *signals]
+        if _kind_of(winner).is_timer and signals:
+            self.timed_out = _WaitNote(awaited=[winner, *signals], lapsed=entry)

@@ -3,21 +3,19 @@
 from __future__ import annotations
 
 import itertools
-import re
 from typing import TYPE_CHECKING, Any, Iterable, NamedTuple
 
+from ._entries import _EntryKind, _is_of_call, _is_of_timed_wait, _kind_of, _series_of, _shows_steps, _WaitNote
 from ._errors import MeshError
-from ._outbox import _BY_HANDLER, _Outbox, _shows_steps
 from ._pending import Pending, _Signal
 from ._run import _Request, _request, _Run, _storing
+from ._unsent import _UnsentRequests
 from ._values import Json, _bytes_of
 
 if TYPE_CHECKING:
     from ._steps import _Step
 
 _OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task"
-_OF_A_CALL = re.compile(r"(taken|first|version|reply|cancelled):|start:(?!retry:)")
-_TIMERS = ("sleep:", "timer:", "retry:")
 
 
 class _Entry(NamedTuple):
@@ -30,7 +28,7 @@ class _History:
 
     def __init__(self, run: _Run) -> None:
         self.run = run
-        self.outbox = _Outbox(run)
+        self.unsent = _UnsentRequests(run)
         self.entries: dict[str, _Entry] = {}
         self.positions = itertools.count()
         self.unreplayed: dict[str, None] = {}  # what this run has yet to meet, oldest first
@@ -56,19 +54,23 @@ class _History:
     def text(self, name: str) -> str:
         return self.entries[name].value.decode(errors="replace") if name in self.entries else ""
 
+    def is_cleanup(self) -> bool:
+        """Returns whether this task cleans up after a cancelled one."""
+        return _EntryKind.CANCEL.entry() in self.entries
+
+    def key_state(self) -> bytes | None:
+        """Returns the state of the task's key at the start of the task; None if the task has no key."""
+        entry = self.entries.get(_EntryKind.KEY_STATE.entry())
+        return entry.value if entry else None
+
     # -- reading
 
     def load(self) -> None:
         self._read_on(self.run.claimed)
-        for name in self.entries:
-            if _BY_HANDLER.match(name) or name.startswith((*_TIMERS, "run:", "child:")):
-                self.unreplayed[name] = None
+        self.unreplayed = {name: None for name in self.entries if _kind_of(name).is_replayed}
         self.run.is_begun_stored = any(map(_shows_steps, self.entries))
-        for word in self.text("note:").split():
-            if word.startswith("start:"):
-                self.open_steps[word.removeprefix("start:")] = None
-            elif not word.startswith("first:"):
-                self.wait_ahead.add(word)
+        note = _WaitNote.parse(self.text(_EntryKind.NOTE.entry()))
+        self.open_steps, self.wait_ahead = dict.fromkeys(note.working), set(note.awaited)
 
     def refresh(self) -> None:
         """Reads the events that have happened during this run."""
@@ -78,9 +80,9 @@ class _History:
         while True:
             for step in page.get("steps", ()):
                 name = step["name"]
-                if name not in self or name.startswith("ended:") or name == "retried:":
+                if name not in self or _kind_of(name) is _EntryKind.ENDED or name == _EntryKind.RETRIED.entry():
                     self.entries[name] = _Entry(next(self.positions), _bytes_of(step, "value"))
-                elif name.startswith("start:"):
+                elif _kind_of(name) is _EntryKind.START:
                     self.entries[name] = _Entry(self.position(name), _bytes_of(step, "value"))
                 self._read += 1
             if not page.get("moreSteps"):
@@ -97,14 +99,14 @@ class _History:
 
     def left_out(self, what: str) -> str:
         """Says that the handler does something although the history is not replayed."""
-        if missing := next(iter(self.unreplayed or self.open_steps), "").removeprefix("start:"):
+        if missing := _EntryKind.START.subject(next(iter(self.unreplayed or self.open_steps), "")):
             return f"the handler {what}, but has left out '{missing}' of an earlier run; {_OLD_WAY}"
         return (f"the handler {what}, but takes the signal '{next(iter(self._moved))}' at another point than"
                 f" an earlier run did; {_OLD_WAY}")
 
     def meet(self, name: str) -> None:
         """Notes that the handler has come across the entries of a step, a timer or a child."""
-        for entry in (name, "start:" + name, "failed:" + name):
+        for entry in (name, _EntryKind.START.entry(name), _EntryKind.FAILED.entry(name)):
             self.unreplayed.pop(entry, None)
         self.open_steps.pop(name, None)
 
@@ -112,14 +114,15 @@ class _History:
         self.meet(name)
         self.reach(self.position(name))
         self._moved = {signal: at for signal, at in self._moved.items()
-                       if at >= self.position(name) or name.startswith((f"start:timer:{signal}:", f"first:{signal}:"))}
+                       if at >= self.position(name) or _is_of_timed_wait(name, signal)}
 
     def meet_mark(self, signal: str, mark: str) -> None:
         """Notes that the handler has taken a signal, whose mark the history may have."""
         oldest = next(iter(self.unreplayed), mark)
         # A failure is stored before the marks, and that of a predecessor needs no earlier call.
-        is_ahead = self.position(oldest) < self.position(mark) and not oldest.startswith("failed:after:")
-        is_moved = (mark in self.unreplayed and "upgraded:" not in self
+        is_ahead = (self.position(oldest) < self.position(mark)
+                    and not _EntryKind.FAILED.wraps(oldest, _EntryKind.AFTER))
+        is_moved = (mark in self.unreplayed and _EntryKind.UPGRADED.entry() not in self
                     and (signal in self._moved or self._is_behind(mark) or is_ahead))
         reached = self._reached
         self.meet_call(mark)
@@ -143,8 +146,9 @@ class _History:
 
     def is_late_timer(self, timer: str, is_after_new_signal: bool) -> bool:
         """Returns whether an earlier run has started this timer, or the like one just before, at an earlier point."""
-        start, series = "start:" + timer, timer.rpartition(":")[0]
-        is_late = start in self and (self._is_behind(start) or (is_after_new_signal and "upgraded:" not in self)
+        start, series = _EntryKind.START.entry(timer), _series_of(timer)
+        is_after_new_signal = is_after_new_signal and _EntryKind.UPGRADED.entry() not in self
+        is_late = start in self and (self._is_behind(start) or is_after_new_signal
                                      or self._late.get(series) == self._reached)
         if is_late:
             self._late[series] = self._reached
@@ -157,35 +161,34 @@ class _History:
 
     def start(self, name: str, fields: Json, size: int = 0) -> None:
         """Starts a timer or a child."""
-        self._add(_request("start:" + name, {"name": name, **fields}, size), b"")
+        self._add(_request(_EntryKind.START.entry(name), {"name": name, **fields}, size), b"")
 
     def _add(self, request: _Request, value: bytes) -> None:
-        self.outbox.add(request)
+        self.unsent.add(request)
         self.entries[request.entry] = _Entry(next(self.positions), value)
-        if _OF_A_CALL.match(request.entry):
+        if _is_of_call(request.entry):
             self.last_call, self.awaited = request.entry, []
 
     def note_of(self, working: Iterable[_Step]) -> _Request:
-        words = [*("start:" + it.name for it in working), *self.awaited]
-        return _storing("note:", " ".join(words).encode())
+        return _storing(_EntryKind.NOTE.entry(), _WaitNote([it.name for it in working], self.awaited).encode())
 
     def note(self, working: Iterable[_Step]) -> None:
         if self.run.takes_notes:
-            self.outbox.add(self.note_of(working))
+            self.unsent.add(self.note_of(working))
 
     def flush(self) -> None:
         """Returns when the mesh has all requests."""
         self.add_state()
-        self.outbox.flush()
+        self.unsent.flush()
 
     def add_tags(self) -> None:
         """Adds the latest value of each tag, but none that a replay has only passed through."""
         if self.tags and self.is_replayed():
             tags, self.tags = self.tags, {}
             for name, value in sorted(tags.items()):
-                self.outbox.add(_storing("note:tag:" + name, value.encode()))
+                self.unsent.add(_storing(_EntryKind.TAG.entry(name), value.encode()))
 
     def add_state(self) -> None:
         """Adds the latest state, but none that a replay has only passed through."""
-        if self.state and self.is_replayed() and self.text("state:").encode() != self.state:
-            self.store("state:", self.state)
+        if self.state and self.is_replayed() and self.text(_EntryKind.STATE.entry()).encode() != self.state:
+            self.store(_EntryKind.STATE.entry(), self.state)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Generic
 
+from ._entries import _EntryKind, _signal_entry
 from ._errors import WrongVersion
 from ._typed import _read_as
 from ._values import T
@@ -46,7 +47,7 @@ class _Signal(Pending[Any]):
     _number = 0
 
     def _convert(self, data: bytes) -> Any:
-        flow, mark = self._flow, "taken:" + self._entry()
+        flow, mark = self._flow, _EntryKind.TAKEN.entry(self._entry())
         try:
             if flow.history.text(mark) == "skipped":
                 raise ValueError("an earlier run could not read it, and has gone on")
@@ -65,7 +66,3 @@ class _Signal(Pending[Any]):
             self._flow.signals_taken[self._name] += 1
             self._number = self._flow.signals_taken[self._name]
             self._flow.mark_taken(self._name, self._number)
-
-
-def _signal_entry(name: str, number: int) -> str:
-    return f"signal:{name}" if number == 1 else f"signal:{name}:{number}"

@@ -12,6 +12,7 @@ from typing import Any, Awaitable, Callable, NamedTuple
 
 from ._background import _shared
 from ._client import Client
+from ._entries import _EntryKind
 from ._errors import MeshError, _Left, _log
 from ._large import _download, _needs_reference, _upload
 from ._leases import _LeaseKeeper
@@ -35,7 +36,7 @@ def _storing(name: str, value: bytes = b"") -> _Request:
     return _request(name, {"name": name, **_field("value", value)}, len(value))
 
 
-_BEGUN = _storing("begun:")
+_BEGUN = _storing(_EntryKind.BEGUN.entry())
 
 
 class _Outcome(NamedTuple):

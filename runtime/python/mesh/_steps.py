@@ -13,6 +13,7 @@ import threading
 import typing
 from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
+from ._entries import _EntryKind
 from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _log
 from ._failures import _freeze, _thaw
 from ._hints import _function_in, _hint_of
@@ -53,7 +54,7 @@ class _Step(Pending[Any]):
         self.function: Callable[..., Any] | None = None  # set if the handler may be one for release 0.3
         self.retried = 0
         self.forgiven = 0  # the retries before the latest manual retry, which no longer count
-        self.unseen = 0  # the number of its entries "unseen:"
+        self.unseen = 0  # the number of its entries UNSEEN
         self.failure: _Failure | None = None
         self.fresh: bytes | None = None  # a result of this run until the handler gets it, which saves a download
 
@@ -112,10 +113,10 @@ class _Step(Pending[Any]):
             raise TypeError(f"{error}, and neither an annotation of the work nor returns= names its type") from None
 
     def retry_timer(self, later: int = 0) -> str:
-        return f"retry:{self.name}:{self.retried + later}"
+        return _EntryKind.RETRY.numbered(self.name, self.retried + later)
 
     def unseen_entry(self, later: int = 0) -> str:
-        return f"unseen:{self.name}:{self.unseen + later}"
+        return _EntryKind.UNSEEN.numbered(self.name, self.unseen + later)
 
 
 def _is_decorated(work: Any) -> bool:
@@ -197,9 +198,9 @@ class _Steps:
         history = self.history
         self.all.append(step)
         history.meet(step.name)
-        while (start := "start:" + step.retry_timer(1)) in history:
+        while (start := _EntryKind.START.entry(step.retry_timer(1))) in history:
             step.retried += 1
-            step.forgiven += history.position(start) < history.position("retried:")
+            step.forgiven += history.position(start) < history.position(_EntryKind.RETRIED.entry())
             history.meet(step.retry_timer())
         while step.unseen_entry(1) in history:
             step.unseen += 1
@@ -218,11 +219,11 @@ class _Steps:
                 " at the start, and retry this task") from None
 
     def is_settled(self, step: _Step) -> bool:
-        return step.name in self.history or "failed:" + step.name in self.history
+        return step.name in self.history or _EntryKind.FAILED.entry(step.name) in self.history
 
     def _unseen_failure(self, step: _Step) -> _Entry | None:
         entry = self.history.entries.get(step.unseen_entry())
-        holds = entry and entry.value and entry.position > self.history.position("retried:")
+        holds = entry and entry.value and entry.position > self.history.position(_EntryKind.RETRIED.entry())
         return entry if holds and not self.is_settled(step) else None
 
     def store_unseen_failures(self) -> None:
@@ -295,7 +296,7 @@ class _Steps:
                 outcome = self.run.refuse(str(error))
             else:
                 outcome = self.run.upload(what, step.fresh)
-                self.history.outbox.add_result(step.name, outcome, is_async=step.context is not None)
+                self.history.unsent.add_result(step.name, outcome, is_async=step.context is not None)
         except BaseException as error:
             outcome = error
         self._done.put((step, outcome))

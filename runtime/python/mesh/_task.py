@@ -7,23 +7,16 @@ from typing import Any, Callable, Coroutine, Iterable, NoReturn, Union, overload
 
 from ._base_task import _BaseTask
 from ._classes import _UNSET
+from ._entries import _EntryKind, _signal_entry
 from ._flow import _MAX_AWAITED
 from ._kinds import Kind, P, R, Signal
-from ._pending import Pending, _Signal, _signal_entry
+from ._pending import Pending, _Signal
 from ._replies import Request, _PendingRequest
 from ._routes import _task_fields
 from ._steps import _result_hint, _Step
 from ._streams import _MAX_CHUNK_BYTES
 from ._typed import _write
-from ._values import (
-    _MAX_LARGE_BYTES,
-    _MAX_VALUE_BYTES,
-    Seconds,
-    T,
-    _dump,
-    _field,
-    _seconds,
-)
+from ._values import _MAX_LARGE_BYTES, _MAX_VALUE_BYTES, Seconds, T, _dump, _field, _seconds
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
 
 Handler = Callable[["Task"], Any]
@@ -84,7 +77,7 @@ class Task(_BaseTask):
                                       f" {backoff}; choose 0 to 1,000, and the shorter pause first")
             flow.cancels.check_may_start()
             hint = _result_hint(work, flow.is_typed) if returns is _UNSET else returns
-            step = _Step(flow, flow.unique("", name), lambda: work(*args), retries, (first, longest), hint)
+            step = _Step(flow, flow.unique(_EntryKind.STEP, name), lambda: work(*args), retries, (first, longest), hint)
             if returns is _UNSET and not flow.is_typed:
                 step.function = work
             flow.steps.add(step)
@@ -104,7 +97,7 @@ class Task(_BaseTask):
         For a child with a key, ID:name is a stand-in that ends as the real task does.
         """
         with self._flow.call() as flow:
-            entry = flow.unique("child:", name)
+            entry = flow.unique(_EntryKind.CHILD, name)
             data = flow.encode(f"the payload of child '{name}'", payload, _write, _MAX_LARGE_BYTES)
             try:
                 fields = _task_fields(kind, fields)
@@ -143,7 +136,7 @@ class Task(_BaseTask):
     def timer(self, name: str, span: Seconds) -> Pending[None]:
         """Starts a timer, for example as a time-out in first()."""
         with self._flow.call() as flow:
-            return flow.start_timer(flow.unique("timer:", name), span)
+            return flow.start_timer(flow.unique(_EntryKind.TIMER, name), span)
 
     @overload
     def signal(self, name: Signal[T], timeout: Seconds | None = None) -> T: ...
@@ -184,8 +177,8 @@ class Task(_BaseTask):
     def result_of(self, task_id: str, *, type: Any = Any) -> Any:
         """Returns the result of a task in `after` or `afterAny`, or raises NotCompleted."""
         with self._flow.call() as flow:
-            entry = "after:" + task_id
-            if entry not in flow.history and "ended:" + entry not in flow.history:
+            entry = _EntryKind.AFTER.entry(task_id)
+            if entry not in flow.history and _EntryKind.ENDED.entry(entry) not in flow.history:
                 raise flow.run.refuse(f"the handler asks for the result of task '{task_id}', which"
                                       " its task has not waited for; name it in 'after'")
             flow.history.meet(entry)
@@ -195,7 +188,7 @@ class Task(_BaseTask):
         """Waits until all have ended. Returns their results, or raises the first failure listed."""
         listed = list(pending)  # a generator may start the steps only now
         with self._flow.call(listed) as flow:
-            return flow.get_all(flow.next("all:"), listed)
+            return flow.get_all(flow.next(_EntryKind.ALL), listed)
 
     def first(self, name: str, pending: Iterable[Pending[Any]]) -> Pending[Any]:
         """Waits until one of up to 100 has ended in any way, and returns it. The others go on."""
@@ -204,7 +197,7 @@ class Task(_BaseTask):
             if not 1 <= len(listed) <= _MAX_AWAITED:
                 raise flow.run.refuse(
                     f"'{name}' waits for the first of {len(listed)}; give it 1 to {_MAX_AWAITED}")
-            return flow.first(flow.unique("first:", name), listed)
+            return flow.first(flow.unique(_EntryKind.FIRST, name), listed)
 
     def give_up(self, pending: Pending[Any]) -> None:
         """Keeps a step, such as a loser of first(), from starting or being retried until it is awaited again.

@@ -20,6 +20,7 @@ from typing import Any, Callable, Iterable, TypeVar
 from ._background import _running_loop, _start_thread
 from ._claims import _Claims
 from ._client import AsyncClient, Client
+from ._entries import _EntryKind
 from ._errors import MeshError, _log
 from ._handlers import _Handler
 from ._kinds import Kind, _own_kinds
@@ -249,7 +250,7 @@ class Worker:
             if not run.report_with_others("results", result):
                 self.client._repeat(_Call("POST", _path(run.id, "result"), result))
         except MeshError as error:
-            valid = [it for it in _before_children(end["steps"]) if it["name"] != "note:key"]
+            valid = [it for it in _before_children(end["steps"]) if it["name"] != _EntryKind.NEXT_KEY_STATE.entry()]
             if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
                 raise
             # A child or the result is invalid. The steps that have finished before it are kept.

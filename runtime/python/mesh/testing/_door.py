@@ -9,6 +9,7 @@ import re
 import urllib.parse
 from typing import Any, Callable
 
+from .._entries import _EntryKind, _signal_entry
 from .._transport import _Answer, _Call
 from .._values import Json, _bytes_of, _field
 from ._ledger import _conflict, _Ledger
@@ -70,8 +71,8 @@ class _Door:
         view = {**task.summary(), "status": status}
         if task.token and task.progress:
             view["progress"] = task.progress
-        if "state:" in task.history:
-            view["state"] = json.loads(task.history["state:"])
+        if _EntryKind.STATE.entry() in task.history:
+            view["state"] = json.loads(task.history[_EntryKind.STATE.entry()])
         if status == "completed":
             view.update(_field("result", task.result))
         elif task.error:
@@ -124,7 +125,7 @@ class _Door:
         task, sender = self._ledger.find(task_id), (name, query.get("id", ""))
         if task.cleanup and not task.cleanup.end and sender not in task.signals:
             task = task.cleanup
-        known = task.signals.get(sender) if "id" in query else task.history.get("signal:" + name)
+        known = task.signals.get(sender) if "id" in query else task.history.get(_signal_entry(name, 1))
         if known is None and not task.end:
             task.add_signal(name, value, sender if "id" in query else None)
         elif known is None and "wait" not in query:

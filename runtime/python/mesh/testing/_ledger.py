@@ -9,8 +9,8 @@ import time
 from collections import defaultdict
 from typing import Iterator
 
+from .._entries import _EntryKind, _kind_of, _step_of_chunk
 from .._errors import _MAX_TEXT, MeshError
-from .._outbox import _BY_HANDLER
 from .._values import Json, _bytes_of, _dump
 from .._votes import _VOTE_KIND
 from ._record import _MONTH, _check_name, _Record, _require, _unmodelled
@@ -100,32 +100,33 @@ class _Ledger:
         self.open[task] = self.open.pop(task)
         task.token, task.awaited, task.gives_up_at = next(self._numbers), [], math.inf
         task.attempt, task.cleans_after = task.attempt + 1, []
-        for note in ("note:key", "note:failure"):
+        for note in (_EntryKind.NEXT_KEY_STATE.entry(), _EntryKind.LAST_FAILURE.entry()):
             task.history.pop(note, None)
         if task.key:
-            task.history.setdefault("key:", self.states.get(task.key, b""))
+            task.history.setdefault(_EntryKind.KEY_STATE.entry(), self.states.get(task.key, b""))
 
     def carry_out(self, task: _Record, requests: list[Json]) -> None:
         for request in requests:
             name, value = request["name"], _bytes_of(request, "value")
-            if "start:" + name in task.history or name == "note:working":
+            kind = _kind_of(name)
+            if _EntryKind.START.entry(name) in task.history or kind is _EntryKind.WORKING:
                 continue
             if "task" in request:
                 self._start_child(task, request)
             elif "timerMillis" in request:
-                task.store("start:" + name)
+                task.store(_EntryKind.START.entry(name))
                 task.timers[name] = self.now + request["timerMillis"]
-                if name.startswith("retry:"):
-                    task.stream.finish(None, name.split(":")[1])
-            elif name.startswith("note:chunk:"):
-                task.stream.emit(task.token, name.split(":")[3], value)
-            elif name.startswith("note:tag:"):
-                task.tag(name.split(":")[2], value.decode())
-            elif name == "note:undo":
+                if kind is _EntryKind.RETRY:
+                    task.stream.finish(None, kind.parts(name)[0])
+            elif kind is _EntryKind.CHUNK:
+                task.stream.emit(task.token, _step_of_chunk(name), value)
+            elif kind is _EntryKind.TAG:
+                task.tag(kind.subject(name), value.decode())
+            elif kind is _EntryKind.UNDO:
                 task.undo(value.decode())
-            elif name.startswith("reply:"):
+            elif kind is _EntryKind.REPLY:
                 task.store(name)
-                if sender := task.senders.get(name.removeprefix("reply:")):
+                if sender := task.senders.get(kind.subject(name)):
                     task.replies[sender] = value
             else:
                 task.store(name, value)
@@ -134,7 +135,7 @@ class _Ledger:
 
     def end_run(self, task: _Record, end: Json) -> None:
         token, task.token = task.token, 0
-        sizes = [len(name) + len(it) for name, it in task.history.items() if _BY_HANDLER.match(name)]
+        sizes = [len(name) + len(it) for name, it in task.history.items() if _kind_of(name).is_by_handler]
         if len(sizes) > _MAX_ENTRIES or sum(sizes) > _MAX_HISTORY_BYTES:
             self.fail(task, f"its history is full, with {len(sizes)} entries and {sum(sizes)} bytes;"
                             " continue as new in time", is_permanent=True)
@@ -154,8 +155,9 @@ class _Ledger:
 
     def _commit(self, task: _Record, token: int) -> None:
         task.stream.finish(token, "")
-        if task.key and "note:key" in task.history and "cancel:" not in task.history:
-            self.states[task.key] = task.history["note:key"]
+        state = task.history.get(_EntryKind.NEXT_KEY_STATE.entry())
+        if task.key and state is not None and _EntryKind.CANCEL.entry() not in task.history:
+            self.states[task.key] = state
         self.release_key(task)
 
     def fail(self, task: _Record, error: str, is_permanent: bool = False, may_retry: bool = True) -> None:
@@ -173,12 +175,13 @@ class _Ledger:
         task.end, task.result, task.token = status, result, 0
         self.open.pop(task, None)
         if status == "completed":
-            self._tell_parent(task, "", result)
+            self._tell_parent(task, task.entry, result)
             return
-        if status == "failed" and (cause := task.history.get("note:failure")):
-            self._tell_parent(task, "cause:", cause.partition(b" ")[2])
+        if status == "failed" and (cause := task.history.get(_EntryKind.LAST_FAILURE.entry())):
+            self._tell_parent(task, _EntryKind.CAUSE.entry(task.entry), cause.partition(b" ")[2])
         detail = f" ({task.error}); retry that task first" if status == "failed" else ""
-        self._tell_parent(task, "ended:", f"task '{task.id}' has ended as {status}{detail}".encode())
+        why = f"task '{task.id}' has ended as {status}{detail}"
+        self._tell_parent(task, _EntryKind.ENDED.entry(task.entry), why.encode())
 
     def retry(self, task: _Record) -> None:
         if task.end != "failed":
@@ -188,8 +191,8 @@ class _Ledger:
         if task.key and task not in self.queues[task.key]:
             raise _conflict(f"task '{task.id}' has passed its key on; submit a new task")
         task.end, task.error, task.failures = "", "", 0
-        task.append("retried:")
-        self._tell_parent(task, "ended:", b"")
+        task.append(_EntryKind.RETRIED.entry())
+        self._tell_parent(task, _EntryKind.ENDED.entry(task.entry), b"")
         self.accept(task)
 
     # -- children and keys
@@ -197,26 +200,26 @@ class _Ledger:
     def _start_child(self, parent: _Record, request: Json) -> None:
         entry, fields = request["name"], request["task"]
         child = _Record({"fairTenant": parent.fields.get("fairTenant"), **fields,
-                         "id": self._free_id(f"{parent.id}:{entry.partition(':')[2]}"),
+                         "id": self._free_id(f"{parent.id}:{_EntryKind.CHILD.subject(entry)}"),
                          "tags": {**parent.tags, **(fields.get("tags") or {})}}, self.now)
         child.parent, child.entry, child.is_attached = parent, entry, not request.get("detached")
         tie = "attached" if child.is_attached else "detached"
-        parent.store("start:" + entry, f"{child.id} {request['check']} {tie}".encode())
+        parent.store(_EntryKind.START.entry(entry), f"{child.id} {request['check']} {tie}".encode())
         if child.key and child.key in self._keys_above(child):
             why = (f"task '{child.id}' was not accepted: it needs the key '{child.key}', which one of its ancestors"
                    " holds; start it detached, or leave the key out")
-            self._tell_parent(child, "ended:", why.encode())
+            self._tell_parent(child, _EntryKind.ENDED.entry(entry), why.encode())
             return
         parent.children.append(child)
         if child.kind == _VOTE_KIND:
             self._open_vote(child)
         self.accept(child)
 
-    def _tell_parent(self, child: _Record, prefix: str, value: bytes) -> None:
-        parent = child.parent
-        if parent and parent.history.get("start:" + child.entry, b"").startswith(child.id.encode() + b" "):
-            if "failed:" + child.entry not in parent.history:
-                parent.append(prefix + child.entry, value)
+    def _tell_parent(self, child: _Record, entry: str, value: bytes) -> None:
+        parent, start = child.parent, _EntryKind.START.entry(child.entry)
+        if parent and parent.history.get(start, b"").startswith(child.id.encode() + b" "):
+            if _EntryKind.FAILED.entry(child.entry) not in parent.history:
+                parent.append(entry, value)
 
     def _keys_above(self, task: _Record) -> Iterator[str | None]:
         while task.is_attached and task.parent and not task.parent.end:
@@ -232,7 +235,7 @@ class _Ledger:
 
     def stop(self, task: _Record, status: str) -> list[_Record]:
         """Ends a task and its attached children. Returns the clean-ups that the parent's must wait for."""
-        needs_cleanup = task.has_begun and "cancel:" not in task.history
+        needs_cleanup = task.has_begun and _EntryKind.CANCEL.entry() not in task.history
         if task.end and not (task.end == "failed" and needs_cleanup):
             return [task.cleanup] if task.cleanup else []
         own = [self._cleanup_of(task)] if needs_cleanup else []
@@ -253,7 +256,7 @@ class _Ledger:
                            "notBefore": None, "deadline": None}, self.now)
         # The handler has not seen the event that it waits for, so the cancel comes before that event.
         seen = itertools.takewhile(lambda it: it[0] not in task.awaited, task.history.items())
-        cleanup.history = {**dict(seen), "cancel:": task.id.encode(), **task.history}
+        cleanup.history = {**dict(seen), _EntryKind.CANCEL.entry(): task.id.encode(), **task.history}
         cleanup.payload, cleanup.timers, cleanup.signals = task.payload, task.timers, dict(task.signals)
         for child in task.children:
             child.parent = cleanup
@@ -266,8 +269,8 @@ class _Ledger:
         _require(vote["withinMillis"] <= _MONTH, "the time of a vote in ms", vote["withinMillis"], "at most 30 days")
         for voter in vote["voters"]:
             _check_name("a voter", voter, r"[A-Za-z0-9._-]{1,80}")
-        task.awaited, task.timers = ["votes"], {"timer:expiry": self.now + vote["withinMillis"]}
-        task.store("state:", _dump({"decision": task.id}))
+        task.awaited, task.timers = ["votes"], {_EntryKind.TIMER.entry("expiry"): self.now + vote["withinMillis"]}
+        task.store(_EntryKind.STATE.entry(), _dump({"decision": task.id}))
 
     def vote(self, task: _Record, voter: str, approves: bool) -> None:
         if task.kind != _VOTE_KIND or task.end:

@@ -8,9 +8,8 @@ import re
 from datetime import datetime
 from typing import Any, Iterable
 
+from .._entries import _EntryKind, _is_of_call, _kind_of, _signal_entry, _signal_in, _starts_pause, _WaitNote
 from .._errors import MeshError
-from .._history import _OF_A_CALL
-from .._pending import _signal_entry
 from .._values import Json, _bytes_of, _field
 
 _FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey fairTenant tags"
@@ -106,7 +105,7 @@ class _Record:
         self.token = 0  # of the run that holds the task
         self.progress: str | None = None
         self.attempt = self.failures = 0  # each run counts as an attempt, also after a wait
-        self.history = {"note:": b""}  # never empty, so that a run announces its very first steps, too
+        self.history = {_EntryKind.NOTE.entry(): b""}  # never empty, so a run announces its very first steps, too
         self.timers: dict[str, float] = {}
         self.awaited: list[str] = []
         self.has_begun = False  # whether a cancel leads to a clean-up
@@ -137,7 +136,7 @@ class _Record:
 
     def policy(self) -> list[int]:
         """Returns the retries, the time-out, and the first and the longest pause. The task's own come first."""
-        retries, timeout, *backoff = map(int, self.history.get("note:policy", b"0 0 200 30000").split())
+        retries, timeout, *backoff = map(int, self.history.get(_EntryKind.POLICY.entry(), b"0 0 200 30000").split())
         if self.retries or "backoff" in self.fields:
             retries, backoff = self.retries, self.backoff
         return [retries, self.timeout or timeout, *backoff]
@@ -153,19 +152,23 @@ class _Record:
         self.history[name] = value
 
     def store(self, name: str, value: bytes = b"") -> None:
-        if name.startswith(("note:", "state:")):
+        if _kind_of(name).is_replacing:
             self.history[name] = value
         elif name not in self.history:
             self.history[name], self.has_begun = value, True
-            if _OF_A_CALL.match(name):
-                self.history["note:"] = b" ".join(re.findall(rb"(?<!\S)start:\S+", self.history["note:"]))
+            if _is_of_call(name):
+                self.store(_EntryKind.NOTE.entry(), _WaitNote(self._wait_note().working).encode())
+
+    def _wait_note(self) -> _WaitNote:
+        return _WaitNote.parse(self.history[_EntryKind.NOTE.entry()].decode())
 
     def wait_for(self, entries: list[str]) -> None:
         self.awaited, self.has_begun = entries, True
-        self.store("note:", " ".join(it.split(":")[1] if it.startswith("retry:") else it for it in entries).encode())
+        awaited = [_EntryKind.RETRY.parts(it)[0] if _kind_of(it) is _EntryKind.RETRY else it for it in entries]
+        self.store(_EntryKind.NOTE.entry(), _WaitNote(awaited=awaited).encode())
 
     def is_waiting(self) -> bool:
-        return bool(self.awaited) and not any(it in self.history or self.history.get("ended:" + it)
+        return bool(self.awaited) and not any(it in self.history or self.history.get(_EntryKind.ENDED.entry(it))
                                               for it in self.awaited)
 
     def end_timers(self, now: float) -> None:
@@ -176,19 +179,19 @@ class _Record:
 
     def undo(self, step: str) -> None:
         """Removes a failure that the handler has thrown after all, with the pauses that followed it."""
-        for name in list(itertools.dropwhile(lambda it: it != "failed:" + step, self.history)):
-            if name.startswith(("failed:", "start:sleep:", "start:timer:")):
-                for entry in (name, name.removeprefix("start:")):
+        for name in list(itertools.dropwhile(lambda it: it != _EntryKind.FAILED.entry(step), self.history)):
+            if _kind_of(name) is _EntryKind.FAILED or _starts_pause(name):
+                for entry in (name, _EntryKind.START.subject(name)):
                     self.history.pop(entry, None)
                     self.timers.pop(entry, None)
 
     def take_late_signal(self) -> bool:
         """Lets a signal win against the time-out on which the run has ended. Returns whether there is one."""
-        first, *awaited = self.history["note:"].decode().split(" ")
-        if first.startswith("first:") and first not in self.history:
+        note = self._wait_note()
+        if note.lapsed and note.lapsed not in self.history:
             for name in self.history:
-                if name in awaited[1:]:
-                    self.store(first, name.encode())
+                if name in note.awaited[1:]:
+                    self.store(note.lapsed, name.encode())
                     return True
         return False
 
@@ -199,14 +202,14 @@ class _Record:
             self.signals[sender], self.senders[entry] = value, sender
 
     def start_afresh(self, payload: bytes, last_taken: list[str]) -> None:
-        old, senders, taking = self.history, self.senders, {it.split(":")[1] for it in last_taken}
-        self.history, self.senders, self.timers = {"note:": b""}, {}, {}
+        old, senders, taking = self.history, self.senders, set(map(_signal_in, last_taken))
+        self.history, self.senders, self.timers = {_EntryKind.NOTE.entry(): b""}, {}, {}
         self.payload, self.error, self.failures, self.has_begun = payload, "", 0, True
         self.stream.unfinished.clear()
         for entry, value in old.items():
-            if entry == "state:":
+            if entry == _EntryKind.STATE.entry():
                 self.history[entry] = value
             elif entry in last_taken:
-                taking.remove(entry.split(":")[1])
-            elif entry.startswith("signal:") and (name := entry.split(":")[1]) not in taking:
+                taking.remove(_signal_in(entry))
+            elif _kind_of(entry) is _EntryKind.SIGNAL and (name := _signal_in(entry)) not in taking:
                 self.add_signal(name, value, senders.get(entry))

@@ -2,14 +2,9 @@
 
 from __future__ import annotations
 
-import re
-
-from .._outbox import _BY_HANDLER
+from .._entries import _EntryKind, _kind_of, _step_ended_by, _step_of_chunk, _WaitNote
 from .._values import Json, _bytes_of
 from ._record import _Record
-
-_OUTCOME = re.compile(r"([^:]+)|(?:failed|unseen|retry):([^:]+)(?::\d+)?")
-_EVENTS = ("signal:", "sleep:", "timer:", "retry:", "child:", "ended:")
 
 
 class _Replays:
@@ -28,38 +23,39 @@ class _Replays:
         self._events = self._chunks = self._repeated_chunks = 0  # the chunks are those outside steps
 
     def begin(self) -> None:
-        events = sum(it.startswith(_EVENTS) for it in self._task.history)
+        events = sum(_kind_of(it).is_event for it in self._task.history)
         if events != self._events:  # a new event may rightly lead to another move
             self._expected = ""
         self.is_due, self._last_step, self._events, self._repeated_chunks = False, "", events, self._chunks
 
     def follow(self, requests: list[Json], end: Json | None) -> list[Json]:
         """Returns the requests of a report that the ledger gets, and sets `is_due`."""
-        kept, noted = [], []
+        kept, noted = [], _WaitNote()
         for request in requests:
             name = request["name"]
-            if re.fullmatch(r"note:chunk:\d+:", name):
+            kind = _kind_of(name)
+            if kind is _EntryKind.CHUNK and not _step_of_chunk(name):
                 self._repeated_chunks -= 1
                 if self._repeated_chunks >= 0:
                     continue
                 self._chunks += 1
-            elif name == "note:":
-                noted = re.findall(r"(?<!\S)start:(\S+)", request["value"])
-            elif _BY_HANDLER.match(name) or name.startswith(_EVENTS):
+            elif name == _EntryKind.NOTE.entry():
+                noted = _WaitNote.parse(request["value"])
+            elif kind.is_by_handler or kind.is_event:
                 self._compare(f"went on to '{name}'")
-            if (outcome := _OUTCOME.fullmatch(name)) and (step := outcome[1] or outcome[2]) in self._working:
+            if (step := _step_ended_by(name)) and step in self._working:
                 self._working.remove(step)
                 self._last_step = step
             kept.append(request)
         stored = {it["name"] for it in kept}
-        steps = sorted(it for it in noted if it not in stored and it not in self._task.history)
+        steps = sorted(it for it in noted.working if it not in stored and it not in self._task.history)
         if end or steps:
             move = _describe_end(end) if end else "went on to step " + " and ".join(map(repr, steps))
             self._compare(move)
             self.is_due = bool(self._last_step) and not self._working and "error" not in (end or {})
             self._expected, self._expected_after = move if self.is_due else "", self._last_step
         if self.is_due:
-            return [it for it in kept if it["name"] not in ("note:", "note:key")]
+            return [it for it in kept if it["name"] not in (_EntryKind.NOTE.entry(), _EntryKind.NEXT_KEY_STATE.entry())]
         self._working.update(steps)
         return kept
 

@@ -7,24 +7,17 @@ import contextlib
 import itertools
 import json
 import math
-import re
 import threading
 from typing import Callable
 
 from ._background import _running_loop, _start_thread
+from ._entries import _chunk_entry, _EntryKind, _shows_steps
 from ._errors import MeshError, _Left
 from ._run import _BEGUN, _Request, _Run, _storing
 from ._values import Json
 
-_BY_HANDLER = re.compile(r"[^:]+$|(failed|unseen|taken|first|version|reply|cancelled|start):")
 
-
-def _shows_steps(entry: str) -> bool:
-    """Returns whether an entry tells the mesh that the handler uses steps."""
-    return entry == "begun:" or bool(_BY_HANDLER.match(entry))
-
-
-class _Outbox:
+class _UnsentRequests:
     """The requests of a run that the mesh does not have yet. Thread-safe.
 
     Requests wait for the handler's next wait or step, and keep their order. Results of steps and chunks
@@ -68,7 +61,7 @@ class _Outbox:
         """Adds a chunk to the stream. Blocks while a whole batch of chunks is unsent."""
         with self._lock:
             self._chunks += 1
-            request = _storing(f"note:chunk:{self._chunks}:{step}", data)
+            request = _storing(_chunk_entry(self._chunks, step), data)
             self._add_ahead(request, self.CHUNK_LINGER if self._chunks > 1 else 0)
             self._chunk_bytes += request.size
             # Async code has the chance to await send_chunks() first.
@@ -147,9 +140,9 @@ class _Outbox:
         """Sends one round: only what is here now, because a step may emit without a pause."""
         run = self._run
         with self._lock:
-            unsent = collections.deque(self._results + (self._others if is_flush else []))
+            queued = collections.deque(self._results + (self._others if is_flush else []))
             self._rounds, self._shortest_linger, self._chunk_bytes = self._rounds + 1, math.inf, 0
-        while batch := self._next_batch(unsent, is_flush):
+        while batch := self._next_batch(queued, is_flush):
             if run.is_lost:
                 raise _Left()
             shows_steps = any(_shows_steps(it.entry) for it in batch)
@@ -158,25 +151,25 @@ class _Outbox:
             run.is_begun_stored = run.is_begun_stored or shows_steps
             sent = {id(it) for it in batch}
             with self._lock:
-                if run.is_begun_stored or any(it.entry == "note:" for it in batch):
+                if run.is_begun_stored or any(it.entry == _EntryKind.NOTE.entry() for it in batch):
                     self._start = []
                 self._results = [it for it in self._results if id(it) not in sent]
                 self._others = [it for it in self._others if id(it) not in sent]
                 self._bytes = sum(it.size for it in self._results + self._others)
 
-    def _next_batch(self, unsent: collections.deque[_Request], is_flush: bool) -> list[_Request]:
+    def _next_batch(self, queued: collections.deque[_Request], is_flush: bool) -> list[_Request]:
         with self._lock:
             batch: list[_Request] = []
             size = 0
-            while unsent and (not batch or size + unsent[0].size <= self.BATCH_BYTES):
-                size += unsent[0].size
-                batch.append(unsent.popleft())
+            while queued and (not batch or size + queued[0].size <= self.BATCH_BYTES):
+                size += queued[0].size
+                batch.append(queued.popleft())
             takes_notes = self._run.takes_notes
-            lacks_note = takes_notes and batch and all(it.entry != "note:" for it in batch)
+            lacks_note = takes_notes and batch and all(it.entry != _EntryKind.NOTE.entry() for it in batch)
             if not is_flush or lacks_note:
                 batch = self._start + batch
             if lacks_note and not self._start:
-                batch.append(_storing("note:working"))
+                batch.append(_storing(_EntryKind.WORKING.entry()))
             return batch
 
     def close(self) -> None:

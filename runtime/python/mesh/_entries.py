@@ -1,0 +1,191 @@
+"""The names in a history. No other module builds or parses them; docs/histories.md says what they mean."""
+
+from __future__ import annotations
+
+import enum
+import re
+from typing import NamedTuple, Sequence
+
+
+class _Trait(enum.Enum):
+    """A property of a kind of entries."""
+
+    BY_HANDLER = enum.auto()  # the entry records what the handler has done, and counts against the history's bounds
+    REPLAYED = enum.auto()  # each later run must meet the entry
+    CALL = enum.auto()  # the entry ends the wait that the note describes
+    TIMER = enum.auto()  # the entry says that a timer is over
+    EVENT = enum.auto()  # the entry comes from outside the run, and may end a wait
+    REPLACING = enum.auto()  # the mesh keeps only the latest value
+
+
+_BY_HANDLER, _REPLAYED, _CALL, _TIMER, _EVENT, _REPLACING = _Trait
+
+
+class _EntryKind(enum.Enum):
+    """The prefix and the traits of each kind of entries. The rest of an entry's name is its subject."""
+
+    # What a handler has done.
+    STEP = "", _BY_HANDLER, _REPLAYED
+    FAILED = "failed:", _BY_HANDLER, _REPLAYED
+    UNSEEN = "unseen:", _BY_HANDLER, _REPLAYED
+    START = "start:", _BY_HANDLER, _REPLAYED, _CALL  # the start of a retry is no call, see _is_of_call()
+    TAKEN = "taken:", _BY_HANDLER, _REPLAYED, _CALL
+    FIRST = "first:", _BY_HANDLER, _REPLAYED, _CALL
+    VERSION = "version:", _BY_HANDLER, _REPLAYED, _CALL
+    REPLY = "reply:", _BY_HANDLER, _REPLAYED, _CALL
+    CANCELLED = "cancelled:", _BY_HANDLER, _REPLAYED, _CALL
+    STICKY_CANCEL = "cancelled:sticky", _BY_HANDLER, _REPLAYED, _CALL
+
+    # What a run tells the mesh.
+    BEGUN = "begun:"
+    STATE = "state:", _REPLACING
+    NOTE = "note:", _REPLACING  # a _WaitNote; also stands for the notes of other libraries
+    POLICY = "note:policy", _REPLACING
+    LAST_FAILURE = "note:failure", _REPLACING
+    NEXT_KEY_STATE = "note:key", _REPLACING
+
+    # Requests that add no entry.
+    TAG = "note:tag:"
+    CHUNK = "note:chunk:"
+    UNDO = "note:undo"
+    WORKING = "note:working"
+
+    # What the mesh and the senders of signals add.
+    SLEEP = "sleep:", _REPLAYED, _TIMER, _EVENT
+    TIMER = "timer:", _REPLAYED, _TIMER, _EVENT
+    RETRY = "retry:", _REPLAYED, _TIMER, _EVENT
+    CHILD = "child:", _REPLAYED, _EVENT
+    RUN = "run:", _REPLAYED  # a child that only the Java library starts
+    SIGNAL = "signal:", _EVENT
+    ENDED = "ended:", _EVENT
+    AFTER = "after:"
+    CAUSE = "cause:"
+    UNKEPT = "unkept:"
+    KEY_STATE = "key:"
+    RETRIED = "retried:"
+    CANCEL = "cancel:"
+    UPGRADED = "upgraded:"
+
+    # Calls that have no entry. Their names occur as the value of CANCELLED.
+    ALL = "all:"
+    CONTINUE_AS_NEW = "continueAsNew:"
+
+    OTHER = ":"  # any prefix that this library ignores
+
+    def __init__(self, prefix: str, *traits: _Trait) -> None:
+        self.prefix = prefix
+        self.is_by_handler = _BY_HANDLER in traits
+        self.is_replayed = _REPLAYED in traits
+        self.is_call = _CALL in traits
+        self.is_timer = _TIMER in traits
+        self.is_event = _EVENT in traits
+        self.is_replacing = _REPLACING in traits
+
+    def entry(self, subject: str = "") -> str:
+        """Returns the name of an entry of this kind."""
+        return self.prefix + subject
+
+    def numbered(self, subject: str, number: int) -> str:
+        """Returns a name like retry:charge:2, or like sleep:2 for an empty subject."""
+        return f"{self.prefix}{subject}:{number}" if subject else f"{self.prefix}{number}"
+
+    def subject(self, entry: str) -> str:
+        """Returns a name without this kind's prefix."""
+        return entry.removeprefix(self.prefix)
+
+    def parts(self, entry: str) -> list[str]:
+        """Returns the parts of the subject, such as the step and the number of a retry."""
+        return self.subject(entry).split(":")
+
+    def wraps(self, entry: str, *kinds: _EntryKind) -> bool:
+        """Returns whether an entry is of this kind, and its subject is an entry of one of those kinds."""
+        return _kind_of(entry) is self and _kind_of(self.subject(entry)) in kinds
+
+
+_KINDS_BY_PREFIX = {it.prefix: it for it in _EntryKind}
+
+
+def _kind_of(entry: str) -> _EntryKind:
+    """Returns the kind with the longest prefix that fits a name."""
+    head, colon, rest = entry.partition(":")
+    if not colon:
+        return _EntryKind.STEP
+    second, colon, _ = rest.partition(":")
+    return _KINDS_BY_PREFIX.get(f"{head}:{second}{colon}") or _KINDS_BY_PREFIX.get(head + ":", _EntryKind.OTHER)
+
+
+def _is_of_call(entry: str) -> bool:
+    """Returns whether a call of the handler has added an entry."""
+    return _kind_of(entry).is_call and not _EntryKind.START.wraps(entry, _EntryKind.RETRY)
+
+
+def _starts_pause(entry: str) -> bool:
+    """Returns whether an entry is the start of a timer that the handler itself has asked for."""
+    return _EntryKind.START.wraps(entry, _EntryKind.SLEEP, _EntryKind.TIMER)
+
+
+def _shows_steps(entry: str) -> bool:
+    """Returns whether an entry tells the mesh that the handler uses steps."""
+    return entry == _EntryKind.BEGUN.entry() or _kind_of(entry).is_by_handler
+
+
+def _is_of_timed_wait(entry: str, signal: str) -> bool:
+    """Returns whether an entry belongs to a wait for a signal with a time-out."""
+    timer, first = _EntryKind.TIMER.entry(f"{signal}:"), _EntryKind.FIRST.entry(f"{signal}:")
+    return entry.startswith((_EntryKind.START.entry(timer), first))
+
+
+def _series_of(entry: str) -> str:
+    """Returns a numbered name without its number."""
+    return entry.rpartition(":")[0]
+
+
+def _step_ended_by(entry: str) -> str | None:
+    """Returns the step whose try has ended with an entry, if there is one."""
+    kind = _kind_of(entry)
+    is_outcome = kind in (_EntryKind.STEP, _EntryKind.FAILED, _EntryKind.UNSEEN, _EntryKind.RETRY)
+    match = re.fullmatch(r"([^:]+)(:\d+)?", kind.subject(entry)) if is_outcome else None
+    return match[1] if match else None
+
+
+def _signal_entry(name: str, number: int) -> str:
+    return _EntryKind.SIGNAL.entry(f"{name}" if number == 1 else f"{name}:{number}")
+
+
+def _signal_in(entry: str) -> str:
+    """Returns the name of the signal that has an entry."""
+    return _EntryKind.SIGNAL.parts(entry)[0]
+
+
+def _chunk_entry(number: int, step: str) -> str:
+    return _EntryKind.CHUNK.entry(f"{number}:{step}")
+
+
+def _step_of_chunk(entry: str) -> str:
+    """Returns the step that has emitted a chunk; empty for the code outside steps."""
+    return _EntryKind.CHUNK.parts(entry)[1]
+
+
+class _WaitNote(NamedTuple):
+    """Where a handler stands: the value of the entry NOTE."""
+
+    working: Sequence[str] = ()  # steps
+    awaited: Sequence[str] = ()  # entries
+    lapsed: str = ""  # the entry FIRST of a wait that has timed out; `awaited` then has its timer and its signals
+
+    @staticmethod
+    def parse(text: str) -> _WaitNote:
+        working, awaited, lapsed = [], [], ""
+        for word in text.split():
+            kind = _kind_of(word)
+            if kind is _EntryKind.START:
+                working.append(kind.subject(word))
+            elif kind is _EntryKind.FIRST:
+                lapsed = word
+            else:
+                awaited.append(word)
+        return _WaitNote(working, awaited, lapsed)
+
+    def encode(self) -> bytes:
+        words = [self.lapsed, *map(_EntryKind.START.entry, self.working), *self.awaited]
+        return " ".join(filter(None, words)).encode()
