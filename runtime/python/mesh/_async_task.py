@@ -129,7 +129,7 @@ class AsyncTask(_BaseTask):
         """Waits without a slot, unlike asyncio.sleep(). Sleeps are known by their order."""
         def start() -> Pending[None]:
             with self._flow.call() as flow:
-                return flow.start_timer(flow.next(_EntryKind.SLEEP), span)
+                return flow.start_timer(flow.names.next(_EntryKind.SLEEP), span)
 
         return self._later("a sleep", lambda: self._plain.sleep(span), start)
 

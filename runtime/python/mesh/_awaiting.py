@@ -209,7 +209,7 @@ class _Driver:
                 return [_Outcome(calls[0]._block())]
             pending = [it._started() for it in calls]
             with self._flow.call(pending) as flow:
-                return flow.outcomes(flow.next(_EntryKind.ALL), pending)
+                return flow.outcomes(flow.names.next(_EntryKind.ALL), pending)
 
         whole = await self._on_thread(coroutine, calls, block)
         for wrapper, outcome in zip(wrapped, whole.value or [whole] * len(calls)):

@@ -53,7 +53,7 @@ class _BaseTask:
         """The payload as its type. Without one: as JSON, or else as text, or else as bytes."""
         with self._payload_lock:
             if self._payload is _UNSET:
-                self._payload = self._flow.decode("its payload", self.raw_payload, self._flow.payload_type)
+                self._payload = self._flow.run.decode("its payload", self.raw_payload, self._flow.payload_type)
             return self._payload
 
     @payload.setter
@@ -78,7 +78,7 @@ class _BaseTask:
     def tag(self, name: str, value: str | int | uuid.UUID) -> None:
         """Sets one of the task's 16 tags, from the next step or wait on. Later children inherit it."""
         with self._flow.call() as flow:
-            flow.run.require_notes(f"the handler sets the tag '{flow.checked(name)}'")
+            flow.run.require_notes(f"the handler sets the tag '{flow.names.checked(name)}'")
             text = _tag_value(value)
             if not (isinstance(text, str) and re.fullmatch(r"[^\ud800-\udfff]{1,200}", text)):
                 raise flow.run.refuse(f"the tag '{name}' has the value {value!r:.220}; give it 1 to 200 characters")
@@ -99,7 +99,7 @@ class _BaseTask:
     def publish(self, state: Any) -> None:
         """Sets the "state" that readers of the task see from the next step or wait on."""
         with self._flow.call() as flow:
-            flow.history.state = flow.encode("the published state", state, _write_json, _MAX_STATE_BYTES)
+            flow.history.state = flow.run.encode("the published state", state, _write_json, _MAX_STATE_BYTES)
 
     def key_state(self, default: Any = None, *, type: Any = Any) -> Any:
         """Returns a copy of the state of the task's key, or the default if the key has no state.
@@ -109,7 +109,7 @@ class _BaseTask:
         hint = default.__class__ if type is Any and _is_beyond_json(default.__class__) else type
         with self._flow.call() as flow:
             state = flow.key_state()
-            return flow.decode("the state of its key", state, hint, is_own=True) if state else default
+            return flow.run.decode("the state of its key", state, hint, is_own=True) if state else default
 
     def set_key_state(self, state: Any) -> None:
         """Sets the state of the task's key, of at most 256 KiB; None removes it.
@@ -118,9 +118,9 @@ class _BaseTask:
         """
         with self._flow.call() as flow:
             flow.key_state()  # refuses a task without a key
-            flow.next_key_state = flow.encode("the state of the key", state, _write, _MAX_VALUE_BYTES)
+            flow.next_key_state = flow.run.encode("the state of the key", state, _write, _MAX_VALUE_BYTES)
 
     def version(self, name: str) -> bool:
         """Returns False for a task that older code has taken beyond this point, and else True."""
         with self._flow.call() as flow:
-            return flow.version(_EntryKind.VERSION.entry(flow.checked(name)))
+            return flow.version(_EntryKind.VERSION.entry(flow.names.checked(name)))

@@ -7,7 +7,8 @@ from typing import Any
 from ._entries import _EntryKind
 from ._errors import Cancelled
 from ._history import _History
-from ._pending import Pending, _Signal
+from ._pending import Pending
+from ._signals import _Signal
 from ._steps import _Failure, _Steps
 
 
@@ -26,7 +27,7 @@ class _Cancellation:
         self.known: set[Pending[Any]] = set()  # the outcomes that the handler has got
         self._history = history
         self._steps = steps
-        self.wants_sticky = wants_sticky
+        self._wants_sticky = wants_sticky
         self._is_seen = False
         self._repeats = 0
 
@@ -43,7 +44,7 @@ class _Cancellation:
         """Raises the cancel from a new call, if it is due."""
         if self.is_due():
             self._history.store(_EntryKind.CANCELLED.entry(), call.encode())
-            if self.wants_sticky:
+            if self._wants_sticky:
                 self._history.store(_EntryKind.STICKY_CANCEL.entry())
             raise self.cancel()
 

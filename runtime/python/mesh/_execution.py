@@ -29,7 +29,7 @@ class _Execution:
         self.run = flow.run
         self.history = flow.history
         self._has_undone = False
-        self._kind = flow.kind if flow.run.takes_notes else None
+        self._kind = flow.rules.policy if flow.run.takes_notes else None
         self._thrown: BaseException | None = None
 
     def execute(self, handler: Callable[[], Any]) -> Json | None:
@@ -61,7 +61,7 @@ class _Execution:
             self.history.unsent.add_policy(_storing(_EntryKind.POLICY.entry(), kind._policy.encode()))
 
     def _warn_of_level_1(self) -> None:
-        kind = self.flow.kind
+        kind = self.flow.rules.policy
         if kind and not self.run.takes_notes and kind not in _warned_of_level_1:
             _warned_of_level_1.add(kind)
             _log.warning("peers of 0.3 ignore the retries, the time-out and the retention of the kind '%s'; give"
@@ -104,7 +104,7 @@ class _Execution:
 
     def _failed(self, error: BaseException) -> Json:
         chain = list(_with_causes(error))
-        again = [name for name, stored in self.flow.stored.items() if any(it is stored for it in chain)]
+        again = [name for name, stored in self.flow.failures.stored.items() if any(it is stored for it in chain)]
         if again and not self.history.is_replayed():  # other code has caught this failure, and gone on
             return {"error": self.history.left_out("fails"), "wrongVersion": True}
         if isinstance(error, WrongVersion) or any(it is self.flow.unhandled for it in chain):
@@ -121,7 +121,7 @@ class _Execution:
         since = [name for name, entry in history.entries.items()
                  if entry.position >= failed_at and _kind_of(name).is_by_handler and not _starts_pause(name)]
         has_only_failed = all(_EntryKind.FAILED.wraps(it, _EntryKind.STEP) for it in since)
-        if self.run.takes_notes and not self.flow.marks and has_only_failed:
+        if self.run.takes_notes and not self.flow.signals.marks and has_only_failed:
             for name in since:
                 del history.entries[name]
             history.unsent.add(_storing(_EntryKind.UNDO.entry(), step.encode()))
@@ -143,4 +143,4 @@ class _Execution:
         if timed_out and is_withdrawn:
             history.unsent.add(_storing(_EntryKind.NOTE.entry(), timed_out.encode()))
         elif "error" in end and (self.run.has_run_step or self._has_undone):
-            history.note(self.flow.steps.running)  # a failed step is no longer open, so that a fix may replace it
+            history.note(self.flow.steps.working())  # a failed step is no longer open, so a fix may replace it

@@ -3,24 +3,23 @@
 from __future__ import annotations
 
 import contextlib
-import re
 import threading
-from collections import Counter
 from typing import Any, Callable, Iterable, Iterator
 
 from ._cancellation import _Cancellation
-from ._entries import _EntryKind, _kind_of, _signal_entry, _WaitNote
-from ._errors import Cancelled, NotCompleted, PermanentFailure, WrongVersion, _Left, _log
-from ._failures import _freeze, _thaw
+from ._caught import _CaughtFailures
+from ._entries import _EntryKind, _kind_of, _WaitNote
+from ._errors import WrongVersion, _Left
 from ._history import _OLD_WAY, _Entry, _History
-from ._kinds import Kind
 from ._large import _LONGEST_REFERENCE, _needs_reference, _reference_in
-from ._pending import Pending, _Signal
+from ._names import _CallNames
+from ._pending import Pending, _entries_of
 from ._routes import _has_tags
+from ._rules import _HandlerRules
 from ._run import _BEGUN, _Outcome, _outcome_of, _Run
+from ._signals import _Signal, _Signals
 from ._steps import _current_try, _Failure, _Step, _Steps
-from ._typed import _read_as
-from ._values import Json, Seconds, _checked, _dump, _field, _millis
+from ._values import Json, Seconds, _dump, _field, _millis
 
 _MAX_AWAITED = 100
 
@@ -31,15 +30,17 @@ class _Flow:
 
     begin_new() is the border between the replay and new work. _await_any() runs steps until an
     outcome is there, or ends the run for a wait. A `call` names a call in the same way in every run.
+
+    The other rules are in its parts: the place of a replay in _History, retries in _Steps, marks in _Signals,
+    repeated names in _CallNames, stored failures in _CaughtFailures, and cancels in _Cancellation.
     """
 
     MAX_KEPT_PAYLOAD = 1024  # a cancelled task keeps no larger one for a late report of its first step
 
-    def __init__(self, run: _Run, sticky_cancel: bool, kind: Kind[Any, Any] | None = None) -> None:
+    def __init__(self, run: _Run, rules: _HandlerRules, payload_type: Any) -> None:
         self.run = run
-        self.kind = kind
-        self.payload_type: Any = Any
-        self.is_typed = False  # whether all annotations of steps count
+        self.rules = rules
+        self.payload_type = payload_type
         # An async handler replaces these three.
         self.is_handler: Callable[[], bool] = lambda: False  # whether the caller is that handler, on its loop
         self.wrap_request: Callable[[Any], Any] = lambda it: it
@@ -49,22 +50,17 @@ class _Flow:
         self._uploads: list[tuple[str, Json, bytes]] = []  # for the children that it has started since its last wait
         self.history = _History(run)
         self.steps = _Steps(run, self.history)
-        self.cancels = _Cancellation(self.history, self.steps, sticky_cancel)
-        self.signals_taken: Counter[str] = Counter()
+        self.signals = _Signals(self.history)
+        self.names = _CallNames(run, rules.numbers_repeated_names)
+        self.failures = _CaughtFailures(run, self.history, self.steps, rules)
+        self.cancels = _Cancellation(self.history, self.steps, rules.has_sticky_cancel)
         self.knows_attempt = False
         self.unhandled: WrongVersion | None = None  # raised by the latest wait
         self.next_key_state: bytes | None = None  # leaves only with the end of the run
+        self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
         self._thread = threading.current_thread()
         self._is_in_call = False
-        self._has_warned_of_unkept = False
-        self._names: set[str] = set()
-        self._counts: Counter[str] = Counter()
-        self._repeats: Counter[str] = Counter()
         self._versions: dict[str, bool] = {}
-        self._caught: dict[str, _Failure] = {}  # stored as soon as the handler goes on
-        self.marks: dict[str, bytes] = {}  # of taken signals; the same
-        self.stored: dict[str, Exception] = {}  # the failures that every later run gets, too
-        self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
         self._noted = ""  # the call of the latest note
 
     # -- the calls of the handler
@@ -88,58 +84,21 @@ class _Flow:
     def _is_own_caller(self) -> bool:
         return threading.current_thread() is self._thread or self.is_handler()
 
-    def checked(self, name: str) -> str:
-        if not isinstance(name, str) or not re.fullmatch(r"[A-Za-z0-9._-]{1,100}", name):
-            raise self.run.refuse(f"the name {name!r:.120} is not 1 to 100 letters, digits, '.', '_'"
-                                  " or '-'; choose another")
-        return name
-
-    def unique(self, kind: _EntryKind, name: str) -> str:
-        entry = kind.entry(self.checked(name))
-        if entry in self._names and self.kind:
-            self._repeats[entry] += 1
-            return self.unique(kind, self._latest_use(kind, name))
-        if entry in self._names:
-            raise self.run.refuse(
-                f"the handler uses the step '{entry}' twice; give each step a name of its own")
-        self._names.add(entry)
-        return entry
-
-    def _latest_use(self, kind: _EntryKind, name: str) -> str:
-        repeats = self._repeats[kind.entry(f"{name}")]
-        return f"{name}.{repeats + 1}" if repeats else name
-
-    def next(self, kind: _EntryKind, subject: str = "") -> str:
-        series = kind.entry(f"{subject}")
-        self._counts[series] += 1
-        return kind.numbered(subject, self._counts[series])
-
-    def encode(self, what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: int) -> bytes:
-        try:
-            return _checked(what, value, encode, max_bytes)
-        except PermanentFailure as error:
-            raise self.run.refuse(str(error)) from None
-
-    def decode(self, what: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
-        try:
-            return _read_as(data, hint, is_own)
-        except ValueError as error:
-            raise self.run.wrong_version(f"the handler cannot use {what}: {error}; correct its type in the code"
-                                         " and retry this task, or submit a new task with a value that fits") from None
-
     def sleep(self, span: Seconds) -> None:
-        timer = self.next(_EntryKind.SLEEP)
-        is_late = self.history.is_late_timer(timer, bool(self.marks))
+        timer = self.names.next(_EntryKind.SLEEP)
+        is_late = self.history.is_late_timer(timer, bool(self.signals.marks))
         self.get(self.start_timer(timer, span))
         self._check_place(timer, is_late)
 
     def comes_in_time(self, pending: _Signal, span: Seconds) -> bool:
         """Waits for a signal, and returns False if the time is over first."""
-        timer, first = self.next(_EntryKind.TIMER, pending._name), self.next(_EntryKind.FIRST, pending._name)
-        is_late = self.history.is_late_timer(timer, bool(self.marks))
+        timer = self.names.next(_EntryKind.TIMER, pending._name)
+        first = self.names.next(_EntryKind.FIRST, pending._name)
+        is_late = self.history.is_late_timer(timer, bool(self.signals.marks))
         both: list[Pending[Any]] = [pending, self.start_timer(timer, span)]
         if is_late and timer in self.history and first not in self.history:
-            self.history.meet_wait(both)  # the decision would cross the border, and a wrong version stores nothing
+            # The decision would cross the border, and a wrong version stores nothing.
+            self.history.meet_wait(_entries_of(both))
             self._check_place(timer, True)
         if self.first(first, both) is pending:
             return True
@@ -189,10 +148,10 @@ class _Flow:
             raise
 
     def child_id(self, name: str) -> str:
-        name = self._latest_use(_EntryKind.CHILD, name)
+        name = self.names.latest_use(_EntryKind.CHILD, name)
         child = _EntryKind.CHILD.entry(f"{name}")
         start = _EntryKind.START.entry(child)
-        if child not in self._names or start not in self.history:
+        if child not in self.names.used or start not in self.history:
             raise self.run.refuse(f"the handler asks for the id of child '{name}'; start that child first")
         if not self.history.text(start):
             self.history.flush()
@@ -231,7 +190,7 @@ class _Flow:
     def reply(self, signal: str, data: bytes) -> None:
         entry = _EntryKind.REPLY.entry(signal)
         self.run.require_notes(f"the handler replies to '{signal}'")
-        if entry in self._names:
+        if entry in self.names.used:
             raise self.run.refuse(f"the handler replies to '{signal}' twice; reply once to each request")
         self.cancels.replay(entry)
         self.history.meet(entry)
@@ -240,7 +199,7 @@ class _Flow:
             self.history.add_state()  # the caller may read it right after the reply
             self.history.store(entry, data)
             self.history.flush()
-        self._names.add(entry)
+        self.names.used.add(entry)
 
     def emit(self, data: bytes) -> None:
         """Adds a chunk for the step whose work calls this. Thread-safe."""
@@ -291,24 +250,9 @@ class _Flow:
         if not self.history.is_replayed():
             raise self.run.wrong_version(self.history.left_out(what))
         self.history.add_tags()
-        for name, failure in self._caught.items():
-            self.history.store(_EntryKind.FAILED.entry(name), failure.frozen)
-            self.stored[name] = failure.error
-        self._caught.clear()
+        self.failures.store()
         self.steps.store_unseen_failures()
-        for mark, value in self.marks.items():
-            self.history.store(mark, value)
-        self.marks.clear()
-
-    def mark_taken(self, name: str, number: int) -> None:
-        """Notes that the handler has got a signal. The history gets the mark when it goes on."""
-        signal = _signal_entry(name, number)
-        mark = _EntryKind.TAKEN.entry(signal)
-        self.history.meet_mark(name, mark)
-        if mark not in self.history:
-            if number > 1 and not self.history.is_replayed():  # release 0.2 had no marks, and only first signals
-                raise self.run.wrong_version(self.history.left_out(f"asks for '{signal}'"))
-            self.marks[mark] = b""
+        self.signals.store_marks()
 
     # -- waiting
 
@@ -331,7 +275,7 @@ class _Flow:
     def _await_any(self, call: str, awaited: list[Pending[Any]]) -> Pending[Any]:
         self.unhandled = None
         self.cancels.replay(call)
-        self.history.meet_wait(awaited)
+        self.history.meet_wait(_entries_of(awaited))
         poll = 0.02
         while True:
             ended = [(at, i) for i, it in enumerate(awaited) if (at := self._position(it)) is not None]
@@ -356,7 +300,7 @@ class _Flow:
             entries = dict.fromkeys(events + [it.retry_timer() for it in (*own, *steps.paused)])
             raise self.run.leave({"waitFor": list(entries)[:_MAX_AWAITED]})
         if due or call != self._noted:
-            self._noted, self.history.awaited = call, [it._entry() for it in awaited]
+            self._noted, self.history.awaited = call, _entries_of(awaited)
             self._note()
         if due:
             steps.start(due, awaited)
@@ -369,52 +313,16 @@ class _Flow:
         if run.has_run_step or history.entries or has_long_payload:
             if not run.has_run_step and not run.is_begun_stored:
                 history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
-            history.note(self.steps.running)
+            history.note(self.steps.working())
         else:
-            history.unsent.add_start([_BEGUN, history.note_of(self.steps.running)] if run.takes_notes else [_BEGUN])
+            notes = [history.note_of(self.steps.working())] if run.takes_notes else []
+            history.unsent.add_start([_BEGUN, *notes])
 
     # -- outcomes
 
     def _failure_of(self, pending: Pending[Any]) -> Exception | None:
-        """Returns the failure of an outcome, and notes that the handler sees it."""
-        history, name = self.history, pending._entry()
         self.cancels.known.add(pending)
-        if isinstance(pending, _Step):
-            pending.is_seen = True
-        if stored := history.entries.get(_EntryKind.FAILED.entry(name)):
-            if name not in self.stored:
-                self.stored[name] = self.steps.thaw(name, stored.value)
-            return self.stored[name]
-        if name in history:
-            return None
-        if _EntryKind.UNKEPT.entry(name) in history:
-            self._refuse_or_warn(history.text(_EntryKind.ENDED.entry(name)))
-        if isinstance(pending, _Step) and pending.failure:
-            if isinstance(pending.failure.error, Cancelled):
-                return pending.failure.error
-            self._caught[name] = pending.failure
-        elif name not in self._caught:
-            ended = NotCompleted(history.text(_EntryKind.ENDED.entry(name)))
-            frozen = self._cause_of(name) or _freeze(ended, not self.run.takes_notes)
-            self._caught[name] = _Failure(history.position(_EntryKind.ENDED.entry(name)), _thaw(frozen), frozen)
-        return self._caught[name].error
-
-    def _refuse_or_warn(self, reason: str) -> None:
-        """Deals with a result that the mesh could not keep. Only a handler with the rules of 0.3 gets a failure."""
-        if self.cancels.wants_sticky:
-            raise self.run.refuse(reason)
-        if not self._has_warned_of_unkept:
-            self._has_warned_of_unkept = True
-            _log.warning("task '%s' gets a failure for a task that has completed: %s. To fail the task instead,"
-                         " use a Kind or sticky_cancel=True", self.run.id, reason)
-
-    def _cause_of(self, child: str) -> bytes | None:
-        """Returns the exception of a child of a typed kind, if this code knows its class."""
-        cause = self.history.entries.get(_EntryKind.CAUSE.entry(child))
-        if self.kind and cause and cause.position == self.history.position(_EntryKind.ENDED.entry(child)) - 1:
-            with contextlib.suppress(Exception):
-                return _freeze(_thaw(cause.value))
-        return None
+        return self.failures.catch(pending)
 
     def _raise_failure(self, pending: Pending[Any]) -> None:
         if (error := self._failure_of(pending)) is None:
@@ -481,7 +389,7 @@ class _Flow:
 
     def _decide(self, entry: str, awaited: list[Pending[Any]]) -> None:
         self.cancels.replay(entry)
-        self.history.meet_wait(awaited)
+        self.history.meet_wait(_entries_of(awaited))
         self.begin_new(entry)
         winner = self._await_any(entry, awaited)._entry()
         self.history.store(entry, winner.encode())

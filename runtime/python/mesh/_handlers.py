@@ -12,6 +12,7 @@ from ._execution import _Execution
 from ._flow import _Flow
 from ._hints import _function_in, _hint_of
 from ._kinds import Kind
+from ._rules import _rules_for
 from ._run import _Run
 from ._task import Task
 from ._values import Json
@@ -27,10 +28,8 @@ def _positional(function: Callable[..., Any], follows_wrapped: bool) -> list[ins
 class _Handler:
     """A plain or async function that takes a task, and perhaps its payload."""
 
-    def __init__(self, function: Callable[..., Any], sticky_cancel: bool, kind: Kind[Any, Any] | None = None) -> None:
-        self.kind = kind
+    def __init__(self, function: Callable[..., Any], sticky_cancel: bool | None, kind: Kind[Any, Any] | None) -> None:
         self._function = function
-        self._is_sticky = sticky_cancel
         inner, parameters = _positional(function, True), _positional(function, False)
         self._is_async = (inspect.iscoroutinefunction(_function_in(function))
                           or any("AsyncTask" in str(it.annotation) for it in inner[:1]))
@@ -44,12 +43,11 @@ class _Handler:
         self._payload = kind.payload if kind else Any
         if self._takes_payload and self._payload is Any:
             self._payload = _hint_of(function, needed[1])
+        self.rules = _rules_for(kind, sticky_cancel, self._is_async or self._takes_payload)
 
     def execute(self, run: _Run) -> Json | None:
         """Blocks until the handler has ended, and returns the report of that; None if the run is lost."""
-        flow = _Flow(run, self._is_sticky, self.kind)
-        flow.payload_type = self._payload
-        flow.is_typed = bool(self.kind) or self._is_async or self._takes_payload
+        flow = _Flow(run, self.rules, self._payload)
         return _Execution(flow).execute(lambda: self._call(flow))
 
     def _call(self, flow: _Flow) -> Any:
@@ -60,8 +58,3 @@ class _Handler:
             return self._function(*args)
         _ = task.raw_payload  # a download must not block the event loop
         return driver.call(lambda: self._function(*args))
-
-
-def _execute(run: _Run, handler: Callable[..., Any], sticky_cancel: bool,
-             kind: Kind[Any, Any] | None = None) -> Json | None:
-    return _Handler(handler, sticky_cancel, kind).execute(run)

@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 import itertools
-from typing import TYPE_CHECKING, Any, Iterable, NamedTuple
+from typing import NamedTuple
 
-from ._entries import _EntryKind, _is_of_call, _is_of_timed_wait, _kind_of, _series_of, _shows_steps, _WaitNote
+from ._entries import (
+    _EntryKind,
+    _is_of_call,
+    _is_of_timed_wait,
+    _kind_of,
+    _series_of,
+    _shows_steps,
+    _signal_in,
+    _WaitNote,
+)
 from ._errors import MeshError
-from ._pending import Pending, _Signal
 from ._run import _Request, _request, _Run, _storing
 from ._unsent import _UnsentRequests
 from ._values import Json, _bytes_of
-
-if TYPE_CHECKING:
-    from ._steps import _Step
 
 _OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task"
 
@@ -130,11 +135,12 @@ class _History:
             self._reached = reached  # the calls before the mark are still in their places
             self._moved[signal] = self.position(mark)
 
-    def meet_wait(self, awaited: list[Pending[Any]]) -> None:
-        if self.wait_ahead and any(it._entry() in self.wait_ahead for it in awaited):
+    def meet_wait(self, awaited: list[str]) -> None:
+        """Notes that the handler waits for these entries."""
+        if not self.wait_ahead.isdisjoint(awaited):
             self.wait_ahead.clear()
             self.reach(next(self.positions))
-            signals = {it._name for it in awaited if isinstance(it, _Signal)}
+            signals = {_signal_in(it) for it in awaited if _kind_of(it) is _EntryKind.SIGNAL}
             self._moved = {signal: at for signal, at in self._moved.items() if signal in signals}
 
     def reach(self, position: int) -> None:
@@ -169,10 +175,10 @@ class _History:
         if _is_of_call(request.entry):
             self.last_call, self.awaited = request.entry, []
 
-    def note_of(self, working: Iterable[_Step]) -> _Request:
-        return _storing(_EntryKind.NOTE.entry(), _WaitNote([it.name for it in working], self.awaited).encode())
+    def note_of(self, working: list[str]) -> _Request:
+        return _storing(_EntryKind.NOTE.entry(), _WaitNote(working, self.awaited).encode())
 
-    def note(self, working: Iterable[_Step]) -> None:
+    def note(self, working: list[str]) -> None:
         if self.run.takes_notes:
             self.unsent.add(self.note_of(working))
 

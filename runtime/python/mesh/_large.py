@@ -5,9 +5,8 @@ from __future__ import annotations
 import re
 
 from ._errors import MeshError
-from ._modes import _finish
 from ._routes import _path, _query
-from ._transport import _Call, _Peers, _Transport
+from ._transport import _Call, _Peers
 from ._values import _MAX_LARGE_BYTES, _MAX_VALUE_BYTES, _dump
 
 _REFERENCE = re.compile(rb'\{\s*"mesh\.value"\s*:\s*"(([0-9a-f]{64})-([1-9][0-9]{0,7}))"\s*}\s*')
@@ -48,11 +47,3 @@ async def _load_large(transport: _Peers, task_id: str, data: bytes) -> bytes:
                  refusals=("no-route",), sha256=reference[2].decode())
     answer = await transport._fetch(call)
     return bytes(answer.value) if answer.status < 300 else data  # a peer of 0.3 has no references
-
-
-def _upload(transport: _Transport, task_id: str, kind: str | None, data: bytes) -> bytes:
-    return _finish(_store_large(transport, task_id, kind, data))
-
-
-def _download(transport: _Transport, task_id: str, data: bytes) -> bytes:
-    return _finish(_load_large(transport, task_id, data))

@@ -12,15 +12,12 @@ import subprocess
 import sys
 import threading
 import time
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from ._errors import MeshError, _describe, _log
 from ._routes import _path
 from ._transport import _Transport
 from ._values import _dump
-
-if TYPE_CHECKING:
-    from ._run import _Run
 
 # The package's first file, or the single file.
 _FILE = re.sub(r"\b_leases\.py$", "__init__.py", os.path.abspath(globals().get("__file__", "")))
@@ -29,6 +26,15 @@ _FILE = re.sub(r"\b_leases\.py$", "__init__.py", os.path.abspath(globals().get("
 _LEASE_PROGRAM = ("import importlib.util as util, sys; spec = util.spec_from_file_location('mesh', sys.argv[1]);"
                   " mesh = sys.modules['mesh'] = util.module_from_spec(spec); spec.loader.exec_module(mesh);"
                   " mesh._LeaseProcess().run()")
+
+
+class _Lease(Protocol):
+    """What a _LeaseKeeper must know of a run."""
+
+    id: str
+    token: int
+    renewed_at: float  # by time.monotonic()
+    renewal_error: MeshError | None
 
 
 class _LeaseKeeper:
@@ -47,7 +53,7 @@ class _LeaseKeeper:
         self._lock = threading.RLock()
         self._process: subprocess.Popen[bytes] | None = None
         self._pipe: tuple[int, ...] = ()  # with its reading end, so that a write never raises SIGPIPE
-        self._held: set[_Run] = set()
+        self._held: set[_Lease] = set()
         self._restarts = 0
         self._why_none = "" if is_wanted else "lease_process is False"
 
@@ -108,17 +114,17 @@ class _LeaseKeeper:
         for end in pipe:
             os.close(end)
 
-    def hold(self, run: _Run) -> None:
+    def hold(self, run: _Lease) -> None:
         with self._lock:
             self._held.add(run)
             self.note_renewal(run)
 
-    def note_renewal(self, run: _Run) -> None:
+    def note_renewal(self, run: _Lease) -> None:
         with self._lock:
             if run in self._held:
                 self._tell([run.id, run.token, time.time() - (time.monotonic() - run.renewed_at)])
 
-    def release(self, run: _Run) -> None:
+    def release(self, run: _Lease) -> None:
         with self._lock:
             if run in self._held:
                 self._held.remove(run)
@@ -135,7 +141,7 @@ class _LeaseKeeper:
                     self._process.wait()
                 time.sleep(0.005)
 
-    def explain_loss(self, run: _Run) -> None:
+    def explain_loss(self, run: _Lease) -> None:
         """Logs why a run is lost, if the worker has not renewed its lease in time."""
         silence = time.monotonic() - run.renewed_at
         if silence < self._lease:

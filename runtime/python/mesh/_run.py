@@ -13,13 +13,15 @@ from typing import Any, Awaitable, Callable, NamedTuple
 from ._background import _shared
 from ._client import Client
 from ._entries import _EntryKind
-from ._errors import MeshError, _Left, _log
-from ._large import _download, _needs_reference, _upload
+from ._errors import MeshError, PermanentFailure, _Left, _log
+from ._large import _load_large, _needs_reference, _store_large
 from ._leases import _LeaseKeeper
+from ._modes import _finish
 from ._reports import _Reports
 from ._routes import _path
 from ._transport import _Call
-from ._values import _MAX_VALUE_BYTES, Json, _bytes_of, _field
+from ._typed import _read_as
+from ._values import _MAX_VALUE_BYTES, Json, _bytes_of, _checked, _field
 
 
 class _Request(NamedTuple):
@@ -146,7 +148,20 @@ class _Run:
         if not self.takes_notes:
             raise self.refuse(f"{what}, for which all peers need release 0.4; upgrade them, and retry this task")
 
-    # -- large values. Their troubles end the run, because a later run could not repeat them for the handler.
+    # -- values. Their troubles end the run, because a later run could not repeat them for the handler.
+
+    def encode(self, what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: int) -> bytes:
+        try:
+            return _checked(what, value, encode, max_bytes)
+        except PermanentFailure as error:
+            raise self.refuse(str(error)) from None
+
+    def decode(self, what: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
+        try:
+            return _read_as(data, hint, is_own)
+        except ValueError as error:
+            raise self.wrong_version(f"the handler cannot use {what}: {error}; correct its type in the code"
+                                     " and retry this task, or submit a new task with a value that fits") from None
 
     def upload(self, what: str, data: bytes) -> bytes:
         """Returns a small value as it is. Stores any other one, and returns its reference."""
@@ -158,7 +173,7 @@ class _Run:
         while not self.is_lost:
             tries += 1
             try:
-                return _upload(self.client, self.id, self.claimed["kind"], data)
+                return _finish(_store_large(self.client, self.id, self.claimed["kind"], data))
             except MeshError as error:
                 if error.code != "no-room" or tries == self.ROOM_TRIES:
                     raise self.leave({"error": f"{what} cannot be stored: {error}"}) from error
@@ -168,7 +183,7 @@ class _Run:
     def download(self, what: str, data: bytes) -> bytes:
         """Returns the value behind a reference, and any other value as it is."""
         try:
-            return _download(self.client, self.id, data) if self.takes_notes else data
+            return _finish(_load_large(self.client, self.id, data)) if self.takes_notes else data
         except MeshError as error:
             raise self.leave({"error": f"{what} cannot be read: {error}"}) from error
 

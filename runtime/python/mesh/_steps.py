@@ -11,20 +11,17 @@ import json
 import queue
 import threading
 import typing
-from typing import TYPE_CHECKING, Any, Callable, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from ._entries import _EntryKind
 from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _log
 from ._failures import _freeze, _thaw
 from ._hints import _function_in, _hint_of
 from ._history import _Entry, _History
-from ._pending import Pending
+from ._pending import Pending, _Waits
 from ._run import _Run
 from ._typed import _is_beyond_json, _read_as, _write_json
 from ._values import _MAX_LARGE_BYTES, _checked, _dump, _millis
-
-if TYPE_CHECKING:
-    from ._flow import _Flow
 
 # White space after a step's JSON. It says that the handler gets the JSON as it is, whatever the annotation is.
 _AS_JSON = b" \t\t \t  \t"
@@ -39,15 +36,15 @@ class _Failure(NamedTuple):
 
 
 class _Step(Pending[Any]):
-    def __init__(self, flow: _Flow, name: str, work: Callable[[], Any], retries: int,
+    def __init__(self, flow: _Waits, name: str, work: Callable[[], Any], retries: int,
                  backoff: tuple[float, float], hint: Any) -> None:
         super().__init__(flow, name, hint)
-        self.context = contextvars.copy_context() if flow.is_handler() else None  # of an async handler
+        self.context: contextvars.Context | None = None  # of an async handler
         self.name = name
         self.work = work
         self.retries = retries
         self.backoff = backoff
-        self.is_shielded = flow.cancels.shields > 0
+        self.is_shielded = False  # whether it was started inside uncancellable()
         self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
         self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
         self.is_seen = False
@@ -64,7 +61,7 @@ class _Step(Pending[Any]):
 
     def _convert(self, data: bytes) -> Any:
         hint = Any if self.function is not None and self._is_plain(data) else self._hint
-        return self._flow.decode(f"the result of step '{self.name}'", data, hint, is_own=True)
+        return self._flow.run.decode(f"the result of step '{self.name}'", data, hint, is_own=True)
 
     def _is_plain(self, data: bytes) -> bool:
         """Returns whether the annotation does not describe a stored result."""
@@ -131,8 +128,8 @@ def _has_objects_for_dicts(converted: Any, plain: Any) -> bool:
     return is_list and any(map(_has_objects_for_dicts, converted, plain))
 
 
-def _result_hint(work: Callable[..., Any], is_typed: bool) -> Any:
-    """Returns the type of a step's result. A handler for release 0.3 keeps getting JSON as it is."""
+def _result_hint(work: Callable[..., Any], is_trusted: bool) -> Any:
+    """Returns the type of a step's result. An annotation that is not trusted counts only beyond plain JSON."""
     try:
         function = _function_in(work)
         hint = function if isinstance(function, type) else _hint_of(function, "return")
@@ -143,7 +140,7 @@ def _result_hint(work: Callable[..., Any], is_typed: bool) -> Any:
     origin = typing.get_origin(hint)
     if origin is concurrent.futures.Future or hasattr(origin, "__await__"):
         hint = (Any, *typing.get_args(hint))[-1]
-    return hint if (is_typed and not isinstance(hint, typing.TypeVar)) or _is_beyond_json(hint) else Any
+    return hint if (is_trusted and not isinstance(hint, typing.TypeVar)) or _is_beyond_json(hint) else Any
 
 
 class _Try:
@@ -217,6 +214,9 @@ class _Steps:
                 f"an earlier run has got a {json.loads(frozen).get('type')} from '{name}', which this"
                 f" code cannot create again ({_describe(error):.300}); keep that class, import its module"
                 " at the start, and retry this task") from None
+
+    def working(self) -> list[str]:
+        return [it.name for it in self.running]
 
     def is_settled(self, step: _Step) -> bool:
         return step.name in self.history or _EntryKind.FAILED.entry(step.name) in self.history

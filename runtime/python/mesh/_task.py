@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import concurrent.futures
+import contextvars
 from typing import Any, Callable, Coroutine, Iterable, NoReturn, Union, overload
 
 from ._base_task import _BaseTask
@@ -10,9 +11,10 @@ from ._classes import _UNSET
 from ._entries import _EntryKind, _signal_entry
 from ._flow import _MAX_AWAITED
 from ._kinds import Kind, P, R, Signal
-from ._pending import Pending, _Signal
+from ._pending import Pending
 from ._replies import Request, _PendingRequest
 from ._routes import _task_fields
+from ._signals import _Signal
 from ._steps import _result_hint, _Step
 from ._streams import _MAX_CHUNK_BYTES
 from ._typed import _write
@@ -67,8 +69,8 @@ class Task(_BaseTask):
         """Starts a step, which runs beside others from the handler's next wait on."""
         with self._flow.call() as flow:
             if retries is None:
-                retries = flow.kind.retries if flow.kind else 0
-            backoff = backoff or (flow.kind.backoff if flow.kind else (0.2, 30))
+                retries = flow.rules.step_retries
+            backoff = backoff or flow.rules.step_backoff
             first, longest = map(_seconds, backoff)
             if not callable(work):
                 raise flow.run.refuse(f"step '{name}' has no function; pass it without calling it")
@@ -76,10 +78,13 @@ class Task(_BaseTask):
                 raise flow.run.refuse(f"step '{name}' has {retries} retries and the back-off"
                                       f" {backoff}; choose 0 to 1,000, and the shorter pause first")
             flow.cancels.check_may_start()
-            hint = _result_hint(work, flow.is_typed) if returns is _UNSET else returns
-            step = _Step(flow, flow.unique(_EntryKind.STEP, name), lambda: work(*args), retries, (first, longest), hint)
-            if returns is _UNSET and not flow.is_typed:
+            hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
+            entry = flow.names.unique(_EntryKind.STEP, name)
+            step = _Step(flow, entry, lambda: work(*args), retries, (first, longest), hint)
+            if returns is _UNSET and not flow.rules.trusts_annotations:
                 step.function = work
+            step.is_shielded = flow.cancels.shields > 0
+            step.context = contextvars.copy_context() if flow.is_handler() else None
             flow.steps.add(step)
             return step
 
@@ -97,13 +102,13 @@ class Task(_BaseTask):
         For a child with a key, ID:name is a stand-in that ends as the real task does.
         """
         with self._flow.call() as flow:
-            entry = flow.unique(_EntryKind.CHILD, name)
-            data = flow.encode(f"the payload of child '{name}'", payload, _write, _MAX_LARGE_BYTES)
+            entry = flow.names.unique(_EntryKind.CHILD, name)
+            data = flow.run.encode(f"the payload of child '{name}'", payload, _write, _MAX_LARGE_BYTES)
             try:
                 fields = _task_fields(kind, fields)
             except (TypeError, ValueError) as error:
                 raise flow.run.refuse(f"child '{name}' is invalid: {error}") from None
-            flow.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)
+            flow.run.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)
             kind, hint = (kind.name, kind.result) if isinstance(kind, Kind) else (kind, Any)
             flow.start_child(entry, {**fields, "kind": kind}, detached, data)
             return Pending(flow, entry, hint)
@@ -136,7 +141,7 @@ class Task(_BaseTask):
     def timer(self, name: str, span: Seconds) -> Pending[None]:
         """Starts a timer, for example as a time-out in first()."""
         with self._flow.call() as flow:
-            return flow.start_timer(flow.unique(_EntryKind.TIMER, name), span)
+            return flow.start_timer(flow.names.unique(_EntryKind.TIMER, name), span)
 
     @overload
     def signal(self, name: Signal[T], timeout: Seconds | None = None) -> T: ...
@@ -150,7 +155,9 @@ class Task(_BaseTask):
 
     def _next(self, kind: type[_Signal], name: Signal[Any] | str) -> _Signal:
         flow = self._flow
-        return kind(flow, name.name, name.value) if isinstance(name, Signal) else kind(flow, flow.checked(name))
+        if isinstance(name, Signal):
+            return kind(flow, flow.signals, name.name, name.value)
+        return kind(flow, flow.signals, flow.names.checked(name))
 
     def _take(self, kind: type[_Signal], name: Signal[Any] | str, timeout: Seconds | None) -> Any:
         with self._flow.call() as flow:
@@ -188,7 +195,7 @@ class Task(_BaseTask):
         """Waits until all have ended. Returns their results, or raises the first failure listed."""
         listed = list(pending)  # a generator may start the steps only now
         with self._flow.call(listed) as flow:
-            return flow.get_all(flow.next(_EntryKind.ALL), listed)
+            return flow.get_all(flow.names.next(_EntryKind.ALL), listed)
 
     def first(self, name: str, pending: Iterable[Pending[Any]]) -> Pending[Any]:
         """Waits until one of up to 100 has ended in any way, and returns it. The others go on."""
@@ -197,7 +204,7 @@ class Task(_BaseTask):
             if not 1 <= len(listed) <= _MAX_AWAITED:
                 raise flow.run.refuse(
                     f"'{name}' waits for the first of {len(listed)}; give it 1 to {_MAX_AWAITED}")
-            return flow.first(flow.unique(_EntryKind.FIRST, name), listed)
+            return flow.first(flow.names.unique(_EntryKind.FIRST, name), listed)
 
     def give_up(self, pending: Pending[Any]) -> None:
         """Keeps a step, such as a loser of first(), from starting or being retried until it is awaited again.
@@ -213,8 +220,8 @@ class Task(_BaseTask):
     def continue_as_new(self, payload: Any = None) -> NoReturn:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
         with self._flow.call() as flow:
-            data = flow.encode("the new payload", payload, _write, _MAX_LARGE_BYTES)
+            data = flow.run.encode("the new payload", payload, _write, _MAX_LARGE_BYTES)
             flow.prepare_continuation()
             data = flow.run.upload("the new payload", data)
-            taken = [_signal_entry(*it) for it in flow.signals_taken.items()]
+            taken = [_signal_entry(*it) for it in flow.signals.taken.items()]
             raise flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": taken}})

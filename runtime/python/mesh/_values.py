@@ -28,11 +28,6 @@ def _dump(value: Any) -> bytes:
     return _ENCODER.encode(value).encode()
 
 
-def _encode(value: Any) -> bytes:
-    """Writes bytes as they are, None as nothing, and any other value as JSON."""
-    return value if isinstance(value, bytes) else b"" if value is None else _dump(value)
-
-
 def _decode(data: bytes) -> Any:
     """Reads JSON, or else text, or else bytes."""
     with contextlib.suppress(ValueError):

@@ -103,12 +103,13 @@ class Worker:
         if not isinstance(kind, (Kind, str)):
             raise TypeError(f"the kind is {kind!r:.120}; write @worker.handle(\"name\"), or give it a mesh.Kind")
         name, typed = (kind.name, kind) if isinstance(kind, Kind) else (kind, None)
-        is_sticky = self._sticky_cancel or bool(typed) if sticky_cancel is None else sticky_cancel
+        if sticky_cancel is None and self._sticky_cancel:
+            sticky_cancel = True
 
         def register(handler: _Function) -> _Function:
             if self._slots or name in self._handlers:
                 raise ValueError(f"register one handler for kind '{name}', before the worker starts")
-            self._handlers[name] = _Handler(handler, is_sticky, typed)
+            self._handlers[name] = _Handler(handler, sticky_cancel, typed)
             return handler
         return register
 
@@ -226,8 +227,9 @@ class Worker:
                 run.is_lost = True  # nothing would renew its lease
             elif time.monotonic() - run.renewed_at > self._lease / 2:
                 run.renew()  # the answer may have lain unread for longer than its lease
-            if handler.kind and handler.kind.name not in self._declared and run.takes_notes:
-                self._declare(handler.kind)
+            policy = handler.rules.policy
+            if policy and policy.name not in self._declared and run.takes_notes:
+                self._declare(policy)
             end = None if run.is_lost else handler.execute(run)
             run.has_returned = True
             if end:

@@ -15,3 +15,8 @@ def __getattr__(name: str) -> Any:
         if module_name.partition(".")[0] == "mesh" and name in vars(module):
             return vars(module)[name]
     raise AttributeError(name)
+
+
+def execute(run: Any, handler: Any, sticky_cancel: bool, kind: Any = None) -> Any:
+    """Runs a handler without a worker, and returns the last report."""
+    return __getattr__("_Handler")(handler, sticky_cancel, kind).execute(run)

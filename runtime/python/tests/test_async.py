@@ -51,7 +51,7 @@ class Mesh:
         with self.lock:
             self.token += 1
             run = Run(self)
-        end = internals._execute(run, handler, False)
+        end = internals.execute(run, handler, False)
         if not (end and self.store(run.token, end["steps"])):
             return None
         if "waitFor" not in end:

@@ -314,7 +314,7 @@ class Run(internals._Run):
                 return end.value
 
         is_sticky = self.given.get("sticky", False)
-        end = internals._execute(self, plain if style == "plain" else handler, is_sticky)
+        end = internals.execute(self, plain if style == "plain" else handler, is_sticky)
         assert end is not None, "nothing stops a run of the suite"
         self.ask("POST", body=end)
         return Outcome(self.trace, line_of_end(end))

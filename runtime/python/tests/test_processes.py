@@ -201,7 +201,7 @@ class LargeValues(Case):
     def run_of(self, handler: mesh.Handler, **claimed: Any) -> Any:
         claimed = {"id": "t", "kind": "k", "token": 1, "attempt": 1, "notes": True, **claimed}
         run = internals._Run(self.client, claimed, internals._LeaseKeeper(self.client, 1, False), 0)
-        return internals._execute(run, handler, False)
+        return internals.execute(run, handler, False)
 
     def script(self, *answers: bytes) -> None:
         self.peer.scripted += [lambda it, text=text: it.wfile.write(text) for text in answers]

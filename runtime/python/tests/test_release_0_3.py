@@ -138,7 +138,7 @@ class Level1(unittest.TestCase):
         peer.takes_notes = False
         with self.assertLogs("mesh", "WARNING") as logs:
             for _ in range(2):
-                internals._execute(Run(peer), lambda task: None, True, kind)
+                internals.execute(Run(peer), lambda task: None, True, kind)
         self.assertEqual(1, len(logs.output))
         self.assertIn("ignore the retries, the time-out and the retention of the kind 'mail'", logs.output[0])
 
@@ -211,7 +211,7 @@ class Options(unittest.TestCase):
             has_lost.set()
             task.signal("go")
 
-        end = internals._execute(Run(Mesh()), race, False)
+        end = internals.execute(Run(Mesh()), race, False)
         self.assertEqual(["signal:go"], end["waitFor"])
 
 

@@ -1,0 +1,66 @@
+"""The signals that a handler takes."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import Any
+
+from ._entries import _EntryKind, _signal_entry
+from ._errors import WrongVersion
+from ._history import _History
+from ._pending import Pending, _Waits
+from ._typed import _read_as
+
+
+class _Signals:
+    """Numbers the signals of one run, and marks them as taken."""
+
+    def __init__(self, history: _History) -> None:
+        self.history = history
+        self.taken: Counter[str] = Counter()
+        self.marks: dict[str, bytes] = {}  # stored as soon as the handler goes on
+
+    def mark_taken(self, name: str, number: int) -> None:
+        """Notes that the handler has got a signal. The history gets the mark when it goes on."""
+        history, signal = self.history, _signal_entry(name, number)
+        mark = _EntryKind.TAKEN.entry(signal)
+        history.meet_mark(name, mark)
+        if mark not in history:
+            if number > 1 and not history.is_replayed():  # release 0.2 had no marks, and only first signals
+                raise history.run.wrong_version(history.left_out(f"asks for '{signal}'"))
+            self.marks[mark] = b""
+
+    def store_marks(self) -> None:
+        for mark, value in self.marks.items():
+            self.history.store(mark, value)
+        self.marks.clear()
+
+
+class _Signal(Pending[Any]):
+    """The next signal of a name. It gets its number when the handler takes it."""
+
+    def __init__(self, flow: _Waits, signals: _Signals, name: str, hint: Any = Any) -> None:
+        super().__init__(flow, name, hint)
+        self._signals = signals
+        self._number = 0
+
+    def _convert(self, data: bytes) -> Any:
+        signals, mark = self._signals, _EntryKind.TAKEN.entry(self._entry())
+        try:
+            if signals.history.text(mark) == "skipped":
+                raise ValueError("an earlier run could not read it, and has gone on")
+            return _read_as(data, self._hint)
+        except ValueError as error:  # its sender may be wrong, so a handler may skip a signal
+            if mark in signals.marks:
+                signals.marks[mark] = b"skipped"
+            self._flow.unhandled = WrongVersion(f"the handler cannot use '{self._entry()}': {error}")
+            raise self._flow.unhandled from None
+
+    def _entry(self) -> str:
+        return _signal_entry(self._name, self._number or self._signals.taken[self._name] + 1)
+
+    def _take(self) -> None:
+        if not self._number:
+            self._signals.taken[self._name] += 1
+            self._number = self._signals.taken[self._name]
+            self._signals.mark_taken(self._name, self._number)
