@@ -4,7 +4,7 @@
     <concat destfile="${mesh.python.file}" encoding="UTF-8" outputencoding="UTF-8">
       <!-- A module comes after those that it imports, except for annotations. -->
       <filelist dir="mesh" files="__init__.py _errors.py _values.py _hints.py _typed.py _kinds.py _routes.py
-          _entries.py _classes.py _freezer.py _thawer.py _failures.py
+          _entries.py _classes.py _freezer.py _thawer.py _old_releases.py _failures.py
           _modes.py _connections.py _transport.py _large.py _streams.py _task_calls.py _schedules.py
           _handles.py _watches.py _memory.py _locks.py _client.py
           _background.py _leases.py _reports.py _run.py

@@ -12,6 +12,7 @@ from ._classes import _UNSET
 from ._entries import _EntryKind
 from ._errors import _text_of
 from ._flow import _Flow
+from ._old_releases import _Feature
 from ._routes import _tag_value
 from ._typed import _is_beyond_json, _write, _write_json
 from ._values import _MAX_STATE_BYTES, _MAX_VALUE_BYTES
@@ -78,7 +79,7 @@ class _BaseTask:
     def tag(self, name: str, value: str | int | uuid.UUID) -> None:
         """Sets one of the task's 16 tags, from the next step or wait on. Later children inherit it."""
         with self._flow.call() as flow:
-            flow.run.require_notes(f"the handler sets the tag '{flow.names.checked(name)}'")
+            flow.run.require(_Feature.NOTES, f"the handler sets the tag '{flow.names.checked(name)}'")
             text = _tag_value(value)
             if not (isinstance(text, str) and re.fullmatch(r"[^\ud800-\udfff]{1,200}", text)):
                 raise flow.run.refuse(f"the tag '{name}' has the value {value!r:.220}; give it 1 to 200 characters")

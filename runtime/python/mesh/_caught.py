@@ -9,6 +9,7 @@ from ._entries import _EntryKind
 from ._errors import Cancelled, NotCompleted, _log
 from ._failures import _freeze, _thaw
 from ._history import _History
+from ._old_releases import _Feature
 from ._pending import Pending
 from ._rules import _HandlerRules
 from ._run import _Run
@@ -52,7 +53,7 @@ class _CaughtFailures:
             self._caught[name] = pending.failure
         elif name not in self._caught:
             ended = NotCompleted(history.text(_EntryKind.ENDED.entry(name)))
-            frozen = self._cause_of(name) or _freeze(ended, not self._run.takes_notes)
+            frozen = self._cause_of(name) or _freeze(ended, not self._run.has(_Feature.NEW_FAILURES))
             self._caught[name] = _Failure(history.position(_EntryKind.ENDED.entry(name)), _thaw(frozen), frozen)
         return self._caught[name].error
 

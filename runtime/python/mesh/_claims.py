@@ -13,6 +13,7 @@ from typing import Iterator
 from ._background import _start_thread
 from ._client import Client
 from ._errors import MeshError, _log
+from ._old_releases import _Feature, _features_of
 from ._transport import _Call
 from ._values import Json, _millis
 
@@ -94,7 +95,8 @@ class _Claims:
                 self._note_failure(session, error, is_logged=pause == 0.4)  # once, and not for a change of peer
                 self._stopping.wait(pause)
                 pause = min(2 * pause, 1)
-            is_busy = any(it.get("notes") for it in tasks) and time.monotonic() - asked_at < self.BUSY_WAIT
+            can_share = any(_Feature.SHARED_SESSIONS in _features_of(it) for it in tasks)
+            is_busy = can_share and time.monotonic() - asked_at < self.BUSY_WAIT
             self.free(room - len(tasks))
         with self._room:
             self._claimers -= 1

@@ -3,20 +3,17 @@
 from __future__ import annotations
 
 import contextlib
-import weakref
 from typing import Any, Callable
 
 from ._entries import _EntryKind, _kind_of, _starts_pause
 from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _Left, _log, _text_of, _with_causes
 from ._failures import _freeze
 from ._flow import _Flow
-from ._kinds import Kind
+from ._old_releases import _Feature, _warn_of_ignored_policy
 from ._run import _storing
 from ._steps import _value_of
 from ._typed import _write
 from ._values import _MAX_LARGE_BYTES, Json, _checked, _field
-
-_warned_of_level_1: weakref.WeakSet[Kind[Any, Any]] = weakref.WeakSet()
 
 
 class _Execution:
@@ -29,7 +26,7 @@ class _Execution:
         self.run = flow.run
         self.history = flow.history
         self._has_undone = False
-        self._kind = flow.rules.policy if flow.run.takes_notes else None
+        self._kind = flow.rules.policy if flow.run.has(_Feature.POLICIES) else None
         self._thrown: BaseException | None = None
 
     def execute(self, handler: Callable[[], Any]) -> Json | None:
@@ -38,7 +35,8 @@ class _Execution:
         with contextlib.suppress(_Left):
             self.history.load()
             self._announce_policy()
-            self._warn_of_level_1()
+            if self.flow.rules.policy and not run.has(_Feature.POLICIES):
+                _warn_of_ignored_policy(self.flow.rules.policy)
             run.leave(self._call_handler(handler))
             is_own_end = True
         if run.is_forked():
@@ -59,13 +57,6 @@ class _Execution:
         kind, noted = self._kind, self.history.text(_EntryKind.POLICY.entry())
         if kind and (noted != kind._policy if noted else kind.timeout):
             self.history.unsent.add_policy(_storing(_EntryKind.POLICY.entry(), kind._policy.encode()))
-
-    def _warn_of_level_1(self) -> None:
-        kind = self.flow.rules.policy
-        if kind and not self.run.takes_notes and kind not in _warned_of_level_1:
-            _warned_of_level_1.add(kind)
-            _log.warning("peers of 0.3 ignore the retries, the time-out and the retention of the kind '%s'; give"
-                         " each task its own retries and time-out until the upgrade is finished", kind.name)
 
     def _note_failure(self, policy: str) -> None:
         """Adds the kind's retries to a failure, and for a child its exception."""
@@ -96,9 +87,9 @@ class _Execution:
                 raise _Left() from error
             self.flow.steps.drain()
             end, self._thrown = self._failed(error), error
-            is_retried = self.run.takes_notes and not (end.get("permanent") or end.get("wrongVersion"))
+            may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
             chain = list(_with_causes(error))
-            self.flow.steps.drop_unseen_failures(lambda failure: is_retried and all(it is not failure for it in chain))
+            self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
             self.run.check_goes_on()
             return end
 
@@ -121,7 +112,7 @@ class _Execution:
         since = [name for name, entry in history.entries.items()
                  if entry.position >= failed_at and _kind_of(name).is_by_handler and not _starts_pause(name)]
         has_only_failed = all(_EntryKind.FAILED.wraps(it, _EntryKind.STEP) for it in since)
-        if self.run.takes_notes and not self.flow.signals.marks and has_only_failed:
+        if self.run.has(_Feature.UNDO) and not self.flow.signals.marks and has_only_failed:
             for name in since:
                 del history.entries[name]
             history.unsent.add(_storing(_EntryKind.UNDO.entry(), step.encode()))
@@ -131,7 +122,7 @@ class _Execution:
     def _add_last_requests(self, end: Json, is_own_end: bool) -> None:
         history, timed_out = self.history, self.flow.timed_out
         # If the last call has timed out, the mesh decides whether a signal has come after all.
-        is_withdrawn = (is_own_end and "wrongVersion" not in end and self.run.takes_notes and timed_out
+        is_withdrawn = (is_own_end and "wrongVersion" not in end and self.run.has(_Feature.LATE_SIGNALS) and timed_out
                         and timed_out.lapsed == history.last_call and history.unsent.withdraw(timed_out.lapsed))
         if self._kind and "error" in end and "wrongVersion" not in end:
             self._note_failure(self._kind._policy)

@@ -13,6 +13,7 @@ from ._errors import WrongVersion, _Left
 from ._history import _OLD_WAY, _Entry, _History
 from ._large import _LONGEST_REFERENCE, _needs_reference, _reference_in
 from ._names import _CallNames
+from ._old_releases import _Feature
 from ._pending import Pending, _entries_of
 from ._routes import _has_tags
 from ._rules import _HandlerRules
@@ -121,7 +122,7 @@ class _Flow:
         kind = task["kind"]
         if self._is_new(entry):
             if _has_tags(task):
-                self.run.require_notes(f"'{entry}' has tags")
+                self.run.require(_Feature.NOTES, f"'{entry}' has tags")
             what = f"the payload of '{entry}'"
             is_put_off = _needs_reference(payload) and self.is_handler()
             data = b" " * _LONGEST_REFERENCE if is_put_off else self.run.upload(what, payload)
@@ -189,7 +190,7 @@ class _Flow:
 
     def reply(self, signal: str, data: bytes) -> None:
         entry = _EntryKind.REPLY.entry(signal)
-        self.run.require_notes(f"the handler replies to '{signal}'")
+        self.run.require(_Feature.NOTES, f"the handler replies to '{signal}'")
         if entry in self.names.used:
             raise self.run.refuse(f"the handler replies to '{signal}' twice; reply once to each request")
         self.cancels.replay(entry)
@@ -208,7 +209,7 @@ class _Flow:
             raise RuntimeError("a forked process cannot emit; hand its chunks to the worker's process")
         if run.is_lost or run.has_returned or (run.end and not current):
             raise _Left()
-        run.require_notes("the handler emits a chunk")
+        run.require(_Feature.NOTES, "the handler emits a chunk")
         if current and current.step._flow is self:
             with current.lock:
                 if current.is_over:
@@ -315,7 +316,7 @@ class _Flow:
                 history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
             history.note(self.steps.working())
         else:
-            notes = [history.note_of(self.steps.working())] if run.takes_notes else []
+            notes = [history.note_of(self.steps.working())] if run.has(_Feature.NOTES) else []
             history.unsent.add_start([_BEGUN, *notes])
 
     # -- outcomes

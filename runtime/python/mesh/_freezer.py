@@ -7,6 +7,7 @@ import contextlib
 import datetime as dates
 import enum
 import itertools
+import json
 import math
 import zoneinfo
 from typing import Any, Iterable, NamedTuple
@@ -42,6 +43,10 @@ class _Limits(NamedTuple):
 _CUTS = [_Limits(*it) for it in (
     (_MAX_VALUE_BYTES, _MAX_VALUE_BYTES, 60), (100_000, 10_000, 60), (20_000, 1_000, 60),
     (_MAX_TEXT, 100, 20), (_MAX_TEXT, 10, 4), (200, 10, 0))]
+
+
+def _dump_failure(stored: Json) -> bytes:
+    return json.dumps(stored, ensure_ascii=False, separators=(",", ":")).encode(errors="backslashreplace")
 
 
 class _Freezer:

@@ -33,12 +33,12 @@ class _Handler:
         inner, parameters = _positional(function, True), _positional(function, False)
         self._is_async = (inspect.iscoroutinefunction(_function_in(function))
                           or any("AsyncTask" in str(it.annotation) for it in inner[:1]))
-        # A handler for release 0.3 may have further parameters, which a default or a decorator fills.
-        is_new = bool(kind) or self._is_async
-        if is_new and any(it.kind is it.VAR_POSITIONAL for it in parameters):
+        # A plain handler without a Kind may have further parameters, which a default or a decorator fills.
+        expects_payload = bool(kind) or self._is_async
+        if expects_payload and any(it.kind is it.VAR_POSITIONAL for it in parameters):
             parameters = inner
         needed = [it.name for it in parameters[:2] if it.kind is not it.VAR_POSITIONAL
-                  and (it.default is it.empty or (is_new and it.annotation is not it.empty))]
+                  and (it.default is it.empty or (expects_payload and it.annotation is not it.empty))]
         self._takes_payload = len(needed) > 1
         self._payload = kind.payload if kind else Any
         if self._takes_payload and self._payload is Any:

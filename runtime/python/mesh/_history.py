@@ -16,6 +16,7 @@ from ._entries import (
     _WaitNote,
 )
 from ._errors import MeshError
+from ._old_releases import _Feature, _may_lack_marks
 from ._run import _Request, _request, _Run, _storing
 from ._unsent import _UnsentRequests
 from ._values import Json, _bytes_of
@@ -127,7 +128,7 @@ class _History:
         # A failure is stored before the marks, and that of a predecessor needs no earlier call.
         is_ahead = (self.position(oldest) < self.position(mark)
                     and not _EntryKind.FAILED.wraps(oldest, _EntryKind.AFTER))
-        is_moved = (mark in self.unreplayed and _EntryKind.UPGRADED.entry() not in self
+        is_moved = (mark in self.unreplayed and not _may_lack_marks(self.entries)
                     and (signal in self._moved or self._is_behind(mark) or is_ahead))
         reached = self._reached
         self.meet_call(mark)
@@ -153,7 +154,7 @@ class _History:
     def is_late_timer(self, timer: str, is_after_new_signal: bool) -> bool:
         """Returns whether an earlier run has started this timer, or the like one just before, at an earlier point."""
         start, series = _EntryKind.START.entry(timer), _series_of(timer)
-        is_after_new_signal = is_after_new_signal and _EntryKind.UPGRADED.entry() not in self
+        is_after_new_signal = is_after_new_signal and not _may_lack_marks(self.entries)
         is_late = start in self and (self._is_behind(start) or is_after_new_signal
                                      or self._late.get(series) == self._reached)
         if is_late:
@@ -179,7 +180,7 @@ class _History:
         return _storing(_EntryKind.NOTE.entry(), _WaitNote(working, self.awaited).encode())
 
     def note(self, working: list[str]) -> None:
-        if self.run.takes_notes:
+        if self.run.has(_Feature.NOTES):
             self.unsent.add(self.note_of(working))
 
     def flush(self) -> None:

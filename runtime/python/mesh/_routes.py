@@ -8,7 +8,7 @@ import urllib.parse
 import uuid
 from typing import Any, Mapping
 
-from ._kinds import Kind
+from ._old_releases import _may_repeat_task_of_0_3
 from ._values import Json, Seconds, _millis
 
 # A name of dots alone, or an encoded slash, backslash, semicolon or control character.
@@ -51,9 +51,8 @@ def _has_tags(task: Json) -> bool:
 def _task_fields(kind: object, fields: Json) -> Json:
     """Translates the options of Client.submit() into the fields of POST /v1/tasks."""
     task = dict(fields)
-    # Without a back-off, the mesh takes 0 retries for "as the kind says". A plain name with an id stays
-    # as it is, because the task may repeat one of release 0.3, and would conflict with it.
-    if task.get("retries") == 0 and task.get("backoff") is None and (isinstance(kind, Kind) or not task.get("id")):
+    # Without a back-off, the mesh takes 0 retries for "as the kind says".
+    if task.get("retries") == 0 and task.get("backoff") is None and not _may_repeat_task_of_0_3(kind, task):
         task["backoff"] = {"first": "200ms", "longest": "30s"}
     for option, name in (("key", "serialKey"), ("tenant", "fairTenant")):
         if (value := task.pop(option, None)) is not None:

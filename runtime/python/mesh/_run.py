@@ -17,6 +17,7 @@ from ._errors import MeshError, PermanentFailure, _Left, _log
 from ._large import _load_large, _needs_reference, _store_large
 from ._leases import _LeaseKeeper
 from ._modes import _finish
+from ._old_releases import _Feature, _features_of
 from ._reports import _Reports
 from ._routes import _path
 from ._transport import _Call
@@ -71,7 +72,6 @@ class _Run:
         self.id: str = claimed["id"]
         self.token: int = claimed["token"]
         self.payload = _bytes_of(claimed, "payload")  # or its reference
-        self.takes_notes = bool(claimed.get("notes"))
         self.end: Json | None = None
         self.has_returned = False
         self.has_run_step = False
@@ -81,6 +81,7 @@ class _Run:
         self.reports: _Reports | None = None  # of the worker
         self.loop: asyncio.AbstractEventLoop | None = None  # for async code; by default the shared one
         self._on_loop: dict[asyncio.Task[_Outcome], bool] = {}  # each with whether a loss cancels it
+        self._features = _features_of(claimed)
         self._keeper = keeper
         self._is_lost = False
         self._process = os.getpid()
@@ -141,11 +142,15 @@ class _Run:
             raise _Left() from error
 
     def report_with_others(self, field: str, body: Json) -> bool:
-        return bool(self.takes_notes and self.reports and not self.is_forked()
+        return bool(self.has(_Feature.SHARED_REPORTS) and self.reports and not self.is_forked()
                     and self.reports.try_with_others(field, self.id, body))
 
-    def require_notes(self, what: str) -> None:
-        if not self.takes_notes:
+    def has(self, feature: _Feature) -> bool:
+        """Returns whether the mesh has a feature."""
+        return feature in self._features
+
+    def require(self, feature: _Feature, what: str) -> None:
+        if not self.has(feature):
             raise self.refuse(f"{what}, for which all peers need release 0.4; upgrade them, and retry this task")
 
     # -- values. Their troubles end the run, because a later run could not repeat them for the handler.
@@ -166,8 +171,8 @@ class _Run:
     def upload(self, what: str, data: bytes) -> bytes:
         """Returns a small value as it is. Stores any other one, and returns its reference."""
         if len(data) > _MAX_VALUE_BYTES:
-            self.require_notes(f"{what} has {len(data)} bytes, more than {_MAX_VALUE_BYTES}")
-        if not (self.takes_notes and _needs_reference(data)):
+            self.require(_Feature.LARGE_VALUES, f"{what} has {len(data)} bytes, more than {_MAX_VALUE_BYTES}")
+        if not (self.has(_Feature.LARGE_VALUES) and _needs_reference(data)):
             return data
         tries = 0
         while not self.is_lost:
@@ -183,7 +188,7 @@ class _Run:
     def download(self, what: str, data: bytes) -> bytes:
         """Returns the value behind a reference, and any other value as it is."""
         try:
-            return _finish(_load_large(self.client, self.id, data)) if self.takes_notes else data
+            return _finish(_load_large(self.client, self.id, data)) if self.has(_Feature.LARGE_VALUES) else data
         except MeshError as error:
             raise self.leave({"error": f"{what} cannot be read: {error}"}) from error
 
@@ -255,9 +260,9 @@ class _Run:
             was_given_back, self._is_given_back = self._is_given_back, True
         reports: dict[str, Json] = {}
         # Even a refused report tells a cancelled task to clean up, and a peer of 0.3 that the run is over.
-        if self.has_unknown_step() or (self.is_begun_stored and not self.takes_notes):
+        if self.has_unknown_step() or (self.is_begun_stored and not self.has(_Feature.RETURNS)):
             reports["steps"] = {"steps": [_BEGUN.body]}
-        if self.takes_notes:
+        if self.has(_Feature.RETURNS):
             reports["return"] = {}
         for route, body in () if was_given_back else reports.items():
             try:

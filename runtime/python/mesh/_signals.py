@@ -8,6 +8,7 @@ from typing import Any
 from ._entries import _EntryKind, _signal_entry
 from ._errors import WrongVersion
 from ._history import _History
+from ._old_releases import _is_always_marked
 from ._pending import Pending, _Waits
 from ._typed import _read_as
 
@@ -26,7 +27,7 @@ class _Signals:
         mark = _EntryKind.TAKEN.entry(signal)
         history.meet_mark(name, mark)
         if mark not in history:
-            if number > 1 and not history.is_replayed():  # release 0.2 had no marks, and only first signals
+            if _is_always_marked(number) and not history.is_replayed():
                 raise history.run.wrong_version(history.left_out(f"asks for '{signal}'"))
             self.marks[mark] = b""
 

@@ -14,17 +14,15 @@ import typing
 from typing import Any, Callable, NamedTuple
 
 from ._entries import _EntryKind
-from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _log
+from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe
 from ._failures import _freeze, _thaw
 from ._hints import _function_in, _hint_of
 from ._history import _Entry, _History
+from ._old_releases import _Feature, _LooseAnnotation
 from ._pending import Pending, _Waits
 from ._run import _Run
-from ._typed import _is_beyond_json, _read_as, _write_json
+from ._typed import _is_beyond_json, _write_json
 from ._values import _MAX_LARGE_BYTES, _checked, _dump, _millis
-
-# White space after a step's JSON. It says that the handler gets the JSON as it is, whatever the annotation is.
-_AS_JSON = b" \t\t \t  \t"
 
 
 class _Failure(NamedTuple):
@@ -48,7 +46,7 @@ class _Step(Pending[Any]):
         self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
         self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
         self.is_seen = False
-        self.function: Callable[..., Any] | None = None  # set if the handler may be one for release 0.3
+        self.loose: _LooseAnnotation | None = None  # set if the result need not fit its annotation
         self.retried = 0
         self.forgiven = 0  # the retries before the latest manual retry, which no longer count
         self.unseen = 0  # the number of its entries UNSEEN
@@ -60,46 +58,12 @@ class _Step(Pending[Any]):
         return super()._read(stored) if fresh is None else self._convert(fresh)
 
     def _convert(self, data: bytes) -> Any:
-        hint = Any if self.function is not None and self._is_plain(data) else self._hint
+        hint = Any if self.loose and self.loose.is_plain(data) else self._hint
         return self._flow.run.decode(f"the result of step '{self.name}'", data, hint, is_own=True)
 
-    def _is_plain(self, data: bytes) -> bool:
-        """Returns whether the annotation does not describe a stored result."""
-        if data == b"null" and self._hint is not bytes:  # release 0.3 stored None without the mark
-            return bool(self._misfit(None, data))
-        return data.endswith(_AS_JSON)
-
-    def _is_misannotated(self, result: Any) -> bool:
-        """Returns whether the work has returned plain JSON that its annotation does not describe.
-
-        Release 0.3 ignored annotations. Warns, because the handler then does not get the annotated type.
-        """
-        try:
-            data = _dump(result)
-        except (TypeError, ValueError, RecursionError):
-            return False
-        misfit = self._misfit(result, data)
-        if misfit:
-            _log.warning("step '%s' gives its handler plain JSON, because %s; correct the annotation, or name the"
-                         " type with returns=", self.name, misfit)
-        return bool(misfit)
-
-    def _misfit(self, result: Any, data: bytes) -> str:
-        """Says why the annotation does not describe a result of plain JSON; empty if it does."""
-        if self._hint is bytes:
-            return "its result is no bytes"
-        try:
-            converted = _read_as(data, self._hint, True)
-        except ValueError as error:
-            return f"its result does not fit its annotation: {error}"
-        # An annotation that a decorator has copied describes only the inner function.
-        if _is_decorated(self.function) and _has_objects_for_dicts(converted, result):
-            return "its decorator returns a dict in place of the annotated class"
-        return ""
-
     def write(self, result: Any) -> bytes:
-        if self.function is not None and self._hint is not Any and self._is_misannotated(result):
-            return _dump(result) + _AS_JSON
+        if self.loose and (plain := self.loose.write_misfit(result)):
+            return plain
         if self._hint is bytes and isinstance(result, bytes):
             return result
         if self._hint is not Any:
@@ -114,18 +78,6 @@ class _Step(Pending[Any]):
 
     def unseen_entry(self, later: int = 0) -> str:
         return _EntryKind.UNSEEN.numbered(self.name, self.unseen + later)
-
-
-def _is_decorated(work: Any) -> bool:
-    return hasattr(work, "__wrapped__") or hasattr(_function_in(work), "__wrapped__")
-
-
-def _has_objects_for_dicts(converted: Any, plain: Any) -> bool:
-    """Returns whether reading plain JSON as a type has turned one of its dicts into an object."""
-    if isinstance(plain, dict):
-        return not isinstance(converted, dict) or any(map(_has_objects_for_dicts, converted.values(), plain.values()))
-    is_list = isinstance(plain, (list, tuple)) and isinstance(converted, (list, tuple, set, frozenset))
-    return is_list and any(map(_has_objects_for_dicts, converted, plain))
 
 
 def _result_hint(work: Callable[..., Any], is_trusted: bool) -> Any:
@@ -335,7 +287,7 @@ class _Steps:
             history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
             self._enqueue(step)
         else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
-            frozen = _freeze(outcome, not self.run.takes_notes)
+            frozen = _freeze(outcome, not self.run.has(_Feature.NEW_FAILURES))
             copy = _thaw(frozen).with_traceback(outcome.__traceback__)
             step.failure = _Failure(next(history.positions), copy, frozen)
             self._failed.append(step)

@@ -11,6 +11,7 @@ from ._classes import _UNSET
 from ._entries import _EntryKind, _signal_entry
 from ._flow import _MAX_AWAITED
 from ._kinds import Kind, P, R, Signal
+from ._old_releases import _Feature, _LooseAnnotation
 from ._pending import Pending
 from ._replies import Request, _PendingRequest
 from ._routes import _task_fields
@@ -82,7 +83,7 @@ class Task(_BaseTask):
             entry = flow.names.unique(_EntryKind.STEP, name)
             step = _Step(flow, entry, lambda: work(*args), retries, (first, longest), hint)
             if returns is _UNSET and not flow.rules.trusts_annotations:
-                step.function = work
+                step.loose = _LooseAnnotation(entry, work, hint)
             step.is_shielded = flow.cancels.shields > 0
             step.context = contextvars.copy_context() if flow.is_handler() else None
             flow.steps.add(step)
@@ -121,7 +122,7 @@ class Task(_BaseTask):
                    within: Seconds) -> Pending[Verdict]:
         """Starts a vote as the child ID:name, which publishes the id of its decision as {"decision": ID}."""
         run = self._flow.run
-        run.require_notes(f"the handler asks for the vote '{name}'")
+        run.require(_Feature.NOTES, f"the handler asks for the vote '{name}'")
         try:
             payload = _vote_payload(question, voters, needed, within)
         except (TypeError, ValueError) as error:

@@ -19,6 +19,7 @@ from typing import Any, Callable, Coroutine, Iterable, Literal, Mapping, NamedTu
 from ._connections import _AsyncConnection, _Connection
 from ._errors import _LIBRARY, MeshError, _describe, _log
 from ._modes import _Async, _call, _finish, _Plain
+from ._old_releases import _is_answer_of_0_3, _is_missing_route_of_0_3
 from ._routes import _asked_id, _safe_form
 from ._values import Json, Seconds, T, _decode, _seconds
 
@@ -86,7 +87,7 @@ def _problem_in(answer: _Answer) -> Json:
 def _error_in(answer: _Answer, call: _Call, url: str) -> MeshError:
     status, problem = answer.status, _problem_in(answer)
     code, message = problem.get("error", ""), problem.get("message")
-    if status == 404 and str(message).startswith("there is no route "):  # 0.3 says so only in words
+    if _is_missing_route_of_0_3(status, message):
         code = "no-route"
     if status == 400 and not message and call.path == "/v1/work":
         status = _ABORTED
@@ -213,7 +214,7 @@ class _Peers:
             safe = call._replace(method="POST")
         answer = await self._exchange(index, prefix + target, safe)
         if target != call.path and answer.status in (400, 404, 405):
-            if "mesh-api" not in answer.headers or _problem_in(answer).get("subject") == "route":
+            if _is_answer_of_0_3(answer.headers) or _problem_in(answer).get("subject") == "route":
                 return await self._exchange(index, prefix + call.path, call)
         return answer
 

@@ -13,8 +13,13 @@ from typing import Callable
 from ._background import _running_loop, _start_thread
 from ._entries import _chunk_entry, _EntryKind, _shows_steps
 from ._errors import MeshError, _Left
+from ._old_releases import _Feature
 from ._run import _BEGUN, _Request, _Run, _storing
 from ._values import Json
+
+
+def _has_note(requests: list[_Request]) -> bool:
+    return any(it.entry == _EntryKind.NOTE.entry() for it in requests)
 
 
 class _UnsentRequests:
@@ -151,7 +156,7 @@ class _UnsentRequests:
             run.is_begun_stored = run.is_begun_stored or shows_steps
             sent = {id(it) for it in batch}
             with self._lock:
-                if run.is_begun_stored or any(it.entry == _EntryKind.NOTE.entry() for it in batch):
+                if run.is_begun_stored or _has_note(batch):
                     self._start = []
                 self._results = [it for it in self._results if id(it) not in sent]
                 self._others = [it for it in self._others if id(it) not in sent]
@@ -164,8 +169,7 @@ class _UnsentRequests:
             while queued and (not batch or size + queued[0].size <= self.BATCH_BYTES):
                 size += queued[0].size
                 batch.append(queued.popleft())
-            takes_notes = self._run.takes_notes
-            lacks_note = takes_notes and batch and all(it.entry != _EntryKind.NOTE.entry() for it in batch)
+            lacks_note = self._run.has(_Feature.NOTES) and batch and not _has_note(batch)
             if not is_flush or lacks_note:
                 batch = self._start + batch
             if lacks_note and not self._start:

@@ -25,6 +25,7 @@ from ._errors import MeshError, _log
 from ._handlers import _Handler
 from ._kinds import Kind, _own_kinds
 from ._leases import _LeaseKeeper
+from ._old_releases import _Feature
 from ._reports import _Reports
 from ._routes import _path
 from ._run import _Run
@@ -223,12 +224,12 @@ class Worker:
         runs[threading.current_thread()] = run
         try:
             keeper.hold(run)
-            if self._stopped.is_set() and run.takes_notes:
+            if self._stopped.is_set() and run.has(_Feature.RETURNS):
                 run.is_lost = True  # nothing would renew its lease
             elif time.monotonic() - run.renewed_at > self._lease / 2:
                 run.renew()  # the answer may have lain unread for longer than its lease
             policy = handler.rules.policy
-            if policy and policy.name not in self._declared and run.takes_notes:
+            if policy and policy.name not in self._declared and run.has(_Feature.POLICIES):
                 self._declare(policy)
             end = None if run.is_lost else handler.execute(run)
             run.has_returned = True
