@@ -2,20 +2,24 @@
 <project default="join">
   <target name="join">
     <concat destfile="${mesh.python.file}" encoding="UTF-8" outputencoding="UTF-8">
-      <!-- A module comes after those that it imports, except for annotations. -->
-      <filelist dir="mesh" files="__init__.py _errors.py _values.py _hints.py _typed.py _kinds.py _routes.py
+      <!-- In the order of the floors, which __init__.py shows. -->
+      <filelist dir="mesh" files="__init__.py
+          _errors.py _values.py _hints.py _typed.py _kinds.py
           _entries.py _classes.py _freezer.py _thawer.py _old_releases.py _failures.py
-          _modes.py _connections.py _transport.py _large.py _streams.py _task_calls.py _schedules.py
-          _handles.py _watches.py _memory.py _locks.py _client.py
+          _routes.py _modes.py _connections.py _transport.py
+          _large.py _streams.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py _locks.py
+            _client.py
           _background.py _leases.py _reports.py _run.py
-          _rules.py _unsent.py _history.py _names.py _pending.py _signals.py _steps.py _caught.py _cancellation.py _flow.py _execution.py
-          _replies.py _votes.py _base_task.py _task.py _awaiting.py _async_task.py _handlers.py _claims.py _worker.py"/>
+          _rules.py _unsent.py _history.py _names.py _pending.py _signals.py _steps.py _caught.py
+            _cancellation.py _flow.py _execution.py
+          _replies.py _votes.py _base_task.py _task.py _awaiting.py _async_task.py _handlers.py
+          _claims.py _worker.py"/>
       <filterchain>
         <tokenfilter>
           <filetokenizer/>
           <replacestring from="&#13;" to=""/>
           <!-- Drops the imports between the modules. -->
-          <replaceregex pattern="^(if TYPE_CHECKING:\n)? *from \.\w+ import (\([^)]*\)|.*)\n" replace="" flags="gm"/>
+          <replaceregex pattern="^from \.\w+ import (\([^)]*\)|.*)\n" replace="" flags="gm"/>
           <!-- Turns the head of each later module into a heading. -->
           <replaceregex pattern='\n"""(.*)"""\n\nfrom __future__ .*' replace="&#10;&#10;&#10;# ---- \1" flags="g"/>
         </tokenfilter>

@@ -12,18 +12,29 @@
 
 Whatever a handler has seen and acted on is stored with its task, and every later run sees the same.
 
-Begin with Client, Worker and Task. _Flow has the rules of a replay, _Steps runs and retries steps,
-_Cancellation delivers a cancel, _UnsentRequests sends what _History adds, and _Execution ends a run. They follow
-docs/histories.md, like the Java package dev.mesh.task.replay. _Freezer and _Thawer copy failures,
-and _LeaseKeeper starts a process that renews leases.
+The modules stand in floors, from the ground up. A module imports only those that are listed before it.
+
+    values    _errors _values _hints _typed _kinds
+    stored    _entries _classes _freezer _thawer _old_releases _failures
+    http      _routes _modes _connections _transport
+    client    _large _streams _task_calls _schedules _handles _watches _memory _locks _client
+    run       _background _leases _reports _run
+    replay    _rules _unsent _history _names _pending _signals _steps _caught _cancellation _flow _execution
+    handler   _replies _votes _base_task _task _awaiting _async_task _handlers
+    worker    _claims _worker
+
+Begin with Client, Worker and Task. _Flow has the rules of a replay, and _Execution ends a run. They follow
+docs/histories.md, like the Java package dev.mesh.task.replay. _EntryKind lists the entries of a history,
+_HandlerRules says what a Kind changes, and _old_releases has what serves only releases 0.2 and 0.3.
 
 Each call of the clients is one coroutine, which _call offers both plain and async. _Peers repeats a
-request at the next peer, and _Connection speaks HTTP.
+request at the next peer, and _Connection speaks HTTP. The test kit in mesh.testing stands on top of all floors.
+
+Stored failures and pickles name a class by its module, so public classes and exceptions stay in their modules.
 
 The build joins the modules of runtime/python/mesh into a single file mesh.py. So their names share one
-namespace, and a leading underscore means private to the library. List a new module in single-file.xml,
-import its names with `from ._module import name`, and use each top-level name once; test_layout.py checks that.
-`python3 -m unittest discover -s tests` in runtime/python runs the tests; most need a peer in MESH_URL.
+namespace, and a leading underscore means private to the library. List a new module above and in single-file.xml,
+import its names with `from ._module import name`, and use each top-level name once. tests/test_layout.py checks that.
 """
 
 from __future__ import annotations
