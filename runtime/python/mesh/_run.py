@@ -12,13 +12,17 @@ from typing import Any, Awaitable, Callable, NamedTuple
 
 from ._background import _shared
 from ._client import Client
-from ._errors import MeshError, _Left, _log
-from ._large import _download, _needs_reference, _upload
+from ._entries import _EntryKind
+from ._errors import MeshError, PermanentFailure, _Left, _log
+from ._large import _load_large, _needs_reference, _store_large
 from ._leases import _LeaseKeeper
+from ._modes import _finish
+from ._old_releases import _Feature, _features_of
 from ._reports import _Reports
 from ._routes import _path
 from ._transport import _Call
-from ._values import _MAX_VALUE_BYTES, Json, _bytes_of, _field
+from ._typed import _read_as
+from ._values import _MAX_VALUE_BYTES, Json, _bytes_of, _checked, _field
 
 
 class _Request(NamedTuple):
@@ -35,7 +39,7 @@ def _storing(name: str, value: bytes = b"") -> _Request:
     return _request(name, {"name": name, **_field("value", value)}, len(value))
 
 
-_BEGUN = _storing("begun:")
+_BEGUN = _storing(_EntryKind.BEGUN.entry())
 
 
 class _Outcome(NamedTuple):
@@ -68,7 +72,6 @@ class _Run:
         self.id: str = claimed["id"]
         self.token: int = claimed["token"]
         self.payload = _bytes_of(claimed, "payload")  # or its reference
-        self.takes_notes = bool(claimed.get("notes"))
         self.end: Json | None = None
         self.has_returned = False
         self.has_run_step = False
@@ -78,6 +81,7 @@ class _Run:
         self.reports: _Reports | None = None  # of the worker
         self.loop: asyncio.AbstractEventLoop | None = None  # for async code; by default the shared one
         self._on_loop: dict[asyncio.Task[_Outcome], bool] = {}  # each with whether a loss cancels it
+        self._features = _features_of(claimed)
         self._keeper = keeper
         self._is_lost = False
         self._process = os.getpid()
@@ -138,26 +142,43 @@ class _Run:
             raise _Left() from error
 
     def report_with_others(self, field: str, body: Json) -> bool:
-        return bool(self.takes_notes and self.reports and not self.is_forked()
+        return bool(self.has(_Feature.SHARED_REPORTS) and self.reports and not self.is_forked()
                     and self.reports.try_with_others(field, self.id, body))
 
-    def require_notes(self, what: str) -> None:
-        if not self.takes_notes:
+    def has(self, feature: _Feature) -> bool:
+        """Returns whether the mesh has a feature."""
+        return feature in self._features
+
+    def require(self, feature: _Feature, what: str) -> None:
+        if not self.has(feature):
             raise self.refuse(f"{what}, for which all peers need release 0.4; upgrade them, and retry this task")
 
-    # -- large values. Their troubles end the run, because a later run could not repeat them for the handler.
+    # -- values. Their troubles end the run, because a later run could not repeat them for the handler.
+
+    def encode(self, what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: int) -> bytes:
+        try:
+            return _checked(what, value, encode, max_bytes)
+        except PermanentFailure as error:
+            raise self.refuse(str(error)) from None
+
+    def decode(self, what: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
+        try:
+            return _read_as(data, hint, is_own)
+        except ValueError as error:
+            raise self.wrong_version(f"the handler cannot use {what}: {error}; correct its type in the code"
+                                     " and retry this task, or submit a new task with a value that fits") from None
 
     def upload(self, what: str, data: bytes) -> bytes:
         """Returns a small value as it is. Stores any other one, and returns its reference."""
         if len(data) > _MAX_VALUE_BYTES:
-            self.require_notes(f"{what} has {len(data)} bytes, more than {_MAX_VALUE_BYTES}")
-        if not (self.takes_notes and _needs_reference(data)):
+            self.require(_Feature.LARGE_VALUES, f"{what} has {len(data)} bytes, more than {_MAX_VALUE_BYTES}")
+        if not (self.has(_Feature.LARGE_VALUES) and _needs_reference(data)):
             return data
         tries = 0
         while not self.is_lost:
             tries += 1
             try:
-                return _upload(self.client, self.id, self.claimed["kind"], data)
+                return _finish(_store_large(self.client, self.id, self.claimed["kind"], data))
             except MeshError as error:
                 if error.code != "no-room" or tries == self.ROOM_TRIES:
                     raise self.leave({"error": f"{what} cannot be stored: {error}"}) from error
@@ -167,7 +188,7 @@ class _Run:
     def download(self, what: str, data: bytes) -> bytes:
         """Returns the value behind a reference, and any other value as it is."""
         try:
-            return _download(self.client, self.id, data) if self.takes_notes else data
+            return _finish(_load_large(self.client, self.id, data)) if self.has(_Feature.LARGE_VALUES) else data
         except MeshError as error:
             raise self.leave({"error": f"{what} cannot be read: {error}"}) from error
 
@@ -239,9 +260,9 @@ class _Run:
             was_given_back, self._is_given_back = self._is_given_back, True
         reports: dict[str, Json] = {}
         # Even a refused report tells a cancelled task to clean up, and a peer of 0.3 that the run is over.
-        if self.has_unknown_step() or (self.is_begun_stored and not self.takes_notes):
+        if self.has_unknown_step() or (self.is_begun_stored and not self.has(_Feature.RETURNS)):
             reports["steps"] = {"steps": [_BEGUN.body]}
-        if self.takes_notes:
+        if self.has(_Feature.RETURNS):
             reports["return"] = {}
         for route, body in () if was_given_back else reports.items():
             try:

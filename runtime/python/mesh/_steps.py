@@ -11,22 +11,18 @@ import json
 import queue
 import threading
 import typing
-from typing import TYPE_CHECKING, Any, Callable, NamedTuple
+from typing import Any, Callable, NamedTuple
 
-from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _log
+from ._entries import _EntryKind
+from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe
 from ._failures import _freeze, _thaw
 from ._hints import _function_in, _hint_of
 from ._history import _Entry, _History
-from ._pending import Pending
+from ._old_releases import _Feature, _LooseAnnotation
+from ._pending import Pending, _Waits
 from ._run import _Run
-from ._typed import _is_beyond_json, _read_as, _write_json
+from ._typed import _is_beyond_json, _write_json
 from ._values import _MAX_LARGE_BYTES, _checked, _dump, _millis
-
-if TYPE_CHECKING:
-    from ._flow import _Flow
-
-# White space after a step's JSON. It says that the handler gets the JSON as it is, whatever the annotation is.
-_AS_JSON = b" \t\t \t  \t"
 
 
 class _Failure(NamedTuple):
@@ -38,22 +34,22 @@ class _Failure(NamedTuple):
 
 
 class _Step(Pending[Any]):
-    def __init__(self, flow: _Flow, name: str, work: Callable[[], Any], retries: int,
+    def __init__(self, flow: _Waits, name: str, work: Callable[[], Any], retries: int,
                  backoff: tuple[float, float], hint: Any) -> None:
         super().__init__(flow, name, hint)
-        self.context = contextvars.copy_context() if flow.is_handler() else None  # of an async handler
+        self.context: contextvars.Context | None = None  # of an async handler
         self.name = name
         self.work = work
         self.retries = retries
         self.backoff = backoff
-        self.is_shielded = flow.cancels.shields > 0
+        self.is_shielded = False  # whether it was started inside uncancellable()
         self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
         self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
         self.is_seen = False
-        self.function: Callable[..., Any] | None = None  # set if the handler may be one for release 0.3
+        self.loose: _LooseAnnotation | None = None  # set if the result need not fit its annotation
         self.retried = 0
         self.forgiven = 0  # the retries before the latest manual retry, which no longer count
-        self.unseen = 0  # the number of its entries "unseen:"
+        self.unseen = 0  # the number of its entries UNSEEN
         self.failure: _Failure | None = None
         self.fresh: bytes | None = None  # a result of this run until the handler gets it, which saves a download
 
@@ -62,46 +58,12 @@ class _Step(Pending[Any]):
         return super()._read(stored) if fresh is None else self._convert(fresh)
 
     def _convert(self, data: bytes) -> Any:
-        hint = Any if self.function is not None and self._is_plain(data) else self._hint
-        return self._flow.decode(f"the result of step '{self.name}'", data, hint, is_own=True)
-
-    def _is_plain(self, data: bytes) -> bool:
-        """Returns whether the annotation does not describe a stored result."""
-        if data == b"null" and self._hint is not bytes:  # release 0.3 stored None without the mark
-            return bool(self._misfit(None, data))
-        return data.endswith(_AS_JSON)
-
-    def _is_misannotated(self, result: Any) -> bool:
-        """Returns whether the work has returned plain JSON that its annotation does not describe.
-
-        Release 0.3 ignored annotations. Warns, because the handler then does not get the annotated type.
-        """
-        try:
-            data = _dump(result)
-        except (TypeError, ValueError, RecursionError):
-            return False
-        misfit = self._misfit(result, data)
-        if misfit:
-            _log.warning("step '%s' gives its handler plain JSON, because %s; correct the annotation, or name the"
-                         " type with returns=", self.name, misfit)
-        return bool(misfit)
-
-    def _misfit(self, result: Any, data: bytes) -> str:
-        """Says why the annotation does not describe a result of plain JSON; empty if it does."""
-        if self._hint is bytes:
-            return "its result is no bytes"
-        try:
-            converted = _read_as(data, self._hint, True)
-        except ValueError as error:
-            return f"its result does not fit its annotation: {error}"
-        # An annotation that a decorator has copied describes only the inner function.
-        if _is_decorated(self.function) and _has_objects_for_dicts(converted, result):
-            return "its decorator returns a dict in place of the annotated class"
-        return ""
+        hint = Any if self.loose and self.loose.is_plain(data) else self._hint
+        return self._flow.run.decode(f"the result of step '{self.name}'", data, hint, is_own=True)
 
     def write(self, result: Any) -> bytes:
-        if self.function is not None and self._hint is not Any and self._is_misannotated(result):
-            return _dump(result) + _AS_JSON
+        if self.loose and (plain := self.loose.write_misfit(result)):
+            return plain
         if self._hint is bytes and isinstance(result, bytes):
             return result
         if self._hint is not Any:
@@ -112,26 +74,14 @@ class _Step(Pending[Any]):
             raise TypeError(f"{error}, and neither an annotation of the work nor returns= names its type") from None
 
     def retry_timer(self, later: int = 0) -> str:
-        return f"retry:{self.name}:{self.retried + later}"
+        return _EntryKind.RETRY.numbered(self.name, self.retried + later)
 
     def unseen_entry(self, later: int = 0) -> str:
-        return f"unseen:{self.name}:{self.unseen + later}"
+        return _EntryKind.UNSEEN.numbered(self.name, self.unseen + later)
 
 
-def _is_decorated(work: Any) -> bool:
-    return hasattr(work, "__wrapped__") or hasattr(_function_in(work), "__wrapped__")
-
-
-def _has_objects_for_dicts(converted: Any, plain: Any) -> bool:
-    """Returns whether reading plain JSON as a type has turned one of its dicts into an object."""
-    if isinstance(plain, dict):
-        return not isinstance(converted, dict) or any(map(_has_objects_for_dicts, converted.values(), plain.values()))
-    is_list = isinstance(plain, (list, tuple)) and isinstance(converted, (list, tuple, set, frozenset))
-    return is_list and any(map(_has_objects_for_dicts, converted, plain))
-
-
-def _result_hint(work: Callable[..., Any], is_typed: bool) -> Any:
-    """Returns the type of a step's result. A handler for release 0.3 keeps getting JSON as it is."""
+def _result_hint(work: Callable[..., Any], is_trusted: bool) -> Any:
+    """Returns the type of a step's result. An annotation that is not trusted counts only beyond plain JSON."""
     try:
         function = _function_in(work)
         hint = function if isinstance(function, type) else _hint_of(function, "return")
@@ -142,7 +92,7 @@ def _result_hint(work: Callable[..., Any], is_typed: bool) -> Any:
     origin = typing.get_origin(hint)
     if origin is concurrent.futures.Future or hasattr(origin, "__await__"):
         hint = (Any, *typing.get_args(hint))[-1]
-    return hint if (is_typed and not isinstance(hint, typing.TypeVar)) or _is_beyond_json(hint) else Any
+    return hint if (is_trusted and not isinstance(hint, typing.TypeVar)) or _is_beyond_json(hint) else Any
 
 
 class _Try:
@@ -197,9 +147,9 @@ class _Steps:
         history = self.history
         self.all.append(step)
         history.meet(step.name)
-        while (start := "start:" + step.retry_timer(1)) in history:
+        while (start := _EntryKind.START.entry(step.retry_timer(1))) in history:
             step.retried += 1
-            step.forgiven += history.position(start) < history.position("retried:")
+            step.forgiven += history.position(start) < history.position(_EntryKind.RETRIED.entry())
             history.meet(step.retry_timer())
         while step.unseen_entry(1) in history:
             step.unseen += 1
@@ -217,12 +167,15 @@ class _Steps:
                 f" code cannot create again ({_describe(error):.300}); keep that class, import its module"
                 " at the start, and retry this task") from None
 
+    def working(self) -> list[str]:
+        return [it.name for it in self.running]
+
     def is_settled(self, step: _Step) -> bool:
-        return step.name in self.history or "failed:" + step.name in self.history
+        return step.name in self.history or _EntryKind.FAILED.entry(step.name) in self.history
 
     def _unseen_failure(self, step: _Step) -> _Entry | None:
         entry = self.history.entries.get(step.unseen_entry())
-        holds = entry and entry.value and entry.position > self.history.position("retried:")
+        holds = entry and entry.value and entry.position > self.history.position(_EntryKind.RETRIED.entry())
         return entry if holds and not self.is_settled(step) else None
 
     def store_unseen_failures(self) -> None:
@@ -295,7 +248,7 @@ class _Steps:
                 outcome = self.run.refuse(str(error))
             else:
                 outcome = self.run.upload(what, step.fresh)
-                self.history.outbox.add_result(step.name, outcome, is_async=step.context is not None)
+                self.history.unsent.add_result(step.name, outcome, is_async=step.context is not None)
         except BaseException as error:
             outcome = error
         self._done.put((step, outcome))
@@ -334,7 +287,7 @@ class _Steps:
             history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
             self._enqueue(step)
         else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
-            frozen = _freeze(outcome, not self.run.takes_notes)
+            frozen = _freeze(outcome, not self.run.has(_Feature.NEW_FAILURES))
             copy = _thaw(frozen).with_traceback(outcome.__traceback__)
             step.failure = _Failure(next(history.positions), copy, frozen)
             self._failed.append(step)

@@ -20,10 +20,12 @@ from typing import Any, Callable, Iterable, TypeVar
 from ._background import _running_loop, _start_thread
 from ._claims import _Claims
 from ._client import AsyncClient, Client
+from ._entries import _EntryKind
 from ._errors import MeshError, _log
 from ._handlers import _Handler
 from ._kinds import Kind, _own_kinds
 from ._leases import _LeaseKeeper
+from ._old_releases import _Feature
 from ._reports import _Reports
 from ._routes import _path
 from ._run import _Run
@@ -102,12 +104,13 @@ class Worker:
         if not isinstance(kind, (Kind, str)):
             raise TypeError(f"the kind is {kind!r:.120}; write @worker.handle(\"name\"), or give it a mesh.Kind")
         name, typed = (kind.name, kind) if isinstance(kind, Kind) else (kind, None)
-        is_sticky = self._sticky_cancel or bool(typed) if sticky_cancel is None else sticky_cancel
+        if sticky_cancel is None and self._sticky_cancel:
+            sticky_cancel = True
 
         def register(handler: _Function) -> _Function:
             if self._slots or name in self._handlers:
                 raise ValueError(f"register one handler for kind '{name}', before the worker starts")
-            self._handlers[name] = _Handler(handler, is_sticky, typed)
+            self._handlers[name] = _Handler(handler, sticky_cancel, typed)
             return handler
         return register
 
@@ -221,12 +224,13 @@ class Worker:
         runs[threading.current_thread()] = run
         try:
             keeper.hold(run)
-            if self._stopped.is_set() and run.takes_notes:
+            if self._stopped.is_set() and run.has(_Feature.RETURNS):
                 run.is_lost = True  # nothing would renew its lease
             elif time.monotonic() - run.renewed_at > self._lease / 2:
                 run.renew()  # the answer may have lain unread for longer than its lease
-            if handler.kind and handler.kind.name not in self._declared and run.takes_notes:
-                self._declare(handler.kind)
+            policy = handler.rules.policy
+            if policy and policy.name not in self._declared and run.has(_Feature.POLICIES):
+                self._declare(policy)
             end = None if run.is_lost else handler.execute(run)
             run.has_returned = True
             if end:
@@ -249,7 +253,7 @@ class Worker:
             if not run.report_with_others("results", result):
                 self.client._repeat(_Call("POST", _path(run.id, "result"), result))
         except MeshError as error:
-            valid = [it for it in _before_children(end["steps"]) if it["name"] != "note:key"]
+            valid = [it for it in _before_children(end["steps"]) if it["name"] != _EntryKind.NEXT_KEY_STATE.entry()]
             if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
                 raise
             # A child or the result is invalid. The steps that have finished before it are kept.

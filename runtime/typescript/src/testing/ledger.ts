@@ -1,4 +1,4 @@
-/** The rules of a ledger, in memory. They follow the Java package dev.mesh.protocols.tasks.state. */
+/** The rules of a ledger, in memory. They follow the Java packages in dev.mesh.protocols.tasks. */
 
 import { createHash } from "node:crypto";
 import type { End, StepRequest } from "../workflow/run.js";

@@ -17,7 +17,14 @@ import org.junit.jupiter.api.Test;
 /** Reads the sources, because the compiler leaves no trace of a constant in the classes. */
 class LevelsTest {
   private static final List<String> MODULES =
-      List.of("../../protocols", "../../persistence", "../client", "../peer", "../server", "../spring", ".");
+      List.of(
+          "../../protocols",
+          "../../persistence",
+          "../client",
+          "../peer",
+          "../server",
+          "../spring",
+          ".");
 
   private static final Pattern NUMBERED_LEVEL =
       Pattern.compile("\\bLEVEL_\\d+\\b|[lL]evel(\\(\\))? (<|<=|>|>=|==|!=) [2-9]");
@@ -37,11 +44,13 @@ class LevelsTest {
   @Test
   void onlyBehaviourKnowsWhichLevelBringsWhat() throws IOException {
     List<String> found = new ArrayList<>();
-    sources().forEach((name, text) -> {
-      if (NUMBERED_LEVEL.matcher(text).find()) {
-        found.add(name);
-      }
-    });
+    sources()
+        .forEach(
+            (name, text) -> {
+              if (NUMBERED_LEVEL.matcher(text).find()) {
+                found.add(name);
+              }
+            });
 
     assertEquals(List.of("Behaviour.java", "Build.java"), found.stream().sorted().toList());
   }
@@ -50,6 +59,8 @@ class LevelsTest {
   void someCodeAsksForEachBehaviour() throws IOException {
     String all = String.join("\n", sources().values());
 
-    assertEquals(List.of(), Stream.of(Behaviour.values()).filter(it -> !all.contains("Behaviour." + it)).toList());
+    assertEquals(
+        List.of(),
+        Stream.of(Behaviour.values()).filter(it -> !all.contains("Behaviour." + it)).toList());
   }
 }

@@ -40,14 +40,22 @@ class FloorsTest {
   /** Returns the floors from the ground up. The README has the top one first. */
   private static List<String> floors() throws IOException {
     Deque<String> floors = new ArrayDeque<>();
-    FLOOR.matcher(Files.readString(Path.of("README.md"))).results().forEach(it -> floors.addFirst(TASKS + "." + it.group(1)));
+    FLOOR
+        .matcher(Files.readString(Path.of("README.md")))
+        .results()
+        .forEach(it -> floors.addFirst(TASKS + "." + it.group(1)));
     return List.copyOf(floors);
   }
 
   @ArchTest
   static void eachPackageIsAFloor(JavaClasses classes) throws IOException {
     List<String> packages =
-        classes.stream().filter(it -> !it.getName().equals(TASKS + ".package-info")).map(JavaClass::getPackageName).distinct().sorted().toList();
+        classes.stream()
+            .filter(it -> !it.getName().equals(TASKS + ".package-info"))
+            .map(JavaClass::getPackageName)
+            .distinct()
+            .sorted()
+            .toList();
 
     assertEquals(packages, floors().stream().sorted().toList());
   }
@@ -58,7 +66,10 @@ class FloorsTest {
     Stream<Dependency> upward =
         classes.stream()
             .flatMap(it -> it.getDirectDependenciesFromSelf().stream())
-            .filter(it -> floors.indexOf(it.getTargetClass().getPackageName()) > floors.indexOf(it.getOriginClass().getPackageName()));
+            .filter(
+                it ->
+                    floors.indexOf(it.getTargetClass().getPackageName())
+                        > floors.indexOf(it.getOriginClass().getPackageName()));
 
     assertEquals(List.of(), upward.map(Dependency::getDescription).toList());
   }
@@ -66,7 +77,12 @@ class FloorsTest {
   /** Callers and workers run at every peer, and know a ledger only by its messages. */
   @ArchTest
   static final ArchRule callersAndWorkersReadNoRows =
-      noClasses().that().resideInAnyPackage("..caller", "..worker", "..messages").should().dependOnClassesThat().resideInAPackage("..rows");
+      noClasses()
+          .that()
+          .resideInAnyPackage("..caller", "..worker", "..messages")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("..rows");
 
   /** The floors make the rules public, but the leader must go through the log. */
   @ArchTest
@@ -74,7 +90,8 @@ class FloorsTest {
     Deque<JavaCodeUnit> next = new ArrayDeque<>();
     next.addAll(methods(classes, BufferedRows.class, "put", "add", "delete"));
     next.addAll(methods(classes, TaskTable.class, "add", "replace", "remove"));
-    next.addAll(methods(classes, TaskStore.class, "accept", "replace", "replaceKept", "removeFailed"));
+    next.addAll(
+        methods(classes, TaskStore.class, "accept", "replace", "replaceKept", "removeFailed"));
     next.addAll(methods(classes, CurrentEntry.class, "begin", "restore", "raiseLevel", "charge"));
     Set<JavaCodeUnit> writers = new HashSet<>();
     while (!next.isEmpty()) {
@@ -87,11 +104,18 @@ class FloorsTest {
     assertTrue(writers.containsAll(methods(classes, LedgerState.class, "apply")));
     assertEquals(
         List.of(),
-        writers.stream().filter(it -> it.getOwner().getPackageName().matches(".*\\.(desk|heads)")).map(JavaCodeUnit::getFullName).sorted().toList());
+        writers.stream()
+            .filter(it -> it.getOwner().getPackageName().matches(".*\\.(desk|heads)"))
+            .map(JavaCodeUnit::getFullName)
+            .sorted()
+            .toList());
   }
 
   private static List<JavaMethod> methods(JavaClasses classes, Class<?> owner, String... names) {
-    List<JavaMethod> found = classes.get(owner).getMethods().stream().filter(it -> List.of(names).contains(it.getName())).toList();
+    List<JavaMethod> found =
+        classes.get(owner).getMethods().stream()
+            .filter(it -> List.of(names).contains(it.getName()))
+            .toList();
     assertEquals(names.length, found.stream().map(JavaMethod::getName).distinct().count());
     return found;
   }

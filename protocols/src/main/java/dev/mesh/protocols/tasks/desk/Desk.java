@@ -326,7 +326,6 @@ public final class Desk {
     return drafts.isDue(sinceLastNanos);
   }
 
-
   /**
    * Runs the follow-up actions of the oldest proposed entry. Call this when that entry is committed
    * and the state has applied it.

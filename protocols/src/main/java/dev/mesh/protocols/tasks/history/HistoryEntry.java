@@ -36,7 +36,6 @@ public record HistoryEntry(String name, long at, Bytes result, String peer) {
     return EntryKind.of(name);
   }
 
-
   public boolean isSignal() {
     return EntryKind.SIGNAL.matches(name);
   }

@@ -389,7 +389,6 @@ public final class Worker {
     return held.total() - running.size();
   }
 
-
   public long moved() {
     return moved;
   }

@@ -36,8 +36,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Children with a key. Such a child lives in the ledger of its key, so its parent gets a proxy:
- * an ordinary child that never runs, and that ends as the real one does. The rules for histories,
+ * Children with a key. Such a child lives in the ledger of its key, so its parent gets a proxy: an
+ * ordinary child that never runs, and that ends as the real one does. The rules for histories,
  * cancels and clean-ups thus need to know nothing of other ledgers.
  *
  * <table>
@@ -190,9 +190,7 @@ public final class ChildProxies {
     return proxy;
   }
 
-  /**
-   * Returns a proxy that is open again. An attached child has left its key, and so is replaced.
-   */
+  /** Returns a proxy that is open again. An attached child has left its key, and so is replaced. */
   public TaskRow retried(TaskRow proxy) {
     TaskRow open =
         proxy.at(Seat.Stage.OUTSIDE).with(proxy.record().history().without(EntryKind.RETURNED));

@@ -37,7 +37,14 @@ class FormsTest {
   sealed interface Message {}
 
   @Code(7)
-  record Order(long number, List<Part> parts, Set<String> labels, Map<String, Own> owners, boolean isUrgent, double share) implements Message {}
+  record Order(
+      long number,
+      List<Part> parts,
+      Set<String> labels,
+      Map<String, Own> owners,
+      boolean isUrgent,
+      double share)
+      implements Message {}
 
   @Code(200)
   record Stop(Own by) implements Message {}
@@ -54,7 +61,13 @@ class FormsTest {
   @Test
   void aMessageIsItsCodeAndItsComponentsInTheirOrder() {
     Order order =
-        new Order(5, List.of(new Part("nut", Optional.of(Size.LARGE))), new LinkedHashSet<>(List.of("z", "a")), Map.of("ada", new Own(9)), true, 0.5);
+        new Order(
+            5,
+            List.of(new Part("nut", Optional.of(Size.LARGE))),
+            new LinkedHashSet<>(List.of("z", "a")),
+            Map.of("ada", new Own(9)),
+            true,
+            0.5);
     BinaryWriter expected = new BinaryWriter(8).u8(7).i64(5);
     expected.i32(1).text("nut").flag(true).u8(1);
     expected.texts(List.of("z", "a"));
@@ -72,7 +85,10 @@ class FormsTest {
     Bytes unknown = new BinaryWriter(8).u8(8).done();
     Bytes cut = bytesOf(new Stop(new Own(1))).slice(0, 1);
 
-    assertEquals("code 8", assertThrows(IllegalStateException.class, () -> messages.read(new BinaryReader(unknown))).getMessage());
+    assertEquals(
+        "code 8",
+        assertThrows(IllegalStateException.class, () -> messages.read(new BinaryReader(unknown)))
+            .getMessage());
     assertThrows(MalformedException.class, () -> messages.read(new BinaryReader(cut)));
   }
 
@@ -96,7 +112,9 @@ class FormsTest {
   void refusesDeclarationsThatHaveNoClearForm() {
     assertRefused("needs both", () -> new Forms().of(OnlyWritten.class));
     assertRefused("java.lang.Object has no binary form", () -> new Forms().of(Formless.class));
-    assertRefused("both have the code 1", () -> new Family<>(Clash.class, new Forms(), code -> new IllegalStateException()));
+    assertRefused(
+        "both have the code 1",
+        () -> new Family<>(Clash.class, new Forms(), code -> new IllegalStateException()));
   }
 
   private static void assertRefused(String reason, Executable declaration) {

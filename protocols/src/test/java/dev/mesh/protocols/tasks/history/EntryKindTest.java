@@ -27,7 +27,23 @@ class EntryKindTest {
 
   /** The specification tells libraries to ignore the kinds that its table lacks. */
   private static final Set<EntryKind> IGNORED_BY_LIBRARIES =
-      EnumSet.of(EntryKind.LIKE_STATE, EntryKind.LIKE_BEGUN, EntryKind.UNKNOWN_NOTE, EntryKind.SENT, EntryKind.SHARED, EntryKind.REPLACES, EntryKind.SUPERSEDED, EntryKind.PROXY_OF, EntryKind.RETURNED, EntryKind.HANDLED, EntryKind.SIBLING, EntryKind.UNTAKEN, EntryKind.CLEANUP, EntryKind.OMITTED, EntryKind.EARLIER, EntryKind.UNKNOWN);
+      EnumSet.of(
+          EntryKind.LIKE_STATE,
+          EntryKind.LIKE_BEGUN,
+          EntryKind.UNKNOWN_NOTE,
+          EntryKind.SENT,
+          EntryKind.SHARED,
+          EntryKind.REPLACES,
+          EntryKind.SUPERSEDED,
+          EntryKind.PROXY_OF,
+          EntryKind.RETURNED,
+          EntryKind.HANDLED,
+          EntryKind.SIBLING,
+          EntryKind.UNTAKEN,
+          EntryKind.CLEANUP,
+          EntryKind.OMITTED,
+          EntryKind.EARLIER,
+          EntryKind.UNKNOWN);
 
   @Test
   void theSpecificationHasEachKindWithItsAuthor() throws IOException {
@@ -65,7 +81,8 @@ class EntryKindTest {
   void oddNamesKeepTheRulesOfAllReleases() {
     for (String name : List.of("state:x", "begun:x")) {
       EntryKind kind = EntryKind.of(name);
-      assertTrue(kind.isStoredByHandler() && kind.has(Trait.REPLAYED) && !kind.has(Trait.REPLACING));
+      assertTrue(
+          kind.isStoredByHandler() && kind.has(Trait.REPLAYED) && !kind.has(Trait.REPLACING));
     }
     for (String name : List.of(":", "Failed:x", "é:x", "other:x")) {
       assertEquals(EntryKind.UNKNOWN, EntryKind.of(name));

@@ -105,7 +105,9 @@ final class Containers {
     return ALL.stream().filter(it -> it.type() == type).findFirst();
   }
 
-  /** Returns the kind of a substitute. An unsorted one keeps the order that the original has now. */
+  /**
+   * Returns the kind of a substitute. An unsorted one keeps the order that the original has now.
+   */
   static Kind substituteFor(Object value, boolean canSort) {
     if (value instanceof Map) {
       return named(canSort && value instanceof SortedMap ? "TreeMap" : "LinkedHashMap");

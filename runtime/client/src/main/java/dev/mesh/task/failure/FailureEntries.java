@@ -42,8 +42,8 @@ public final class FailureEntries {
   private FailureEntries() {}
 
   /**
-   * Returns the entry of a failure, with at most {@link History#MAX_VALUE_BYTES}. Warns once for each
-   * class whose entry lacks something.
+   * Returns the entry of a failure, with at most {@link History#MAX_VALUE_BYTES}. Warns once for
+   * each class whose entry lacks something.
    *
    * @param shorten bounds the message that previews show
    */

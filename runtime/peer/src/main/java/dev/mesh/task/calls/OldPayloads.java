@@ -18,7 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Recognizes a task whose Java object release 0.2 has written differently, see {@link Release02Times}.
+ * Recognizes a task whose Java object release 0.2 has written differently, see {@link
+ * Release02Times}.
  */
 final class OldPayloads {
 

@@ -1,4 +1,4 @@
-"""Tests async handlers on a mesh in memory, with real threads: python3 test_async.py. SEED=N draws other workflows."""
+"""Tests async handlers on a mesh in memory, with real threads. SEED=N draws other workflows."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class Mesh:
         with self.lock:
             self.token += 1
             run = Run(self)
-        end = internals._execute(run, handler, False)
+        end = internals.execute(run, handler, False)
         if not (end and self.store(run.token, end["steps"])):
             return None
         if "waitFor" not in end:

@@ -1,4 +1,4 @@
-"""Tests the handlers and the feature level of release 0.3, without a peer: python3 test_release_0_3.py"""
+"""Tests the handlers and the feature level of release 0.3, without a peer."""
 
 from __future__ import annotations
 
@@ -12,11 +12,10 @@ import unittest
 from decimal import Decimal
 from typing import Any, Callable
 
-from test_async import Mesh, Run
-
 import internals
 import mesh
 from mesh.testing import WorkflowKit
+from test_async import Mesh, Run
 
 
 @dataclasses.dataclass
@@ -139,7 +138,7 @@ class Level1(unittest.TestCase):
         peer.takes_notes = False
         with self.assertLogs("mesh", "WARNING") as logs:
             for _ in range(2):
-                internals._execute(Run(peer), lambda task: None, True, kind)
+                internals.execute(Run(peer), lambda task: None, True, kind)
         self.assertEqual(1, len(logs.output))
         self.assertIn("ignore the retries, the time-out and the retention of the kind 'mail'", logs.output[0])
 
@@ -212,7 +211,7 @@ class Options(unittest.TestCase):
             has_lost.set()
             task.signal("go")
 
-        end = internals._execute(Run(Mesh()), race, False)
+        end = internals.execute(Run(Mesh()), race, False)
         self.assertEqual(["signal:go"], end["waitFor"])
 
 

@@ -1,4 +1,4 @@
-"""Runs the suite in runtime/histories, which docs/histories.md defines, without a peer: python3 test_histories.py"""
+"""Runs the suite in runtime/histories, which docs/histories.md defines, without a peer."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ import mesh
 
 Json = dict[str, Any]
 
-SUITE = Path(__file__).parent.parent / "histories"
+SUITE = Path(__file__).parents[2] / "histories"
 STYLES = ("plain", "async", "gather")  # the last has async work, and asyncio.gather() for all()
 TIMED_OUT = "timed out"
 PADDING = " " * 262_144
@@ -314,7 +314,7 @@ class Run(internals._Run):
                 return end.value
 
         is_sticky = self.given.get("sticky", False)
-        end = internals._execute(self, plain if style == "plain" else handler, is_sticky)
+        end = internals.execute(self, plain if style == "plain" else handler, is_sticky)
         assert end is not None, "nothing stops a run of the suite"
         self.ask("POST", body=end)
         return Outcome(self.trace, line_of_end(end))
