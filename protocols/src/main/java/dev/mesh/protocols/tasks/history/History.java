@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * that runs again gets the same entries, and does not repeat their steps. {@link EntryKind} lists
  * the kinds of entries. Immutable.
  *
- * @param finished the entries, oldest first. Of two entries with the same name, the later counts
+ * @param entries oldest first. Of two entries with the same name, the later counts
  * @param awaits the events that the handler waits for
  * @param until when that wait ends at the latest, by the ledger's steady clock
  */

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
  *     as a new submission, here and in {@code submittedAt}
  * @param award the latest assignment to a worker; empty if the task was never assigned
  * @param tries the earlier attempts
- * @param steps the steps that its handler has finished; only open and failed tasks keep the results
- *     of their steps
+ * @param history the steps that its handler has finished; only open and failed tasks keep the
+ *     results of their steps
  * @param end how the task has ended; empty while the task is open
  */
 public record TaskRecord(

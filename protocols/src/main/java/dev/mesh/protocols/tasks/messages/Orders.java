@@ -67,7 +67,7 @@ public record Orders(
    * A task to run.
    *
    * @param at when the task was awarded, by the ledger's clock
-   * @param steps the task's history, or its beginning
+   * @param entries the task's history, or its beginning
    * @param isCut whether the history has more entries, see {@link Call.ReadSteps}
    */
   public record AwardedTask(
