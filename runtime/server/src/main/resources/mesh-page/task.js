@@ -113,6 +113,7 @@ const verbatim = text => text && el('pre', text);
 
 const contents = it => [
   block(it.status === 'failed' ? 'Error' : 'Error of an earlier attempt', it.error && !it.supersededBy && error(it.error)),
+  block('Warnings', verbatim(it.warnings?.join('\n'))),
   block('Payload', it.payloadDropped
     ? el('p.quiet', 'It is no longer kept.')
     : download(it.id, 'payload', it.payload) ?? verbatim(it.payload)),

@@ -77,6 +77,8 @@ function ofStep(id, { name, peer, preview = '' }, childOf) {
       return { title: [badge('result of', 'good'), ' ', childOf(name)], detail };
     case 'ended':
       return { title: [preview ? badge('no result of', 'bad') : badge('new run of', 'busy'), ' ', subject(rest)], detail };
+    case 'note':
+      return { title: badge('warning', 'warn'), detail };
     case 'sleep':
       return { title: badge('woke from a sleep') };
     case 'timer':

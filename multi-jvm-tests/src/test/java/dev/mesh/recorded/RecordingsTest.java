@@ -166,8 +166,8 @@ class RecordingsTest {
     public void later(long millis, Runnable action) {}
 
     @Override
-    public boolean takesNotes() {
-      return claim.notes();
+    public int level() {
+      return claim.featureLevel();
     }
 
     @Override

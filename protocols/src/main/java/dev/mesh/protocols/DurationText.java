@@ -1,5 +1,7 @@
 package dev.mesh.protocols;
 
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
@@ -8,7 +10,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses durations such as {@code 500ms}, {@code 20s}, {@code 1m30s} and {@code PT5S}. */
+/**
+ * Parses durations such as {@code 500ms}, {@code 1.5s}, {@code 1m30s} and {@code PT5S}. Every field
+ * and flag that has a duration is read here. A part of a millisecond is rounded up.
+ */
 public final class DurationText {
   private static final Map<String, Duration> UNITS =
       Map.of(
@@ -17,7 +22,7 @@ public final class DurationText {
           "m", Duration.ofMinutes(1),
           "h", Duration.ofHours(1),
           "d", Duration.ofDays(1));
-  private static final Pattern PART = Pattern.compile("([0-9]{1,9})(ms|[smhd])");
+  private static final Pattern PART = Pattern.compile("([0-9]{1,19}(?:\\.[0-9]{1,9})?)(ms|[smhd])");
 
   private DurationText() {}
 
@@ -37,7 +42,9 @@ public final class DurationText {
     Matcher part = PART.matcher(text);
     Duration sum = Duration.ZERO;
     while (part.lookingAt()) {
-      sum = sum.plusMillis(UNITS.get(part.group(2)).toMillis() * Long.parseLong(part.group(1)));
+      BigDecimal unit = BigDecimal.valueOf(UNITS.get(part.group(2)).toMillis());
+      BigDecimal millis = new BigDecimal(part.group(1)).multiply(unit);
+      sum = sum.plusMillis(millis.setScale(0, RoundingMode.CEILING).longValueExact());
       if (part.end() == text.length()) {
         return Optional.of(sum);
       }

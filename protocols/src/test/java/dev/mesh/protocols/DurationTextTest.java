@@ -18,6 +18,9 @@ class DurationTextTest {
     "1m30s, PT1M30S",
     "1d2h3m4s5ms, PT26H3M4.005S",
     "PT1.5S, PT1.5S",
+    "1.5s, PT1.5S",
+    "0.0001s, PT0.001S",
+    "2592000000ms, P30D",
     "pt5s, PT5S",
     "P1D, PT24H",
     "0s, PT0S",
@@ -27,7 +30,19 @@ class DurationTextTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "soon", "20", "s", "20 s", "-5s", "PT-5S", "5s!", "1.5s"})
+  @ValueSource(
+      strings = {
+        "",
+        "soon",
+        "20",
+        "s",
+        "20 s",
+        "-5s",
+        "PT-5S",
+        "5s!",
+        "1.s",
+        "9999999999999999999d"
+      })
   void refusesOtherTexts(String text) {
     assertEquals(Optional.empty(), DurationText.parse(text));
   }

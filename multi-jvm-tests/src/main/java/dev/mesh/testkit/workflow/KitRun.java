@@ -173,8 +173,8 @@ final class KitRun implements RunHost {
   }
 
   @Override
-  public boolean takesNotes() {
-    return commands.takesNotes().getAsBoolean();
+  public int level() {
+    return commands.level().getAsInt();
   }
 
   @Override

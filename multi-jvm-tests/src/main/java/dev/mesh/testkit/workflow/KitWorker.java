@@ -1,7 +1,6 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
@@ -46,7 +45,7 @@ final class KitWorker {
 
   KitWorker(KitLedger ledger, boolean replaysEveryStep) {
     this.ledger = ledger;
-    this.commands = new StepCommands(this::admit, () -> Behaviour.NOTES.isAt(ledger.level()));
+    this.commands = new StepCommands(this::admit, ledger::level);
     this.replaysEveryStep = replaysEveryStep;
     handlers.put(KitVotes.KIND, KitVotes::hold);
   }

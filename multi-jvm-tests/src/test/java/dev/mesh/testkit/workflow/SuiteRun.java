@@ -3,6 +3,7 @@ package dev.mesh.testkit.workflow;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -198,8 +199,8 @@ record SuiteRun(
     public void later(long millis, Runnable action) {}
 
     @Override
-    public boolean takesNotes() {
-      return notes;
+    public int level() {
+      return notes ? Build.LEVEL_2 : Build.BASE_LEVEL;
     }
 
     @Override

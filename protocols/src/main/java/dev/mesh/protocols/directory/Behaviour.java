@@ -68,6 +68,8 @@ public enum Behaviour {
 
   // ---- level 2, release 0.4: the peers
 
+  /** A worker bids with the slots of each kind. Before, it has one number for all. */
+  OWN_SLOTS(LEVEL_2),
   /** Handlers can ask for votes. Before, no peer runs that kind. */
   VOTES(LEVEL_2),
   /** Tasks and schedules have the fields that release 0.4 has added. Before, they are refused. */
@@ -87,6 +89,8 @@ public enum Behaviour {
 
   // ---- level 3, release 0.5
 
+  /** A task shows what its handler's library has warned of. Before, only the worker logs it. */
+  WARNINGS(LEVEL_3),
   /** A cancel can spare a failed workflow. Before, there is no such call. */
   CANCEL_IF_OPEN(LEVEL_3),
   /** A task with a key names its caller's previous call. Before, it names only that task. */

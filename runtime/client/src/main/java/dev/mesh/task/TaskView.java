@@ -200,6 +200,16 @@ public record TaskView(
     return entry(EntryKind.SUPERSEDED.entry()).map(Bytes::asUtf8);
   }
 
+  /**
+   * Returns what the library of the task's handler has warned of, such as a value that has lost a
+   * field on its way. Empty in listings.
+   */
+  public List<String> warnings() {
+    return entry(EntryKind.WARNINGS.entry())
+        .map(it -> it.asUtf8().lines().toList())
+        .orElse(List.of());
+  }
+
   private Optional<Bytes> entry(String name) {
     for (Step step : output.steps()) {
       if (step.name().equals(name)) {

@@ -45,6 +45,9 @@ import java.util.stream.Stream;
  * worker when the log has committed that decision.
  */
 final class Results {
+  private static final Set<EntryKind> PLAIN_NOTES =
+      Set.of(EntryKind.CHUNK, EntryKind.TAG, EntryKind.POLICY, EntryKind.WARNINGS);
+
   private static final Set<EntryKind> BESIDE_PLAIN_NOTES =
       Set.of(EntryKind.FAILURE, EntryKind.WORKING);
 
@@ -167,12 +170,11 @@ final class Results {
   }
 
   /**
-   * A handler without steps, too, may publish its state, emit chunks, set tags, and note its policy
-   * and its failure.
+   * A handler without steps, too, may publish its state, emit chunks, set tags, and note its
+   * policy, its warnings and its failure.
    */
   private static boolean showsSteps(List<StepCommand> commands) {
-    Predicate<StepCommand> isPlain =
-        it -> it.isChunk() || it.isTag() || EntryKind.POLICY.matches(it.name());
+    Predicate<StepCommand> isPlain = it -> PLAIN_NOTES.contains(it.kind());
     boolean hasPlain = commands.stream().anyMatch(isPlain);
     return !commands.stream()
         .allMatch(

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.history.EntryKind.Author;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -329,8 +330,9 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
         .filter(it -> it.has(Trait.SHOWN_WHOLE))
         .mapToInt(it -> positionOf(it.entry()))
         .filter(position -> position >= 0 && position < end)
-        .min()
-        .ifPresent(position -> previews.addFirst(entries.get(position)));
+        .boxed()
+        .sorted(Comparator.reverseOrder())
+        .forEach(position -> previews.addFirst(entries.get(position)));
     HistoryEntry oldest =
         entries.stream().filter(it -> EntryKind.isShown(it.name())).findFirst().orElseThrow();
     previews.addFirst(new HistoryEntry(EntryKind.OMITTED, oldest.at(), Bytes.utf8("" + omitted)));

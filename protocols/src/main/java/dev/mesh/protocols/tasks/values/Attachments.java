@@ -32,7 +32,7 @@ public final class Attachments {
   private final CurrentEntry entry;
   private final LedgerBounds bounds;
   private final BufferedRows rows;
-  private final KindTable kinds;
+
   private final Space space;
   private final LargeValues values;
   private final Streams streams;
@@ -41,7 +41,7 @@ public final class Attachments {
     this.entry = entry;
     this.bounds = bounds;
     this.rows = rows;
-    this.kinds = kinds;
+
     space = new Space(rows, (kind, bytes) -> kinds.add(kind, Counter.OPEN_BYTES, bytes));
     values = new LargeValues(rows, space, entry::steady);
     streams = new Streams(rows, space, bounds.streamBytes());

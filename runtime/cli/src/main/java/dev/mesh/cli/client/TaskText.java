@@ -164,6 +164,8 @@ public final class TaskText {
         String name = EntryKind.UNTAKEN.subjectOf(it.name());
         untaken.add(
             "%s (%s)".formatted(name.isEmpty() ? "other signals" : name, it.preview().asUtf8()));
+      } else if (EntryKind.WARNINGS.matches(it.name())) {
+        it.preview().asUtf8().lines().forEach(line -> console.print("warning   " + line));
       } else {
         steps.add(it.name());
       }

@@ -10,8 +10,6 @@ import dev.mesh.protocols.DurationText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
@@ -123,13 +121,11 @@ final class FlowOptions {
 
   /** Reads a duration, or a number with a fraction and an optional unit, such as {@code 1.5m}. */
   static final class TimeoutConverter implements ITypeConverter<Duration> {
-    private static final Pattern NUMBER =
-        Pattern.compile("([0-9]{1,9}(?:\\.[0-9]{1,9})?|\\.[0-9]{1,9})([smhd]?)");
 
     @Override
     public Duration convert(String text) {
-      Matcher number = NUMBER.matcher(text);
-      return (number.matches() ? Optional.of(multiply(number)) : DurationText.parse(text))
+      String withDigit = text.startsWith(".") ? "0" + text : text;
+      return DurationText.parse(text.matches("[0-9.]+") ? withDigit + "s" : withDigit)
           .filter(it -> it.compareTo(MIN_TIMEOUT) >= 0 && it.compareTo(MAX_TIMEOUT) <= 0)
           .orElseThrow(
               () ->
@@ -137,12 +133,6 @@ final class FlowOptions {
                       "'%s' is not a time from 0.1 seconds to 30 days, like 30, 1.5m or 1m30s%s"
                           .formatted(
                               text, text.endsWith("%") ? "; percentages are not supported" : "")));
-    }
-
-    private static Duration multiply(Matcher number) {
-      String unit = number.group(2).isEmpty() ? "s" : number.group(2);
-      long unitMillis = DurationText.parse("1" + unit).orElseThrow().toMillis();
-      return Duration.ofMillis(Math.round(Double.parseDouble(number.group(1)) * unitMillis));
     }
   }
 }

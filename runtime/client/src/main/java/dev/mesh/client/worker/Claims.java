@@ -213,7 +213,8 @@ final class Claims {
       Claiming.Run claimed = Reply.of(json, Claiming.Run.class).value();
       RunInput task = input(claimed);
       RemoteRun run =
-          new RemoteRun(task, claimed.notes(), session, client, reports, declarations, slots, pool);
+          new RemoteRun(
+              task, claimed.featureLevel(), session, client, reports, declarations, slots, pool);
       slots.add(run);
       if (!session.isAlive()) {
         run.stop();

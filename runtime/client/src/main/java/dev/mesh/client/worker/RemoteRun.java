@@ -52,7 +52,7 @@ final class RemoteRun implements RunHost {
   private static final int MAX_CARRIED_BYTES = 8 * 1024;
 
   private final RunInput task;
-  private final boolean takesNotes;
+  private final int level;
   private final RemoteSession session;
   private final MeshClient client;
   private final Reports reports;
@@ -79,7 +79,7 @@ final class RemoteRun implements RunHost {
 
   RemoteRun(
       RunInput task,
-      boolean takesNotes,
+      int level,
       RemoteSession session,
       MeshClient client,
       Reports reports,
@@ -87,7 +87,7 @@ final class RemoteRun implements RunHost {
       Slots slots,
       Executor pool) {
     this.task = task;
-    this.takesNotes = takesNotes;
+    this.level = level;
     this.session = session;
     this.client = client;
     this.reports = reports;
@@ -395,8 +395,8 @@ final class RemoteRun implements RunHost {
   }
 
   @Override
-  public boolean takesNotes() {
-    return takesNotes;
+  public int level() {
+    return level;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -48,9 +49,9 @@ public final class ReportChecks {
   /**
    * Returns the report with its error cut to the usual length, if it is valid.
    *
-   * @param takesNotes whether the mesh has feature level 2
+   * @param level the feature level of the mesh
    */
-  public static RunOutput check(RunOutput given, boolean takesNotes) {
+  public static RunOutput check(RunOutput given, int level) {
     RunOutput report = withUsualNames(given);
     boolean isError = report.outcome().isFailure() || report.outcome() == Outcome.WRONG_VERSION;
     RunOutput brief =
@@ -60,7 +61,7 @@ public final class ReportChecks {
                 Bytes.utf8(RunTexts.shortenError(report.output().asUtf8())),
                 report.requests())
             : report;
-    checkParts(brief, takesNotes);
+    checkParts(brief, level);
     return brief;
   }
 
@@ -76,7 +77,7 @@ public final class ReportChecks {
         report.outcome(), new Continuation(next.payload(), taken).toBytes(), report.requests());
   }
 
-  private static void checkParts(RunOutput report, boolean takesNotes) {
+  private static void checkParts(RunOutput report, int level) {
     int bytes = report.output().length();
     int noteBytes = 0;
     for (StepRequest request : report.requests()) {
@@ -84,14 +85,14 @@ public final class ReportChecks {
       if (request instanceof StepRequest.Plain plain
           && plain.command() instanceof StepCommand.Store it
           && it.isNote()) {
-        checkNote(it, takesNotes);
+        checkNote(it, level);
         require(
             !EntryKind.POLICY.matches(it.name()) || Attempts.ofNote(it.value()).isPresent(),
             "the policy '%.100s' is not RETRIES TIMEOUT FIRST LONGEST; give 0 to 100 retries, and the times in ms",
             it.value().asUtf8());
         noteBytes += it.isChunk() ? 0 : request.bytes();
       } else {
-        checkReply(request.entry(), takesNotes);
+        checkReply(request.entry(), level);
         check(request);
       }
     }
@@ -122,28 +123,33 @@ public final class ReportChecks {
         || EntryKind.of(entry).isChild();
   }
 
-  private static void checkReply(String entry, boolean takesNotes) {
+  private static void checkReply(String entry, int level) {
     if (EntryKind.REPLY.matches(entry)) {
       checkName(
           entry,
           SIGNAL.matcher(EntryKind.REPLY.subjectOf(entry)).matches(),
           "the reply to " + SIGNALS);
       require(
-          takesNotes,
+          Behaviour.NOTES.isAt(level),
           "'%s' is a reply, for which all peers need release 0.4; finish the upgrade",
           entry);
     }
   }
 
-  private static void checkNote(StepCommand.Store note, boolean takesNotes) {
+  private static void checkNote(StepCommand.Store note, int level) {
     checkName(
         note.name(),
         note.isChunk() ? EntryNames.isChunk(note.name()) : note.kind() != EntryKind.UNKNOWN_NOTE,
         "a note");
     require(
-        takesNotes,
+        Behaviour.NOTES.isAt(level),
         "'%s' is a note, which peers of 0.3 cannot store; send notes only if the claimed task has 'notes'",
         note.name());
+    require(
+        note.kind() != EntryKind.WARNINGS || Behaviour.WARNINGS.isAt(level),
+        "'%s' is a note that peers of 0.4 cannot store; send it only if the claimed task has a 'level' of at least %s",
+        note.name(),
+        Behaviour.WARNINGS.level());
     if (note.isTag()) {
       require(
           Bytes.utf8(note.value().asUtf8()).equals(note.value()),

@@ -1,5 +1,6 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.transfer.ValueTransfers;
 import java.time.Duration;
 import java.util.List;
@@ -56,6 +57,14 @@ public interface RunHost extends ValueTransfers.Store {
 
   /** Logs a warning about the handler's code. */
   void warn(String message);
+
+  /** Returns the feature level that the mesh had when the run began. */
+  int level();
+
+  @Override
+  default boolean takesNotes() {
+    return Behaviour.NOTES.isAt(level());
+  }
 
   void progress(String note);
 

@@ -1,5 +1,6 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.protocols.tasks.messages.Call.Claim;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskView;
 import java.util.List;
@@ -11,9 +12,9 @@ public interface StepClaims extends TaskClaims {
   /**
    * A claimed task with the beginning of its history.
    *
-   * @param notes whether the mesh takes notes, and tasks that are given back
+   * @param level the feature level of the mesh
    */
-  record Run(Claimed task, HistoryPage history, boolean notes) {}
+  record Run(Claimed task, HistoryPage history, int level) {}
 
   /**
    * Asks for waiting tasks, like {@link #claim(Claim, CompletionStage)}.

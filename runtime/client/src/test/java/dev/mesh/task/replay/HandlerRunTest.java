@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -79,8 +80,8 @@ class HandlerRunTest {
   /** Keeps only the names of the entries. The test ends the timers. */
   private final class Host implements RunHost {
     @Override
-    public boolean takesNotes() {
-      return takesNotes;
+    public int level() {
+      return takesNotes ? Build.LATEST_LEVEL : Build.BASE_LEVEL;
     }
 
     @Override

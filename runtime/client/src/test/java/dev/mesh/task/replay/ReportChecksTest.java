@@ -29,14 +29,14 @@ class ReportChecksTest {
   }
 
   private static void assertRefused(RunOutput report, boolean takesNotes) {
-    assertThrows(InvalidTaskException.class, () -> ReportChecks.check(report, takesNotes));
+    assertThrows(InvalidTaskException.class, () -> ReportChecks.check(report, takesNotes ? 2 : 1));
   }
 
   @ParameterizedTest
   @CsvSource({"note:,40960", "note:types,2048", "note:working,270", "note:undo,270"})
   void takesNotesUpToTheirSizesAtLevel2(String name, int bytes) {
     RunOutput report = withLargestResult(name, bytes);
-    assertEquals(report, ReportChecks.check(report, true));
+    assertEquals(report, ReportChecks.check(report, 2));
     assertRefused(report, false);
     assertRefused(withLargestResult(name, bytes + 1), true);
   }
@@ -63,7 +63,7 @@ class ReportChecksTest {
   void understandsTheNumber1OnlyAmongTheTakenSignals() {
     assertEquals(
         continued("signal:add", "signal:1", "signal:b:11"),
-        ReportChecks.check(continued("signal:add:1", "signal:1", "signal:b:11"), false));
+        ReportChecks.check(continued("signal:add:1", "signal:1", "signal:b:11"), 1));
     assertRefused(waitingFor("signal:add:1"), true);
   }
 
@@ -83,7 +83,7 @@ class ReportChecksTest {
   })
   void takesChunksTagsAndRepliesUpToTheirSizesAtLevel2(String name, int bytes) {
     RunOutput report = storing(name, bytes, 1);
-    assertEquals(report, ReportChecks.check(report, true));
+    assertEquals(report, ReportChecks.check(report, 2));
     assertRefused(report, false);
     assertRefused(storing(name, bytes + 1, 1), true);
     assertRefused(storing(name, bytes, 5_000), true);

@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,8 +25,8 @@ class UnsentRequestsTest {
     }
 
     @Override
-    public boolean takesNotes() {
-      return false;
+    public int level() {
+      return Build.BASE_LEVEL;
     }
 
     @Override

@@ -181,11 +181,7 @@ final class MeshClaims implements StepClaims {
 
   private Run runOf(AwardedTask award, String session) {
     runs.add(award.id(), award.token(), session, MeshClock.monotonicMillis());
-    return new Run(task(award), new HistoryPage(award.entries(), award.isCut()), takesNotes());
-  }
-
-  private boolean takesNotes() {
-    return Behaviour.NOTES.isAt(ledgers.level());
+    return new Run(task(award), new HistoryPage(award.entries(), award.isCut()), ledgers.level());
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {
@@ -352,7 +348,7 @@ final class MeshClaims implements StepClaims {
   }
 
   private CompletionStage<Optional<TaskView>> send(String id, long token, RunOutput report) {
-    RunOutput checked = ReportChecks.check(report, takesNotes());
+    RunOutput checked = ReportChecks.check(report, ledgers.level());
     List<Result> parts = commands.resultOf(Task.checkId(id), token, checked).parts();
     CompletionStage<?> stored = CompletableFuture.completedStage(null);
     for (Result part : parts.subList(0, parts.size() - 1)) {

@@ -56,7 +56,7 @@ final class Execution implements RunHost, Runnable {
   final Slots slots;
   private final Executions.Listener listener;
   private final HandlerRun handlerRun;
-  private final boolean takesNotes;
+  private final int level;
   final RunValues values;
 
   /** Whether the run has started, or was withdrawn before it could start. */
@@ -93,7 +93,7 @@ final class Execution implements RunHost, Runnable {
     this.executions = executions;
     this.listener = listener;
     this.values = new RunValues(this, run.kind(), executions);
-    this.takesNotes = executions.commands().takesNotes().getAsBoolean();
+    this.level = executions.commands().level().getAsInt();
     this.handlerRun =
         new HandlerRun(
             TaskContents.inputOf(run.award(), run.kind(), run.deadline(), maxResult), this);
@@ -345,8 +345,8 @@ final class Execution implements RunHost, Runnable {
   }
 
   @Override
-  public boolean takesNotes() {
-    return takesNotes;
+  public int level() {
+    return level;
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.mesh.task.service;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -129,7 +130,7 @@ public final class Executions implements AutoCloseable {
     handlers
         .ownSlots()
         .forEach((kind, count) -> bid.put(kind, slotsOf(kind).useWith(count).toBid()));
-    return bid.isEmpty() || commands.takesNotes().getAsBoolean() ? bid : Map.of();
+    return bid.isEmpty() || Behaviour.OWN_SLOTS.isAt(commands.level().getAsInt()) ? bid : Map.of();
   }
 
   StepCommands commands() {

@@ -1,6 +1,5 @@
 package dev.mesh.task.service;
 
-import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
@@ -11,7 +10,6 @@ import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 
@@ -19,14 +17,11 @@ import java.util.function.IntSupplier;
  * Converts what a handler reports to the form that the ledger keeps.
  *
  * @param refusal says why the mesh does not accept a task
- * @param takesNotes says whether the feature level of the mesh allows notes in histories
+ * @param level gives the feature level of the mesh
  */
-public record StepCommands(
-    Function<Task, Optional<TasksException>> refusal, BooleanSupplier takesNotes) {
+public record StepCommands(Function<Task, Optional<TasksException>> refusal, IntSupplier level) {
   public static StepCommands of(TaskSettings settings, IntSupplier level) {
-    return new StepCommands(
-        task -> settings.refusal(task, level.getAsInt()),
-        () -> Behaviour.NOTES.isAt(level.getAsInt()));
+    return new StepCommands(task -> settings.refusal(task, level.getAsInt()), level);
   }
 
   public Result resultOf(String id, long token, RunOutput report) {

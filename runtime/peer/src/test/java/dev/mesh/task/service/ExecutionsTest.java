@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -35,7 +36,7 @@ class ExecutionsTest {
           100,
           Optional.empty(),
           new AttemptCounts(),
-          new StepCommands(task -> Optional.empty(), () -> true),
+          new StepCommands(task -> Optional.empty(), () -> Build.LATEST_LEVEL),
           () -> null,
           OpenTelemetry::noop);
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();

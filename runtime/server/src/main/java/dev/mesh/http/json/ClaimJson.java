@@ -3,6 +3,7 @@ package dev.mesh.http.json;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
@@ -94,7 +95,8 @@ public final class ClaimJson {
             first.moreSteps(),
             predecessors(known),
             mayLackPredecessors(known),
-            run.notes()));
+            Behaviour.NOTES.isAt(run.level()),
+            Optional.of(run.level())));
   }
 
   /** Predecessors end before the first run, so they come before every entry of the handler. */

@@ -51,6 +51,7 @@ public final class TaskJson {
     view.state()
         .ifPresent(
             it -> json.set("state", parseState(it).orElseGet(() -> json.textNode(it.asUtf8()))));
+    view.warnings().forEach(it -> json.withArrayProperty("warnings").add(it));
     return json;
   }
 

@@ -95,7 +95,8 @@ final class WorkTools {
                   ? whyNone(call, kinds(call)).thenApply(why -> json.put("why", why))
                   : CompletableFuture.completedStage(
                       json.<ObjectNode>set(
-                          "task", tasks.get(0).without(List.of("steps", "moreSteps", "notes"))));
+                          "task",
+                          tasks.get(0).without(List.of("steps", "moreSteps", "notes", "level"))));
             });
   }
 

@@ -1,6 +1,8 @@
 package dev.mesh.task.json.runs;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.TaskClaims;
@@ -54,7 +56,13 @@ public final class Claiming {
       boolean moreSteps,
       List<Predecessor> predecessors,
       boolean morePredecessors,
-      boolean notes) {}
+      boolean notes,
+      Optional<Integer> level) {
+    /** Returns the level of the mesh. Peers before 0.5 tell only whether it takes notes. */
+    public int featureLevel() {
+      return level.orElse(notes ? Behaviour.NOTES.level() : Build.BASE_LEVEL);
+    }
+  }
 
   public record Predecessor(String id, Optional<Bytes> result, Optional<String> error) {}
 
