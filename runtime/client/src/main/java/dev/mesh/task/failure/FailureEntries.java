@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  *
  * <p>An entry is JSON. It begins with {@code message}, which previews show, and {@code type}. The
  * exception is in {@code data}, as {@link ValueWriter} writes it and {@link ValueReader} reads it.
- * An entry of 0.3 has {@code java} instead, for {@link Release03Failures}. An entry that is written
+ * An entry of 0.3 has {@code java} instead, for {@link ExceptionCopies}. An entry that is written
  * at feature level 1 has both, because the mesh may still go back to 0.3.
  */
 public final class FailureEntries {
@@ -93,7 +93,7 @@ public final class FailureEntries {
   /** Returns whether a worker of 0.3 gets all of an exception from its message. */
   private static boolean isInMessage(Class<?> type, String message, JsonNode data) {
     return ExceptionFields.isOfJdk(type)
-        && Release03Failures.create(type, message)
+        && ExceptionCopies.create(type, message)
             .filter(it -> new ValueWriter(History.MAX_VALUE_BYTES).write(it).equals(data))
             .isPresent();
   }
@@ -116,7 +116,7 @@ public final class FailureEntries {
       return ValueReader.read(json.get("data"), classes);
     }
     return Optional.ofNullable(json.path("java").textValue())
-        .flatMap(it -> Release03Failures.read(it, classes))
+        .flatMap(it -> ExceptionCopies.read(it, classes))
         .orElseGet(() -> fromMessage(json, classes));
   }
 
@@ -124,7 +124,7 @@ public final class FailureEntries {
   private static Throwable fromMessage(JsonNode json, ClassFinder classes) {
     Class<?> type = classes.find(json.path("type").asText());
     Throwable failure =
-        Release03Failures.create(type, json.path("message").textValue())
+        ExceptionCopies.create(type, json.path("message").textValue())
             .orElseThrow(
                 () ->
                     new UnreadableFailure(

@@ -3,8 +3,8 @@ package dev.mesh.task.failure;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.mesh.task.TasksException;
-import dev.mesh.task.failure.Release03Failures.OptionalCopy;
-import dev.mesh.task.failure.Release03Failures.RecordCopy;
+import dev.mesh.task.failure.ExceptionCopies.OptionalCopy;
+import dev.mesh.task.failure.ExceptionCopies.RecordCopy;
 import dev.mesh.wire.WireException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Writes a failure in the form of release 0.3, which {@link Release03Failures} reads. Stack traces
+ * Writes a failure in the form of release 0.3, which {@link ExceptionCopies} reads. Stack traces
  * are left out, and a value that the form does not allow becomes null.
  */
 final class Release03FailureWriter extends ObjectOutputStream {
@@ -39,11 +39,11 @@ final class Release03FailureWriter extends ObjectOutputStream {
     }
     String copy = bytes.toString(ISO_8859_1);
     for (Class<?> substitute : List.of(OptionalCopy.class, RecordCopy.class)) {
-      String oldName = Release03Failures.OLD_NAME + "$" + substitute.getSimpleName();
+      String oldName = ExceptionCopies.OLD_NAME + "$" + substitute.getSimpleName();
       copy = copy.replace(descriptorOf(substitute.getName()), descriptorOf(oldName));
     }
     return Optional.of(copy.getBytes(ISO_8859_1))
-        .filter(it -> it.length <= Release03Failures.MAX_BYTES)
+        .filter(it -> it.length <= ExceptionCopies.MAX_BYTES)
         .map(Base64.getEncoder()::encodeToString);
   }
 
@@ -65,7 +65,7 @@ final class Release03FailureWriter extends ObjectOutputStream {
     } else if (value instanceof WireException it) {
       return new RuntimeException(it.getMessage());
     }
-    return Release03Failures.isAllowed(value.getClass()) ? value : null;
+    return ExceptionCopies.isAllowed(value.getClass()) ? value : null;
   }
 
   private static Optional<RecordCopy> substituteFor(Record value) {

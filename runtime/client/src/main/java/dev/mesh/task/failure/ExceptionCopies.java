@@ -21,8 +21,10 @@ import java.util.stream.Stream;
 /**
  * Reads the failures that 0.3 has stored with Java's serialization, restricted to exceptions and
  * plain values. A class may have changed since, if it still has all stored fields.
+ *
+ * <p>The stored copies name the nested classes of this one, so it must keep its name.
  */
-final class Release03Failures {
+final class ExceptionCopies {
   static final int MAX_BYTES = 32 * 1024;
   private static final int MAX_DEPTH = 30;
   private static final int MAX_CAUSES = 20;
@@ -54,7 +56,7 @@ final class Release03Failures {
           "java.util.CollSer",
           "java.util.ImmutableCollections$");
 
-  private Release03Failures() {}
+  private ExceptionCopies() {}
 
   static boolean isAllowed(Class<?> type) {
     if (type.isArray()) {
