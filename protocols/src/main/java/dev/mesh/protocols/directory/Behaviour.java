@@ -91,6 +91,10 @@ public enum Behaviour {
 
   /** A task shows what its handler's library has warned of. Before, only the worker logs it. */
   WARNINGS(LEVEL_3),
+  /**
+   * A result or a signal that a full history cannot hold becomes a large value. Before, it fails.
+   */
+  OVERFLOW_TO_LARGE_VALUES(LEVEL_3),
   /** A cancel can spare a failed workflow. Before, there is no such call. */
   CANCEL_IF_OPEN(LEVEL_3),
   /** A task with a key names its caller's previous call. Before, it names only that task. */

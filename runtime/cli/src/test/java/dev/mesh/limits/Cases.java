@@ -153,7 +153,8 @@ final class Cases {
               "each hung thread keeps its slot for seconds"),
           heavy(HISTORY, HistoryTrials::entries),
           heavy(HISTORY, HistoryTrials::children),
-          cheap(HISTORY, HistoryTrials::bytes),
+          cheap(HISTORY, HistoryTrials::results),
+          cheap(HISTORY, HistoryTrials::failures),
           new HeldBy(
               "a caught failure of a Java handler",
               "FailureEntriesTest#keepsAllUpToTheBoundAndThenLeavesOutTheLargestField",

@@ -20,7 +20,6 @@ import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
-import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Step;
 import java.time.Duration;
@@ -128,7 +127,7 @@ final class HistoryTrials {
     assertEquals("" + max, peer.completes(peer.enqueue(Task.of("parent", max))));
   }
 
-  static void bytes(TrialPeer peer, Row row) {
+  static void results(TrialPeer peer, Row row) {
     int max = row.number(1);
     peer.handle(
         "bytes",
@@ -140,12 +139,24 @@ final class HistoryTrials {
           return new String(task.signal("go"), UTF_8);
         });
     String now = peer.enqueue(Task.of("bytes", max));
-    String later = peer.enqueue(Task.of("bytes", max));
-    peer.fails(peer.enqueue(Task.of("bytes", max + 100)), FULL);
+    String later = peer.enqueue(Task.of("bytes", max + LARGE)); // the last result is a large value
     List.of(now, later).forEach(id -> awaitSignalWait(peer, id));
 
     finish(peer, now);
     peer.afterRestart(() -> finish(peer, later));
+  }
+
+  /** Fills a history with entries whose values cannot leave it. */
+  static void failures(TrialPeer peer, Row row) {
+    int count = row.number(1) / LARGE;
+    String id = peer.enqueue(Task.of("failures"));
+    JsonNode run = peer.claim(claimOf("failures"));
+    for (int i = 0; i <= count; i++) {
+      ObjectNode failure = object("name", "failed:s" + i, "value", "x".repeat(LARGE - 100));
+      peer.report(run, "steps", "steps", List.of(failure)).expect(i < count ? 200 : 409);
+    }
+
+    peer.fails(id, FULL);
   }
 
   static void shownSteps(TrialPeer peer, Row row) {
@@ -167,7 +178,7 @@ final class HistoryTrials {
     }
   }
 
-  /** Half of the results are those of predecessors. Their names take some of the room, too. */
+  /** Half of the results are those of predecessors. The last one is a large value. */
   static void resultsOfOthers(TrialPeer peer, Row row) {
     int half = row.number(0) / LARGE / 2;
     Task large = Task.of("echo").payload(new byte[LARGE - 100]);
@@ -182,17 +193,12 @@ final class HistoryTrials {
           for (int i = 0; i < half; i++) {
             bytes += task.run(large).length;
           }
-          try {
-            return "one more has " + task.run(large).length;
-          } catch (TasksException e) {
-            return bytes + " " + e.getMessage();
-          }
+          return "" + (bytes + task.run(large).length);
         });
     String result =
         peer.completes(peer.enqueue(Task.of("collector").after(before.toArray(String[]::new))));
 
-    assertHas(2 * half * (LARGE - 100) + " ", result);
-    assertHas("does not fit", result);
+    assertEquals("" + (2 * half + 1) * (LARGE - 100), result);
   }
 
   /** Queues signals with different long names, and takes them all after a fresh start. */
@@ -249,25 +255,22 @@ final class HistoryTrials {
     sent.forEach(TrialPeer::join);
   }
 
-  /** Takes the signals of {@link #queueSignals}, and returns the number of their bytes. */
+  /** Takes so many numbered signals, and returns the number of their bytes. */
   private static String take(TaskContext task, int count) {
     return "" + IntStream.range(0, count).map(i -> task.signal(name("s", i, 100)).length).sum();
   }
 
   static void signalBytes(TrialPeer peer, Row row) {
-    int count = row.number(1) / LARGE;
+    int count = row.number(1) / LARGE + 1; // the last signal is a large value
     int size = LARGE - "signal:".length() - 100;
-    peer.handle(
-        "signal-bytes",
-        task -> "" + task.all(list(count, i -> task.nextSignal(name("s", i, 100)))).size());
+    peer.handle("signal-bytes", task -> take(task, count));
     join(peer.tasks().pause("signal-bytes"));
     String id = peer.enqueue(Task.of("signal-bytes"));
     for (int i = 0; i < count; i++) {
       join(peer.tasks().signal(id, name("s", i, 100), new byte[size]));
     }
 
-    peer.send("POST", "/v1/tasks/%s/signals/x".formatted(id)).expect(400);
     join(peer.tasks().resume("signal-bytes"));
-    assertEquals("" + count, peer.completes(id));
+    assertEquals("" + count * size, peer.completes(id));
   }
 }

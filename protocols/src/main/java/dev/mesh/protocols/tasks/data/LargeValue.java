@@ -31,8 +31,12 @@ public record LargeValue(String sha256, int length) {
   private static final Pattern BY_NAME = Pattern.compile(NAME);
   private static final Pattern REFERENCE =
       Pattern.compile("\\{\\s*\"mesh\\.value\"\\s*:\\s*\"" + NAME + "\"\\s*}\\s*");
-  private static final int SHORTEST_REFERENCE = 83;
-  private static final int LONGEST_REFERENCE = 128;
+
+  /** The size of the shortest reference, in bytes. */
+  public static final int SHORTEST_REFERENCE = 83;
+
+  /** The size of the longest reference, with its white space, in bytes. */
+  public static final int LONGEST_REFERENCE = 128;
 
   /** Computes the name of a value. */
   public static LargeValue of(Bytes content) {

@@ -295,7 +295,16 @@ final class Results {
         commands.stream().mapToInt(StepCommand::entryBytes).sum()
             - replaced.map(HistoryEntry::bytes).orElse(0)
             - marks * EntryKind.BEGUN.entry().length();
-    return commands.isEmpty() || history.hasRoom(Author.HANDLER, entries, bytes, state.bounds());
+    List<HistoryEntry> stored =
+        commands.stream()
+            .flatMap(
+                it ->
+                    it instanceof StepCommand.Store store && !store.isReply()
+                        ? Stream.of(new HistoryEntry(store.name(), 0, store.value()))
+                        : Stream.of())
+            .toList();
+    return commands.isEmpty()
+        || state.attachments().overflow().hasRoom(history, Author.HANDLER, entries, bytes, stored);
   }
 
   /** Writes commands in as many changes as their size and their work need. */

@@ -14,6 +14,7 @@ import static dev.mesh.protocols.tasks.history.EntryKind.Trait.REQUEST;
 import static dev.mesh.protocols.tasks.history.EntryKind.Trait.SELF_CONTAINED;
 import static dev.mesh.protocols.tasks.history.EntryKind.Trait.SHOWN;
 import static dev.mesh.protocols.tasks.history.EntryKind.Trait.SHOWN_WHOLE;
+import static dev.mesh.protocols.tasks.history.EntryKind.Trait.VALUE;
 
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.spec.Attempts;
@@ -35,7 +36,7 @@ public enum EntryKind {
   // ---- what a handler stores
 
   /** The result of a step. */
-  STEP("", HANDLER, REPLAYED, SHOWN, SELF_CONTAINED),
+  STEP("", HANDLER, VALUE, REPLAYED, SHOWN, SELF_CONTAINED),
   /** {@code failed:X} is the failure of X that the handler has acted on. */
   FAILED("failed:", HANDLER, REPLAYED, SHOWN, ABOUT_AN_ENTRY),
   /**
@@ -94,7 +95,7 @@ public enum EntryKind {
   // ---- what a sender stores
 
   /** A signal, see {@link EntryNames#signal}. */
-  SIGNAL("signal:", SENDER, SHOWN),
+  SIGNAL("signal:", SENDER, VALUE, SHOWN),
   /** {@code sent:NAME:ID} has a checksum of the signal with this id. */
   SENT("sent:", SENDER, SHOWN),
 
@@ -107,11 +108,11 @@ public enum EntryKind {
   /** {@code retry:NAME:N} says that the pause before the retry of a step is over. */
   RETRY("retry:", LEDGER, REPLAYED, SHOWN),
   /** {@code run:N} is the result of a child without a name. */
-  RUN("run:", LEDGER, REPLAYED, SHOWN),
+  RUN("run:", LEDGER, VALUE, REPLAYED, SHOWN),
   /** {@code child:NAME} is the result of a child. */
-  CHILD("child:", LEDGER, REPLAYED, SHOWN),
+  CHILD("child:", LEDGER, VALUE, REPLAYED, SHOWN),
   /** {@code after:ID} is the result of a predecessor. */
-  AFTER("after:", LEDGER, OUTLIVES_RUNS),
+  AFTER("after:", LEDGER, VALUE, OUTLIVES_RUNS),
   /** {@code shared:X} reaches a handler as the entry X, see {@link SharedValue}. */
   SHARED("shared:", LEDGER, OUTLIVES_RUNS),
   /** {@code ended:X} says why that task has no result. It is empty once that task is retried. */
@@ -168,6 +169,8 @@ public enum EntryKind {
   public enum Trait {
     /** The name is the prefix alone. A longer name is of another kind. */
     EXACT,
+    /** The entry has a user's value, and every worker reads a reference in its place. */
+    VALUE,
     /** Every later run of the handler must come across the entry. */
     REPLAYED,
     /** The entry stands for a call, see {@link EntryKind#isCall}. */

@@ -23,7 +23,8 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
 
   // The totals begin with the number of entries of each author, and go on with these.
   private static final int BYTES = Author.values().length;
-  private static final int SHOWN = 2 * BYTES;
+  private static final int SPARE_BYTES = 2 * BYTES;
+  private static final int SHOWN = 3 * BYTES;
   private static final int HIDDEN_BYTES = SHOWN + 1;
   private static final int LARGE_BYTES = HIDDEN_BYTES + 1;
 
@@ -107,6 +108,7 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
     int author = EntryKind.of(step.name()).author().ordinal();
     totals[author]++;
     totals[BYTES + author] += step.bytes();
+    totals[SPARE_BYTES + author] += step.spareBytes();
     totals[SHOWN] += EntryKind.isShown(step.name()) ? 1 : 0;
     totals[HIDDEN_BYTES] += SharedValue.hiddenBytes(step);
     totals[LARGE_BYTES] += step.largeBytes();
@@ -177,6 +179,11 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
 
   int bytes(Author author) {
     return totals[BYTES + author.ordinal()];
+  }
+
+  /** Returns the sum of {@link HistoryEntry#spareBytes}. */
+  int spareBytes(Author author) {
+    return totals[SPARE_BYTES + author.ordinal()];
   }
 
   /** Returns the number of the entries that users see. */

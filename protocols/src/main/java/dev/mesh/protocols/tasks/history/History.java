@@ -169,6 +169,17 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
         && used + bytes <= bounds.historyBytes();
   }
 
+  /**
+   * Works like {@link #hasRoom} as if each user's value were a large one. So a history with small
+   * values has room wherever one with large values has.
+   *
+   * @param bytes the size of the new entries, without their {@link HistoryEntry#spareBytes}
+   */
+  public boolean hasRoomBesideValues(Author author, int entries, int bytes, LedgerBounds bounds) {
+    return list().count(author) + entries <= bounds.historyEntries()
+        && list().bytes(author) - list().spareBytes(author) + bytes <= bounds.historyBytes();
+  }
+
   /** Returns how much larger the history is for a handler, who gets its {@link SharedValue}s. */
   public int sharedBytes() {
     return list().hiddenBytes();

@@ -54,6 +54,22 @@ public record HistoryEntry(String name, long at, Bytes result, String peer) {
     return length == 0 || !EntryKind.of(name).mayBeLarge() ? 0 : length;
   }
 
+  /** Returns how much smaller the entry would be if it referred to a large value. */
+  public int spareBytes() {
+    int spare = result.length() - LargeValue.SHORTEST_REFERENCE;
+    return spare > 0 && kind().has(EntryKind.Trait.VALUE) ? spare : 0;
+  }
+
+  /** Returns whether the value can leave the history, and is longer than any reference. */
+  public boolean canOverflow() {
+    return result.length() > LargeValue.LONGEST_REFERENCE && spareBytes() > 0;
+  }
+
+  /** Returns the entry as it is once its value has left the history. */
+  public HistoryEntry asReference() {
+    return withResult(LargeValue.of(result).reference());
+  }
+
   public HistoryEntry withResult(Bytes other) {
     return new HistoryEntry(name, at, other, peer);
   }

@@ -36,6 +36,7 @@ public final class Attachments {
   private final Space space;
   private final LargeValues values;
   private final Streams streams;
+  private final Overflow overflow;
 
   public Attachments(CurrentEntry entry, LedgerBounds bounds, BufferedRows rows, KindTable kinds) {
     this.entry = entry;
@@ -45,6 +46,7 @@ public final class Attachments {
     space = new Space(rows, (kind, bytes) -> kinds.add(kind, Counter.OPEN_BYTES, bytes));
     values = new LargeValues(rows, space, entry::steady);
     streams = new Streams(rows, space, bounds.streamBytes());
+    overflow = new Overflow(entry, bounds, values);
   }
 
   public Space space() {
@@ -57,6 +59,10 @@ public final class Attachments {
 
   public Streams streams() {
     return streams;
+  }
+
+  public Overflow overflow() {
+    return overflow;
   }
 
   public static Account accountOf(TaskRow task) {

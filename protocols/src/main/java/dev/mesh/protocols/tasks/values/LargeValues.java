@@ -162,7 +162,7 @@ public final class LargeValues {
         });
   }
 
-  /** Stores a piece from another ledger. */
+  /** Stores a piece from a ledger, whose value a task will use at once. */
   public void add(LargeValue.Piece piece) {
     update(piece.value(), info -> store(piece, info));
   }

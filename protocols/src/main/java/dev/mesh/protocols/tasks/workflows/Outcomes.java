@@ -18,6 +18,7 @@ import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskStore;
 import dev.mesh.protocols.tasks.values.Attachments;
 import dev.mesh.protocols.tasks.values.SharedResults;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -110,6 +111,14 @@ public final class Outcomes {
     return result.result().isEmpty() || history.hasRoom(Author.LEDGER, 0, result.bytes(), bounds);
   }
 
+  /**
+   * Returns whether an entry fits, at least with the results of other tasks outside the history.
+   */
+  private boolean hasRoom(History history, HistoryEntry next) {
+    return next.result().isEmpty()
+        || attachments.overflow().hasRoom(history, Author.LEDGER, 0, next.bytes(), List.of(next));
+  }
+
   /** Returns a history with the end of a child as the entry {@code name}. */
   History withEnd(History history, String name, TaskRecord child) {
     End end = child.end().orElseThrow();
@@ -134,7 +143,7 @@ public final class Outcomes {
     End end = child.end().orElseThrow();
     return causeOf(child, end)
         .map(it -> new HistoryEntry(EntryKind.CAUSE.entry(name), end.at(), it))
-        .filter(it -> fits(history, it))
+        .filter(it -> hasRoom(history, it))
         .map(history::plus)
         .orElse(history);
   }
@@ -159,8 +168,8 @@ public final class Outcomes {
               + bounds.largeBytes()
               + " bytes of large values; continue as new in time";
       return withUnkept(history, result.name(), result.at(), error);
-    } else if (fits(history, result)) {
-      return history.with(result);
+    } else if (hasRoom(history, result)) {
+      return history.with(attachments.overflow().placed(history, result, 0));
     }
     String error =
         "task '%s' has completed, but its result of %s bytes does not fit: a task can keep %s bytes of other tasks' results; store large results elsewhere and return their names"

@@ -97,8 +97,11 @@ public final class Release02 {
     List<HistoryEntry> others =
         task.record().history().entries().stream().filter(HistoryEntry::isSignal).toList();
     int bytes = others.stream().mapToInt(HistoryEntry::bytes).sum() + signal.bytes();
-    return rules.signals.add(
-        task, signal, List.of(signal), others.size() < MAX_SIGNALS && bytes <= MAX_SIGNAL_BYTES);
+    boolean fits = others.size() < MAX_SIGNALS && bytes <= MAX_SIGNAL_BYTES;
+    return rules
+        .signals
+        .verdictOnRepeat(task.record().history(), signal, Optional.empty())
+        .orElseGet(() -> fits ? rules.signals.append(task, List.of(signal)) : Verdict.TOO_MANY);
   }
 
   // ---- children

@@ -6,7 +6,6 @@ import dev.mesh.protocols.tasks.history.EntryKind.Author;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
-import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.ledger.Change;
@@ -17,6 +16,7 @@ import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskStore;
 import dev.mesh.protocols.tasks.values.Attachments;
+import dev.mesh.protocols.tasks.values.Overflow;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -33,27 +33,24 @@ public final class Signals {
 
   private final WorkflowRules rules;
   private final CurrentEntry entry;
-  private final LedgerBounds bounds;
+
   private final TaskStore tasks;
   private final Attachments attachments;
 
-  Signals(
-      WorkflowRules rules,
-      CurrentEntry entry,
-      LedgerBounds bounds,
-      TaskStore tasks,
-      Attachments attachments) {
+  Signals(WorkflowRules rules, CurrentEntry entry, TaskStore tasks, Attachments attachments) {
+
     this.rules = rules;
     this.entry = entry;
-    this.bounds = bounds;
+
     this.tasks = tasks;
     this.attachments = attachments;
   }
 
   /** Stores the first signal of a name. */
   public Verdict first(Change.Signal change) {
-    HistoryEntry signal = change.signal();
-    return open(change.id()).map(task -> add(task, signal, List.of(signal))).orElse(Verdict.STALE);
+    return open(change.id())
+        .map(task -> add(task, change.signal(), Optional.empty()))
+        .orElse(Verdict.STALE);
   }
 
   private Optional<TaskRow> open(String id) {
@@ -68,11 +65,9 @@ public final class Signals {
   }
 
   private Verdict queue(TaskRow task, HistoryEntry signal, String id) {
-    History history = task.record().history();
     String name = EntryNames.signalOf(signal.name());
-    HistoryEntry sent = Requests.sent(signal, id);
-    String next = EntryNames.signal(name, count(history, name) + 1);
-    return add(task, sent, List.of(sent, new HistoryEntry(next, signal.at(), signal.result())));
+    String next = EntryNames.signal(name, count(task.record().history(), name) + 1);
+    return add(task, new HistoryEntry(next, signal.at(), signal.result()), Optional.of(id));
   }
 
   /**
@@ -87,10 +82,11 @@ public final class Signals {
     TaskContent content = change.content();
     HistoryEntry signal = change.signal();
     Optional<TaskRecord> known = rules.kept.findWhole(id);
-    HistoryEntry sent = Requests.sent(signal, change.signalId());
-    Optional<HistoryEntry> earlier = known.flatMap(it -> it.history().find(sent.name()));
-    if (earlier.isPresent()) {
-      return earlier.get().result().equals(sent.result()) ? Verdict.EXISTS : Verdict.CONFLICT;
+    Optional<String> signalId = Optional.of(change.signalId());
+    Optional<Verdict> repeated =
+        known.flatMap(it -> verdictOnRepeat(it.history(), signal, signalId));
+    if (repeated.isPresent()) {
+      return repeated.get();
     } else if (rules.kept.obstacleToStart(id, content.readKind()).isPresent()) {
       return Verdict.STALE;
     } else if (known.filter(TaskRecord::isOpen).isPresent()) {
@@ -103,7 +99,8 @@ public final class Signals {
         .ifPresent(last -> attachments.chunksOf(id).ifPresent(it -> it.continued(last.token())));
     List<HistoryEntry> ids =
         known.map(it -> QueuedSignals.latestIds(it.history())).orElse(List.of());
-    tasks.accept(tasks.newTask(id, content).with(plus(History.of(ids), List.of(sent, signal))));
+    tasks.accept(
+        tasks.newTask(id, content).with(plus(History.of(ids), entriesOf(signal, signalId))));
     attachments.moveStreams(tasks.find(id).orElseThrow());
     return Verdict.DONE;
   }
@@ -117,23 +114,41 @@ public final class Signals {
     return count;
   }
 
-  private Verdict add(TaskRow task, HistoryEntry identity, List<HistoryEntry> entries) {
+  private Verdict add(TaskRow task, HistoryEntry signal, Optional<String> id) {
     History history = task.record().history();
+    Optional<Verdict> repeated = verdictOnRepeat(history, signal, id);
+    if (repeated.isPresent()) {
+      return repeated.get();
+    }
+    List<HistoryEntry> entries = entriesOf(signal, id);
     int bytes = entries.stream().mapToInt(HistoryEntry::bytes).sum();
-    boolean hasRoom =
-        history.hasRoom(Author.SENDER, entries.size(), bytes, bounds)
-            && attachments.fits(history, entries.get(entries.size() - 1));
-    return add(task, identity, entries, hasRoom);
+    Overflow overflow = attachments.overflow();
+    return attachments.fits(history, signal)
+            && overflow.hasRoom(history, Author.SENDER, entries.size(), bytes, entries)
+        ? append(task, entriesOf(overflow.placed(history, signal, bytes - signal.bytes()), id))
+        : Verdict.TOO_MANY;
   }
 
-  /** Adds entries, unless the history has the one that identifies the signal. */
-  Verdict add(TaskRow task, HistoryEntry identity, List<HistoryEntry> entries, boolean hasRoom) {
-    Optional<HistoryEntry> known = task.record().history().find(identity.name());
-    if (known.isPresent()) {
-      return known.get().result().equals(identity.result()) ? Verdict.EXISTS : Verdict.CONFLICT;
-    } else if (!hasRoom) {
-      return Verdict.TOO_MANY;
-    }
+  /** Returns the entries of a signal. The first one identifies the signal. */
+  private static List<HistoryEntry> entriesOf(HistoryEntry signal, Optional<String> id) {
+    return id.map(it -> List.of(Requests.sent(signal, it), signal)).orElse(List.of(signal));
+  }
+
+  /** Returns the verdict on a signal that a history knows already, with this value or another. */
+  Optional<Verdict> verdictOnRepeat(History history, HistoryEntry signal, Optional<String> id) {
+    return history
+        .find(entriesOf(signal, id).get(0).name())
+        .map(
+            known ->
+                attachments
+                        .overflow()
+                        .formsOf(signal)
+                        .anyMatch(it -> entriesOf(it, id).get(0).result().equals(known.result()))
+                    ? Verdict.EXISTS
+                    : Verdict.CONFLICT);
+  }
+
+  Verdict append(TaskRow task, List<HistoryEntry> entries) {
     tasks.replace(task, task.informed(before -> plus(before, entries), entry.stamp()));
     return Verdict.DONE;
   }

@@ -45,7 +45,7 @@ public final class WorkflowRules {
     workflows = new Workflows(this, entry, bounds, tasks, attachments);
     children = new Children(this, entry, bounds, rows, tasks);
     proxies = new ChildProxies(this, entry, bounds, tasks, ended, keyRows, mail);
-    signals = new Signals(this, entry, bounds, tasks, attachments);
+    signals = new Signals(this, entry, tasks, attachments);
     cleanups = new Cleanups(this, entry, tasks, ended, shared);
     holds = new Holds(this, entry, bounds, rows, tasks);
     dependencies = new Dependencies(this, entry, bounds, rows, tasks, mail);

@@ -80,11 +80,9 @@ public final class Workflows {
       if (command instanceof StepCommand.Store it && it.isTag()) {
         task = task.with(it.addTo(task.spec().tags()));
       } else if (command instanceof StepCommand.Store it) {
-        history =
-            Notes.stored(
-                history,
-                new HistoryEntry(
-                    it.name(), entry.wall(), it.isReply() ? Bytes.EMPTY : it.value(), worker));
+        Bytes value = it.isReply() ? Bytes.EMPTY : it.value();
+        HistoryEntry next = new HistoryEntry(it.name(), entry.wall(), value, worker);
+        history = Notes.stored(history, attachments.overflow().placed(history, next, 0));
       } else if (!history.has(command.entry())) {
         history = start(task, history, command);
       }

@@ -149,10 +149,13 @@ final class AnswerChecks {
     Map<String, Bytes> shownSteps = new LinkedHashMap<>();
     for (HistoryEntry step : page.entries()) {
       if (EntryKind.SIGNAL.matches(step.name())) {
-        shownSignals.put(step.name(), step.result());
+        shownSignals.put(step.name(), world.values.asSent(step.result()));
       } else if (HANDLER_ENTRY.matcher(step.name()).matches()) {
         shownSteps.put(
-            step.name(), EntryKind.START.matches(step.name()) ? Bytes.EMPTY : step.result());
+            step.name(),
+            EntryKind.START.matches(step.name())
+                ? Bytes.EMPTY
+                : world.values.asSent(step.result()));
       }
     }
     boolean isWhole = from == 0 && !page.isCut();

@@ -98,6 +98,7 @@ final class Coverage {
     REPAIR_STOPS_RUN,
     REPAIR_CANCELS_CHILD,
     OUTDATED_PREVIEW,
+    OVERFLOW,
     AWARD_OUT_OF_TURN
   }
 

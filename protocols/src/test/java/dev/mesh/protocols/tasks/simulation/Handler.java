@@ -62,6 +62,7 @@ final class Handler {
   private final Plan plan;
   private final List<Plan.Action> actions;
   private final Map<String, Bytes> history = new LinkedHashMap<>();
+  private final List<Bytes> asStored = new ArrayList<>();
 
   /** The things that this run does once, although they leave no entry. */
   private final Set<String> done = new HashSet<>();
@@ -110,7 +111,8 @@ final class Handler {
   }
 
   private void read(List<HistoryEntry> page, boolean isCut) {
-    page.forEach(step -> history.put(step.name(), step.result()));
+    page.forEach(step -> history.put(step.name(), world.values.asSent(step.result())));
+    page.forEach(step -> asStored.add(step.result()));
     entriesRead += page.size();
     if (isCut) {
       world.callers.call(
@@ -127,7 +129,7 @@ final class Handler {
     } else {
       HistoryChecks.check(world, award, history);
       world.values.download(received.id(), received.content().payload(), award::isCurrent);
-      history.values().forEach(it -> world.values.download(received.id(), it, award::isCurrent));
+      asStored.forEach(it -> world.values.download(received.id(), it, award::isCurrent));
       begin();
     }
   }

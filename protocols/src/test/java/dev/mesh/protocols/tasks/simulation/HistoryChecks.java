@@ -179,13 +179,18 @@ final class HistoryChecks {
 
   private boolean mayLackRoom(Bytes result) {
     LedgerBounds bounds = world.scenario.bounds();
-    int used = history.entrySet().stream().mapToInt(it -> 100 + it.getValue().length()).sum();
+    int used =
+        history.entrySet().stream().mapToInt(it -> 100 + roomFor(it.getKey(), it.getValue())).sum();
     long ofLedger =
         history.keySet().stream().filter(it -> !award.generation.stored.containsKey(it)).count();
-    return used + result.length() > bounds.historyBytes()
+    return used + world.scenario.roomFor(result) > bounds.historyBytes()
         || ofLedger > bounds.historyEntries()
         || (world.scenario.hasFewLargeBytes() && world.values.largeBytes(result) > 0)
         || (world.scenario.has(Feature.SMALL_DISK) && result.length() > bounds.copiedBytes());
+  }
+
+  private int roomFor(String entry, Bytes value) {
+    return entry.matches("(run|child|after):.*") ? world.scenario.roomFor(value) : value.length();
   }
 
   private String failureOf(String entry) {

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.simulation;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
@@ -115,6 +116,12 @@ record Scenario(
 
   boolean hasFewLargeBytes() {
     return bounds.largeBytes() == FEW_LARGE_BYTES;
+  }
+
+  /** Returns how much of a history's room a value needs at least. */
+  int roomFor(Bytes value) {
+    boolean mayOverflow = level2At == 0 && highestLevel >= Build.LEVEL_3 && !hasFewLargeBytes();
+    return mayOverflow ? Math.min(value.length(), Values.LONGEST_REFERENCE) : value.length();
   }
 
   /** Returns whether ended tasks may have to go before their retention is over. */

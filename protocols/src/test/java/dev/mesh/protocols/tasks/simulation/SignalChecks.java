@@ -63,9 +63,11 @@ final class SignalChecks {
 
   private boolean mayLackRoom(ModelTask task, HistoryEntry signal) {
     LedgerBounds bounds = world.scenario.bounds();
-    int bytes = task.received.stream().mapToInt(it -> 50 + it.value().length()).sum();
+    int bytes =
+        task.received.stream().mapToInt(it -> 50 + world.scenario.roomFor(it.value())).sum();
     return 2 * task.received.size() + 2 > bounds.historyEntries()
-        || bytes + 50 + signal.bytes() > bounds.historyBytes()
+        || bytes + 50 + signal.name().length() + world.scenario.roomFor(signal.result())
+            > bounds.historyBytes()
         || (world.scenario.hasFewLargeBytes() && world.values.largeBytes(signal.result()) > 0);
   }
 

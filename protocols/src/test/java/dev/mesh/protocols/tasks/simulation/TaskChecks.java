@@ -294,8 +294,15 @@ final class TaskChecks {
   /** Returns whether the commands may not fit, beside the ledger's mark and the published state. */
   private boolean mayOverflow(ModelTask task, List<StepCommand> commands) {
     LedgerBounds bounds = world.scenario.bounds();
-    int bytes = commands.stream().mapToInt(StepCommand::entryBytes).sum();
+    int bytes = commands.stream().mapToInt(this::roomFor).sum();
     return task.generation.stored.size() + 2 + commands.size() > bounds.historyEntries()
         || task.generation.bytes + 20 + task.state.length() + bytes > bounds.historyBytes();
+  }
+
+  /** Returns how much of a history's room a command needs at least. */
+  int roomFor(StepCommand command) {
+    return command instanceof StepCommand.Store it && !it.name().contains(":")
+        ? it.name().length() + world.scenario.roomFor(it.value())
+        : command.entryBytes();
   }
 }

@@ -27,6 +27,9 @@ final class Values {
   /** A ledger keeps an uploaded value for so long, also if no task uses it. */
   private static final long UPLOAD_MILLIS = 600_000;
 
+  /** A value of this size costs a history at level 3 as much as any longer one. */
+  static final int LONGEST_REFERENCE = 128;
+
   private static final int PIECE_BYTES = 256 * 1024;
 
   /** The text of a large value is at most this long, and spaces follow it. */
@@ -42,6 +45,9 @@ final class Values {
   private final Map<Bytes, Long> unusedSince = new HashMap<>();
 
   private final Set<Bytes> used = new HashSet<>();
+
+  /** The small values by the references that a ledger gives them if their history is full. */
+  private final Map<Bytes, Bytes> overflowing = new HashMap<>();
 
   /** The values that a ledger may lack: a piece was left out or refused, or they were dropped. */
   private final Set<Bytes> incomplete = new HashSet<>();
@@ -82,6 +88,13 @@ final class Values {
   /** Returns the length of the content behind a reference; 0 for any other value. */
   int largeBytes(Bytes value) {
     return contents.isEmpty() ? 0 : contents.getOrDefault(value, Bytes.EMPTY).length();
+  }
+
+  /** Returns a value as it was sent, although its history may have a reference in its place. */
+  Bytes asSent(Bytes value) {
+    boolean hasOverflowed = overflowing.containsKey(value) && !contents.containsKey(value);
+    world.coverage.addIf(hasOverflowed, Situation.OVERFLOW);
+    return hasOverflowed ? overflowing.get(value) : value;
   }
 
   // ---- calls
@@ -125,9 +138,10 @@ final class Values {
    * @param isKept says whether the task still has the value
    */
   void download(String id, Bytes value, BooleanSupplier isKept) {
-    for (int at = 0; at < largeBytes(value); at += PIECE_BYTES) {
+    Bytes content = contents.getOrDefault(value, overflowing.getOrDefault(value, Bytes.EMPTY));
+    for (int at = 0; at < content.length(); at += PIECE_BYTES) {
       int index = at / PIECE_BYTES;
-      Bytes piece = contents.get(value).slice(at, Math.min(PIECE_BYTES, largeBytes(value) - at));
+      Bytes piece = content.slice(at, Math.min(PIECE_BYTES, content.length() - at));
       world.callers.call(
           id,
           number -> new Call.GetPiece(number, LargeValue.referredBy(value).orElseThrow(), index),
@@ -153,6 +167,10 @@ final class Values {
   void used(Bytes value) {
     if (largeBytes(value) > 0) {
       used.add(value);
+    } else if (value.length() > LONGEST_REFERENCE) {
+      Bytes reference = LargeValue.of(value).reference();
+      overflowing.put(reference, value);
+      used.add(reference);
     }
   }
 

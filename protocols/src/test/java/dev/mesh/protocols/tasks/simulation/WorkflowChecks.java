@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History.Wait;
@@ -104,7 +105,12 @@ final class WorkflowChecks {
               .find(EntryKind.AFTER.entry(other))
               .map(it -> it.result().length())
               .orElse(0);
-      boolean isReference = world.scenario.has(Feature.LARGE_VALUES) && bytes < 100;
+      boolean isReference =
+          found
+              .history()
+              .find(EntryKind.AFTER.entry(other))
+              .filter(it -> LargeValue.referredBy(it.result()).isPresent())
+              .isPresent();
       assertTrue(
           bytes <= most || isReference, () -> task + " has a copy of the result of " + other);
     }
@@ -167,7 +173,7 @@ final class WorkflowChecks {
       task.state = value;
       task.published.add(value);
     } else if (history.stored.putIfAbsent(command.entry(), value) == null) {
-      history.bytes += command.entryBytes();
+      history.bytes += tasks.roomFor(command);
       history.hasLastReport |=
           task.award.report != null && task.award.report.outcome() == Outcome.SUCCESS;
       checkLargeValues(task, value);
@@ -207,8 +213,8 @@ final class WorkflowChecks {
   }
 
   private void checkLargeValues(ModelTask task, Bytes added) {
+    world.values.used(added);
     if (world.values.largeBytes(added) > 0) {
-      world.values.used(added);
       int bytes = task.generation.stored.values().stream().mapToInt(world.values::largeBytes).sum();
       assertTrue(
           bytes <= world.scenario.bounds().largeBytes(), () -> task + " has too many large steps");
