@@ -4,14 +4,16 @@
     <concat destfile="${mesh.python.file}" encoding="UTF-8" outputencoding="UTF-8">
       <!-- In the order of the floors, which __init__.py shows. -->
       <filelist dir="mesh" files="__init__.py
-          _errors.py _values.py _hints.py _typed.py _kinds.py
-          _entries.py _classes.py _freezer.py _thawer.py _old_releases.py _failures.py
+          _errors.py _values.py _hints.py _classes.py _json_forms.py _additions.py _losses.py _defaults.py _typed.py
+          _tagger.py _packing.py _unknown_fields.py _kinds.py
+          _entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py _failures.py
           _routes.py _modes.py _connections.py _transport.py
           _large.py _streams.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py _locks.py
             _client.py
           _background.py _leases.py _reports.py _run.py
-          _rules.py _unsent.py _history.py _names.py _pending.py _signals.py _steps.py _caught.py
-            _cancellation.py _flow.py _execution.py
+          _rules.py _unsent.py _history.py _notes.py _run_values.py _names.py _pending.py _signals.py _steps.py
+            _caught.py _cancellation.py
+          _flow.py _execution.py
           _replies.py _votes.py _base_task.py _task.py _awaiting.py _async_task.py _handlers.py
           _claims.py _worker.py"/>
       <filterchain>

@@ -14,18 +14,22 @@ Whatever a handler has seen and acted on is stored with its task, and every late
 
 The modules stand in floors, from the ground up. A module imports only those that are listed before it.
 
-    values    _errors _values _hints _typed _kinds
-    stored    _entries _classes _freezer _thawer _old_releases _failures
+    values    _errors _values _hints _classes _json_forms _additions _losses _defaults _typed
+    packing   _tagger _packing _unknown_fields _kinds
+    stored    _entries _library_objects _freezer _thawer _old_releases _failures
     http      _routes _modes _connections _transport
     client    _large _streams _task_calls _schedules _handles _watches _memory _locks _client
     run       _background _leases _reports _run
-    replay    _rules _unsent _history _names _pending _signals _steps _caught _cancellation _flow _execution
+    replay    _rules _unsent _history _notes _run_values _names _pending _signals _steps _caught _cancellation
+    flow      _flow _execution
     handler   _replies _votes _base_task _task _awaiting _async_task _handlers
     worker    _claims _worker
 
 Begin with Client, Worker and Task. _Flow has the rules of a replay, and _Execution ends a run. They follow
 docs/histories.md, like the Java package dev.mesh.task.replay. _EntryKind lists the entries of a history,
-_HandlerRules says what a Kind changes, and _old_releases has what serves only releases 0.2 and 0.3.
+_HandlerRules says what a Kind changes, and _old_releases has what serves only older releases.
+
+Each value goes through _pack, which reads it back with _Converter, and stores what the JSON lacks as _additions.
 
 Each call of the clients is one coroutine, which _call offers both plain and async. _Peers repeats a
 request at the next peer, and _Connection speaks HTTP. The test kit in mesh.testing stands on top of all floors.

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import functools
+from datetime import datetime
 from typing import Any, Awaitable, Callable, Generator, Generic, Iterable, NoReturn, overload
+from uuid import UUID
 
 from ._awaiting import AsyncPending, _Driver
 from ._background import _running_loop
@@ -85,15 +87,17 @@ class AsyncTask(_BaseTask):
         """Adds a chunk like Task.emit(). The await lasts while too much is unsent; plain work needs none."""
         unsent = self._flow.history.unsent
         self._plain.emit(chunk)
-        return _Rest(unsent.send_chunks if unsent.is_half_full() else None)
+        return _Rest(unsent.send_ahead if unsent.is_half_full() else None)
 
     @overload
     def step(self, name: str, work: Callable[..., Awaitable[T]], *args: Any, retries: int | None = None,
-             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = ...) -> AsyncPending[T]: ...
+             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = ...,
+             timeout: Seconds | None = None) -> AsyncPending[T]: ...
 
     @overload
     def step(self, name: str, work: Callable[..., T], *args: Any, retries: int | None = None,
-             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = ...) -> AsyncPending[T]: ...
+             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = ...,
+             timeout: Seconds | None = None) -> AsyncPending[T]: ...
 
     def step(self, name: str, work: Callable[..., Any], *args: Any, **options: Any) -> AsyncPending[Any]:
         """Starts a step, which runs from the handler's next wait on, or at its end. See Task.step().
@@ -103,6 +107,18 @@ class AsyncTask(_BaseTask):
         return self._begun(self._plain.start(name, work, *args, **options))
 
     start = step
+
+    def now(self) -> AsyncPending[datetime]:
+        """Returns the time in UTC, as a step."""
+        return self._begun(self._plain._start_now())
+
+    def uuid(self) -> AsyncPending[UUID]:
+        """Returns a random UUID, as a step."""
+        return self._begun(self._plain._start_uuid())
+
+    def random(self) -> AsyncPending[float]:
+        """Returns a random number from 0 up to, but without, 1, as a step."""
+        return self._begun(self._plain._start_random())
 
     @overload
     def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> AsyncPending[R]: ...

@@ -8,14 +8,18 @@ import threading
 import uuid
 from typing import Any, Iterator
 
+from ._background import _running_loop
 from ._classes import _UNSET
 from ._entries import _EntryKind
 from ._errors import _text_of
 from ._flow import _Flow
+from ._hints import _is_record
+from ._json_forms import _write_json
 from ._old_releases import _Feature
+from ._packing import _Place
 from ._routes import _tag_value
-from ._typed import _is_beyond_json, _write, _write_json
-from ._values import _MAX_STATE_BYTES, _MAX_VALUE_BYTES
+from ._typed import _is_beyond_json
+from ._values import _MAX_STATE_BYTES
 
 
 class _BaseTask:
@@ -54,7 +58,10 @@ class _BaseTask:
         """The payload as its type. Without one: as JSON, or else as text, or else as bytes."""
         with self._payload_lock:
             if self._payload is _UNSET:
-                self._payload = self._flow.run.decode("its payload", self.raw_payload, self._flow.payload_type)
+                flow, known = self._flow, self._flow.values.choices.defaults_of("its payload")
+                self._payload = flow.values.read("its payload", self.raw_payload, flow.payload_type)
+                if flow.values.choices.defaults_of("its payload") != known and not _running_loop():
+                    flow.history.unsent.send_ahead()  # a handler without steps acts on a generated default at once
             return self._payload
 
     @payload.setter
@@ -100,7 +107,10 @@ class _BaseTask:
     def publish(self, state: Any) -> None:
         """Sets the "state" that readers of the task see from the next step or wait on."""
         with self._flow.call() as flow:
-            flow.history.state = flow.run.encode("the published state", state, _write_json, _MAX_STATE_BYTES)
+            place = _Place("the published state", Any, _MAX_STATE_BYTES, _write_json,
+                           obstacle="declare its exact type, because readers get only the JSON")
+            flow.history.state = (flow.values.write(state, place) if _is_record(type(state))
+                                  else flow.run.encode(place.name, state, place.write, place.max_bytes))
 
     def key_state(self, default: Any = None, *, type: Any = Any) -> Any:
         """Returns a copy of the state of the task's key, or the default if the key has no state.
@@ -110,16 +120,20 @@ class _BaseTask:
         hint = default.__class__ if type is Any and _is_beyond_json(default.__class__) else type
         with self._flow.call() as flow:
             state = flow.key_state()
-            return flow.run.decode("the state of its key", state, hint, is_own=True) if state else default
+            flow.key_state_type = flow.key_state_type if hint is Any else hint
+            place = flow.values.KEY_STATE if flow.next_key_state is None else "the next state of the key"
+            return flow.values.read(place, state, hint, is_own=True) if state else default
 
     def set_key_state(self, state: Any) -> None:
         """Sets the state of the task's key, of at most 256 KiB; None removes it.
 
         The mesh stores the state with the result or with continue_as_new(). A failure or a cancel changes nothing.
+        Fields of the stored state that its type does not know stay.
         """
         with self._flow.call() as flow:
-            flow.key_state()  # refuses a task without a key
-            flow.next_key_state = flow.run.encode("the state of the key", state, _write, _MAX_VALUE_BYTES)
+            stored = flow.key_state()  # refuses a task without a key
+            flow.next_key_state = b"" if state is None else flow.values.write_key_state(
+                state, flow.key_state_type, stored)
 
     def version(self, name: str) -> bool:
         """Returns False for a task that older code has taken beyond this point, and else True."""

@@ -7,24 +7,25 @@ from typing import Any
 
 from ._entries import _EntryKind
 from ._errors import Cancelled, NotCompleted, _log
-from ._failures import _freeze, _thaw
+from ._failures import _thaw
 from ._history import _History
-from ._old_releases import _Feature
 from ._pending import Pending
 from ._rules import _HandlerRules
 from ._run import _Run
+from ._run_values import _RunValues
 from ._steps import _Failure, _Step, _Steps
 
 
 class _CaughtFailures:
     """Hands out the failures of steps and other tasks, and stores those that the handler goes on from."""
 
-    def __init__(self, run: _Run, history: _History, steps: _Steps, rules: _HandlerRules) -> None:
+    def __init__(self, run: _Run, history: _History, steps: _Steps, rules: _HandlerRules, values: _RunValues) -> None:
         self.stored: dict[str, Exception] = {}  # the failures that every later run gets, too
         self._run = run
         self._history = history
         self._steps = steps
         self._rules = rules
+        self._values = values
         self._caught: dict[str, _Failure] = {}  # stored as soon as the handler goes on
         self._has_warned_of_unkept = False
 
@@ -53,7 +54,7 @@ class _CaughtFailures:
             self._caught[name] = pending.failure
         elif name not in self._caught:
             ended = NotCompleted(history.text(_EntryKind.ENDED.entry(name)))
-            frozen = self._cause_of(name) or _freeze(ended, not self._run.has(_Feature.NEW_FAILURES))
+            frozen = self._cause_of(name) or self._values.freeze(ended, f"the failure of '{name}'")
             self._caught[name] = _Failure(history.position(_EntryKind.ENDED.entry(name)), _thaw(frozen), frozen)
         return self._caught[name].error
 
@@ -72,5 +73,5 @@ class _CaughtFailures:
         ended_at = self._history.position(_EntryKind.ENDED.entry(child))
         if self._rules.gets_exceptions_of_children and cause and cause.position == ended_at - 1:
             with contextlib.suppress(Exception):
-                return _freeze(_thaw(cause.value))
+                return self._values.freeze(_thaw(cause.value), f"the failure of '{child}'")
         return None

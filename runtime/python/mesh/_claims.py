@@ -15,7 +15,7 @@ from ._client import Client
 from ._errors import MeshError, _log
 from ._old_releases import _Feature, _features_of
 from ._transport import _Call
-from ._values import Json, _millis
+from ._values import Json, _duration_text
 
 
 class _ClaimSession:
@@ -123,7 +123,7 @@ class _Claims:
         call = _Call("POST", "/v1/work", claim, 25, self._polls)
         if session.id:
             del claim["lease"]
-            claim.update(session=session.id, wait=f"{0 if 'task' in claim else _millis(self.BUSY_WAIT)}ms")
+            claim.update(session=session.id, wait=_duration_text(0 if "task" in claim else self.BUSY_WAIT))
             call = call._replace(timeout=15, headers={**call.headers, "Mesh-Session": "kept"})
         answer = self._client._send(call).value
         if not isinstance(answer, list):

@@ -64,7 +64,7 @@ _RECORDS = (types.SimpleNamespace, collections.ChainMap, collections.UserDict, c
 # The only modules that an entry may have imported: a step often loads them without naming them.
 _IMPORTABLE = {"asyncio.exceptions", "concurrent.futures._base", "concurrent.futures.process",
                "concurrent.futures.thread", "multiprocessing.context", "multiprocessing.pool",
-               "sqlite3", "urllib.error"}
+               "sqlite3", "urllib.error", "http.client", "pydantic_core._pydantic_core"}
 
 
 def _class_name(kind: type) -> str:

@@ -43,6 +43,8 @@ class _EntryKind(enum.Enum):
     POLICY = "note:policy", _REPLACING
     LAST_FAILURE = "note:failure", _REPLACING
     NEXT_KEY_STATE = "note:key", _REPLACING
+    TYPES = "note:types", _REPLACING
+    WARNINGS = "note:warnings", _REPLACING
 
     # Requests that add no entry.
     TAG = "note:tag:"
@@ -149,7 +151,7 @@ def _step_ended_by(entry: str) -> str | None:
 
 
 def _signal_entry(name: str, number: int) -> str:
-    return _EntryKind.SIGNAL.entry(f"{name}" if number == 1 else f"{name}:{number}")
+    return _EntryKind.SIGNAL.entry(name) + ("" if number == 1 else f":{number}")  # + takes an enum's value
 
 
 def _signal_in(entry: str) -> str:

@@ -10,10 +10,10 @@ from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _Left
 from ._failures import _freeze
 from ._flow import _Flow
 from ._old_releases import _Feature, _warn_of_ignored_policy
+from ._packing import _Place
 from ._run import _storing
 from ._steps import _value_of
-from ._typed import _write
-from ._values import _MAX_LARGE_BYTES, Json, _checked, _field
+from ._values import Json, _field
 
 
 class _Execution:
@@ -34,6 +34,7 @@ class _Execution:
         run, unsent, is_own_end = self.run, self.history.unsent, False
         with contextlib.suppress(_Left):
             self.history.load()
+            self.flow.values.choices.load()
             self._announce_policy()
             if self.flow.rules.policy and not run.has(_Feature.POLICIES):
                 _warn_of_ignored_policy(self.flow.rules.policy)
@@ -63,14 +64,17 @@ class _Execution:
         run, unsent = self.run, self.history.unsent
         unsent.add(_storing(_EntryKind.POLICY.entry(), policy.encode()))
         if isinstance(self._thrown, Exception) and (":" in run.id or self.history.key_state() is not None):
-            note = b"%d %s" % (run.token, _freeze(self._thrown))
-            if len(note) <= self.MAX_FAILURE_BYTES:
-                unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
+            for keeps_library_objects in (run.has(_Feature.ADDITIONS), False):
+                note = b"%d %s" % (run.token, _freeze(self._thrown, False, keeps_library_objects))
+                if len(note) <= self.MAX_FAILURE_BYTES:
+                    unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
+                    return
 
     def _call_handler(self, handler: Callable[[], Any]) -> Json:
+        place = _Place("the result", self.flow.rules.policy.result if self.flow.rules.policy else Any)
         try:
             try:
-                result = _checked("the result", _value_of(handler(), self.run), _write, _MAX_LARGE_BYTES)
+                result = self.flow.values.checked(_value_of(handler(), self.run), place)
             except Exception as error:
                 is_cancel = any(isinstance(it, Cancelled) for it in _with_causes(error))
                 if not is_cancel or not self.history.is_cleanup():

@@ -18,6 +18,7 @@ from ._pending import Pending, _entries_of
 from ._routes import _has_tags
 from ._rules import _HandlerRules
 from ._run import _BEGUN, _Outcome, _outcome_of, _Run
+from ._run_values import _RunValues
 from ._signals import _Signal, _Signals
 from ._steps import _current_try, _Failure, _Step, _Steps
 from ._values import Json, Seconds, _dump, _field, _millis
@@ -33,7 +34,8 @@ class _Flow:
     outcome is there, or ends the run for a wait. A `call` names a call in the same way in every run.
 
     The other rules are in its parts: the place of a replay in _History, retries in _Steps, marks in _Signals,
-    repeated names in _CallNames, stored failures in _CaughtFailures, and cancels in _Cancellation.
+    repeated names in _CallNames, stored failures in _CaughtFailures, cancels in _Cancellation, and values in
+    _RunValues.
     """
 
     MAX_KEPT_PAYLOAD = 1024  # a cancelled task keeps no larger one for a late report of its first step
@@ -50,14 +52,16 @@ class _Flow:
             " or let start() run them in parallel. An async handler takes a mesh.AsyncTask")
         self._uploads: list[tuple[str, Json, bytes]] = []  # for the children that it has started since its last wait
         self.history = _History(run)
+        self.values = _RunValues(self.history, rules.is_strict)
         self.steps = _Steps(run, self.history)
         self.signals = _Signals(self.history)
         self.names = _CallNames(run, rules.numbers_repeated_names)
-        self.failures = _CaughtFailures(run, self.history, self.steps, rules)
+        self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
         self.cancels = _Cancellation(self.history, self.steps, rules.has_sticky_cancel)
         self.knows_attempt = False
         self.unhandled: WrongVersion | None = None  # raised by the latest wait
         self.next_key_state: bytes | None = None  # leaves only with the end of the run
+        self.key_state_type: Any = Any  # as the handler has read it
         self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
         self._thread = threading.current_thread()
         self._is_in_call = False
@@ -251,6 +255,7 @@ class _Flow:
         if not self.history.is_replayed():
             raise self.run.wrong_version(self.history.left_out(what))
         self.history.add_tags()
+        self.values.choices.store_rest()
         self.failures.store()
         self.steps.store_unseen_failures()
         self.signals.store_marks()

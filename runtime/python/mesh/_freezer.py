@@ -30,6 +30,8 @@ from ._classes import (
     _slots_of,
 )
 from ._errors import _MAX_TEXT, _text_of
+from ._json_forms import _FixedOrder
+from ._library_objects import _Recipe, _recipe_for
 from ._values import _MAX_VALUE_BYTES, Json
 
 
@@ -52,10 +54,12 @@ def _dump_failure(stored: Json) -> bytes:
 class _Freezer:
     """Writes a failure as a table of objects, and notes what the table lacks."""
 
-    def __init__(self, error: BaseException, limits: _Limits) -> None:
+    def __init__(self, error: BaseException, limits: _Limits, uses_recipes: bool = False) -> None:
         self.objects: list[Json] = []
         self.losses: dict[str, None] = {}
         self.has_shared_objects = False
+        self.has_library_objects = False
+        self._uses_recipes = uses_recipes
         self._limits = limits
         self._seen: dict[int, tuple[int, Any]] = {}  # holds each object, so that its id stays its own
         self._room = _MAX_VALUE_BYTES
@@ -73,6 +77,8 @@ class _Freezer:
         return self._cut(list(itertools.islice(items, self._limits.items + 1)), self._limits.items)
 
     def _value(self, value: Any, depth: int) -> Any:
+        if isinstance(value, _FixedOrder):
+            value = value._base(value)
         kind = type(value)
         if kind in (str, bytes):
             value = self._cut(value, self._limits.text)
@@ -100,9 +106,14 @@ class _Freezer:
                 return ["enum", _class_name(kind), value._name_]
             if issubclass(kind, enum.Flag):
                 return ["flags", _class_name(kind), value._name_, self._value(value._value_, 0)]
-        if issubclass(kind, BaseException) or (_base_of(kind) and _is_findable(kind)):
+        if issubclass(kind, BaseException) or self._recipe(kind) or (_base_of(kind) and _is_findable(kind)):
             return self._object(value, depth)
         return self._value(self._substitute(value), depth)
+
+    def _recipe(self, kind: type) -> _Recipe | None:
+        recipe = _recipe_for(kind)
+        self.has_library_objects |= recipe is not None
+        return recipe if self._uses_recipes else None
 
     def _with_known_zone(self, value: Any) -> Any:
         zone = value.tzinfo if type(value) in (dates.datetime, dates.time) else None
@@ -127,6 +138,14 @@ class _Freezer:
         self._seen[id(value)] = number, value
         self.objects.append(node)
         self._room -= 20
+        if recipe := self._recipe(type(value)):
+            node["class"] = _class_name(type(value))
+            node["parts"] = [self._value(it, depth + 1) for it in recipe.parts(value)]
+            if isinstance(value, BaseException):
+                node["slots"] = {it: self._value(getattr(value, it), depth + 1)
+                                 for it in ("__cause__", "__context__", "__suppress_context__")}
+                node["attributes"] = {name: self._value(it, depth + 1) for name, it in _attributes_of(value).items()}
+            return ["object", number]
         blank = self._blank(value)
         kind, base = type(blank), _base_of(type(blank))
         node["class"] = _class_name(kind)

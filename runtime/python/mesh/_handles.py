@@ -14,10 +14,11 @@ from ._values import Json, Seconds, T
 class _TaskHandle(Generic[R]):
     """The calls of Handle and AsyncHandle."""
 
-    def __init__(self, client: _TaskCalls, task_id: str, result: Any) -> None:
+    def __init__(self, client: _TaskCalls, task_id: str, result: Any, is_strict: bool = False) -> None:
         self.id = task_id
         self._client = client
         self._result = result
+        self._is_strict = is_strict
 
     @_call
     async def result(self, timeout: Seconds | None = None) -> R:
@@ -29,7 +30,7 @@ class _TaskHandle(Generic[R]):
     async def ask(self, name: str | Signal[Any], value: Any = None, *, id: str | None = None,
                   timeout: Seconds | None = None) -> Any:
         """Sends a request, once for each id, and waits for its reply. Raises NoReply or TimeoutError."""
-        return await _written(_TaskCalls.ask)(self._client, self.id, name, value, id=id, timeout=timeout)
+        return await self._client._ask(self.id, name, value, id, timeout, self._is_strict)
 
     @_calls
     def stream(self, *, after: int = 0, timeout: Seconds | None = None) -> AsyncGenerator[StreamEvent, None]:
@@ -54,7 +55,7 @@ class _TaskHandle(Generic[R]):
         await _written(_TaskCalls.cancel)(self._client, self.id, if_open=if_open)
 
     async def _signal(self, name: str | Signal[T], value: T | None, id: str | None) -> None:
-        await _written(_TaskCalls.signal)(self._client, self.id, name, value, id=id)
+        await self._client._signal(self.id, name, value, id, self._is_strict)
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.id!r})"

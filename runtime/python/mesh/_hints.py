@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import ast
+import collections.abc
+import contextlib
 import dataclasses
 import functools
 import inspect
 import sys
+import types
 import typing
-from typing import Any, Callable, Union
+from typing import Any, Callable, Literal, TypeVar, Union
+
+_UNIONS = (Union, getattr(types, "UnionType", Union))
 
 
 class _OldUnions(ast.NodeTransformer):
@@ -73,3 +78,93 @@ def _field_hints(record: Any) -> dict[str, Any]:
     fields = ([it.name for it in dataclasses.fields(record)] if dataclasses.is_dataclass(record)
               else getattr(record, "_fields", hints))
     return {name: _resolved(*hints[name]) if name in hints else Any for name in fields}
+
+
+def _is_model(hint: Any) -> bool:
+    """Returns whether a type is a model of Pydantic 2."""
+    return hasattr(hint, "model_validate_json")
+
+
+def _is_record(kind: Any) -> bool:
+    """Returns whether a class is a dataclass, a model or a named tuple."""
+    return dataclasses.is_dataclass(kind) or _is_model(kind) or hasattr(kind, "_fields")
+
+
+def _is_typed_dict(kind: Any) -> bool:
+    return hasattr(kind, "__total__")
+
+
+def _bare(hint: Any) -> Any:
+    """Returns the type behind Annotated, Final, NewType or an alias. An open type variable is Any."""
+    if hint is object or isinstance(hint, TypeVar):
+        return Any
+    if type(hint) is type:
+        return hint
+    if typing.get_origin(hint) in (typing.Annotated, typing.Final):
+        return _bare(typing.get_args(hint)[0])
+    meant = getattr(hint, "__supertype__", None) or getattr(hint, "__value__", None)
+    return _bare(meant) if meant else hint
+
+
+def _options_of(hint: Any) -> list[Any]:
+    """Returns the types of a union, or else the one type."""
+    hint = _bare(hint)
+    is_union = typing.get_origin(hint) in _UNIONS
+    return [it for option in typing.get_args(hint) for it in _options_of(option)] if is_union else [hint]
+
+
+def _narrowed(hint: Any, kind: Any) -> Any:
+    """Returns the type of a value that has a class and a declared type; None if these contradict each other."""
+    options = [(it, typing.get_origin(it) or it, typing.get_args(it)) for it in _options_of(hint)]
+    for option, base, args in options:
+        if base is kind or (kind is dict and _is_typed_dict(base)) or (base is Literal and kind in map(type, args)):
+            return option
+    for _, base, args in options:
+        with contextlib.suppress(TypeError):  # the base is no class
+            if base is Any or base in kind.__mro__ or issubclass(kind, base):
+                if not args or _is_record(kind) or not issubclass(kind, collections.abc.Collection):
+                    return kind
+                return types.GenericAlias(kind, (args[0], ...) if kind is tuple else args)
+    return None
+
+
+def _hints_of_fields(hint: Any) -> dict[str, Any]:
+    """Returns the types of a record's fields, with the arguments of a generic record in place of its variables."""
+    base, args = typing.get_origin(hint) or hint, typing.get_args(hint)
+    if not args:
+        return _field_hints(base)
+    variables = dict(zip(getattr(base, "__parameters__", ()), args))
+
+    def bound(field: Any) -> Any:
+        if isinstance(field, TypeVar):
+            return variables.get(field, Any)
+        free = getattr(field, "__parameters__", ()) if typing.get_origin(field) else ()
+        return field[tuple(map(bound, free))] if free else field
+
+    return {name: bound(it) for name, it in _field_hints(base).items()}
+
+
+def _hints_of_items(hint: Any, count: int) -> tuple[Any, ...]:
+    """Returns the types of a collection's items. A tuple may ask for another number of them."""
+    base, args = typing.get_origin(hint) or hint, typing.get_args(hint)
+    if hasattr(base, "_fields"):
+        return tuple(_hints_of_fields(hint).values())[:count]
+    return args if base is tuple and args and args[-1] is not ... else (args or (Any,))[:1] * count
+
+
+@functools.lru_cache(maxsize=1024)
+def _classes_in(record: Any) -> frozenset[Any]:
+    """Returns a dataclass or a model with all classes that its annotations lead to."""
+    found, unseen = set(), [record]
+    while unseen:
+        for hint in _options_of(unseen.pop()):
+            base: Any = typing.get_origin(hint) or hint
+            unseen += typing.get_args(hint)
+            if isinstance(base, type) and base not in found:
+                found.add(base)
+                if _is_model(base):
+                    unseen += [it.annotation for it in typing.cast(Any, base).model_fields.values()]
+                elif dataclasses.is_dataclass(base) or _is_typed_dict(base):
+                    with contextlib.suppress(TypeError):  # Pydantic may know names that the module lacks
+                        unseen += _field_hints(base).values()
+    return frozenset(found)

@@ -33,26 +33,27 @@ class Kind(Generic[P, R]):
     backoff: the pause before the first retry, and the longest one
     timeout: for one run of the handler; its waits do not count
     retention: how long the mesh keeps a task that has not failed; a day by default
+    strict: whether a value that would not arrive as it was is refused; else it gives a warning
     """
 
     @overload
     def __init__(self, name: str, payload: type[P], result: type[R], *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
-                 retention: Seconds | None = ...) -> None: ...
+                 retention: Seconds | None = ..., strict: bool = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[P, None], name: str, payload: type[P], result: None, *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
-                 retention: Seconds | None = ...) -> None: ...
+                 retention: Seconds | None = ..., strict: bool = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[Any, Any], name: str, payload: Any = ..., result: Any = ..., *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
-                 retention: Seconds | None = ...) -> None: ...
+                 retention: Seconds | None = ..., strict: bool = ...) -> None: ...
 
     def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = 10,
                  backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
-                 retention: Seconds | None = None) -> None:
+                 retention: Seconds | None = None, strict: bool = False) -> None:
         first, longest = map(_millis, backoff)
         if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
             raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
@@ -68,6 +69,7 @@ class Kind(Generic[P, R]):
         self.backoff = backoff
         self.timeout = timeout
         self.retention = retention
+        self.strict = strict
         self._policy = f"{retries} {_millis(timeout or 0)} {first} {longest}"
 
     def __repr__(self) -> str:

@@ -12,9 +12,9 @@ from typing import Callable
 
 from ._errors import _LIBRARY, MeshError, _Left, _log
 from ._modes import _finish, _Plain
-from ._routes import _duration_text, _route
+from ._routes import _route
 from ._transport import _Call, _Peers
-from ._values import Json, Seconds, _millis
+from ._values import Json, Seconds, _duration_text, _millis
 
 _TRUSTED_SHARE = 0.9  # of a session's time-out, so that clock speeds may differ
 _LOCK_WAIT_SECONDS = 30

@@ -10,10 +10,11 @@ from datetime import datetime
 from typing import Any, AsyncGenerator, Callable, Generic, Iterable, Literal, Mapping
 
 from ._errors import _LIBRARY, MeshError
+from ._json_forms import _write
 from ._modes import _Async, _call, _calls, _Plain
-from ._routes import _duration_text, _query, _route
+from ._routes import _query, _route, _time_field
 from ._transport import _Answer, _Call, _Peers
-from ._typed import _iso, _read_as, _write
+from ._typed import _iso, _read_as
 from ._values import Json, Seconds, T, _bytes_of, _field
 from ._watches import _Watch
 
@@ -135,7 +136,7 @@ class _Memory(Generic[T]):
         """Makes all writes or none, and returns the new versions. The options are those of put()."""
         if isinstance(delete, str):
             raise TypeError(f"delete is the text {delete!r:.120}; give a list of keys")
-        life = {name: it for name, it in (("ttl", _duration_text(ttl)), ("session", session)) if it is not None}
+        life = {name: it for name, it in (("ttl", _time_field(ttl)), ("session", session)) if it is not None}
         puts = [{"key": key, **_field("value", _write(it)), **life} for key, it in (put or {}).items()]
         body = {"compare": [{"key": key, "version": it} for key, it in (if_versions or {}).items()],
                 "write": [*puts, *({"key": key, "delete": True} for key in delete)]}
@@ -178,7 +179,7 @@ class _Memory(Generic[T]):
         return Entry({"key": key, "version": version, "expires": expires}, answer.value, self._hint)
 
     async def _put(self, key: str, value: T, version: int | None, ttl: Seconds | None, session: str | None) -> int:
-        path = self._path_of(key, ttl=_duration_text(ttl), session=session)
+        path = self._path_of(key, ttl=_time_field(ttl), session=session)
         answer = await self._change(_Call("PUT", path, _write(value), headers=_condition_for(version)))
         return int(answer.value["version"])
 

@@ -41,6 +41,11 @@ class _CallNames:
         repeats = self._repeats[kind.entry(f"{name}")]
         return f"{name}.{repeats + 1}" if repeats else name
 
+    def next_step(self, series: str) -> str:
+        """Returns the name of a step of the library, like mesh.now.1."""
+        self._counts[series] += 1
+        return f"{series}.{self._counts[series]}"
+
     def next(self, kind: _EntryKind, subject: str = "") -> str:
         """Returns the entry of a call that is known by its order."""
         series = kind.entry(f"{subject}")

@@ -1,14 +1,15 @@
-"""All that serves only the peers, handlers and stored data of releases 0.2 and 0.3."""
+"""All that serves only the peers, handlers and stored data of releases 0.2 to 0.4."""
 
 from __future__ import annotations
 
 import ast
 import contextlib
 import enum
+import inspect
 import json
 import sys
 import weakref
-from typing import Any, Callable, Container, Mapping
+from typing import Any, Callable, Container, Hashable, Mapping
 
 from ._classes import _class_name
 from ._entries import _EntryKind
@@ -16,14 +17,15 @@ from ._errors import _MAX_TEXT, _log, _text_of
 from ._freezer import _CUTS, _dump_failure, _Freezer
 from ._hints import _function_in
 from ._kinds import Kind
-from ._typed import _read_as
+from ._losses import _masked
+from ._typed import _Converter
 from ._values import _MAX_VALUE_BYTES, Json, _dump
 
-# -- meshes at feature level 1
+# -- meshes at feature levels 1 and 2
 
 
 class _Feature(enum.Enum):
-    """What a mesh has from level 2 on. Each comment says what a worker does without the feature."""
+    """What a mesh has from level 2 or 3 on. Each comment says what a worker does without the feature."""
 
     NOTES = enum.auto()  # sends no note; a reply, a tag, a chunk or a vote fails the task
     POLICIES = enum.auto()  # warns that the retries, the time-out and the retention of a Kind are ignored
@@ -36,12 +38,19 @@ class _Feature(enum.Enum):
     SHARED_SESSIONS = enum.auto()  # gives each claim a lease of its own
     RETURNS = enum.auto()  # ends a lost run with a report that the mesh refuses, or lets its lease end
 
+    # From level 3 on.
+    ADDITIONS = enum.auto()  # stores values and failures as 0.4 did, and warns of each loss
+    WARNINGS = enum.auto()  # only logs its warnings
 
-_OF_LEVEL_2 = frozenset(_Feature)
+
+_OF_LEVEL_3 = frozenset(_Feature)
+_OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS}
 
 
 def _features_of(claimed: Json) -> frozenset[_Feature]:
     """Returns the features of the mesh from which a claimed task has come."""
+    if claimed.get("level", 0) >= 3:
+        return _OF_LEVEL_3
     return _OF_LEVEL_2 if claimed.get("notes") else frozenset()
 
 
@@ -91,6 +100,9 @@ def _is_always_marked(signal_number: int) -> bool:
 # White space after a step's JSON. It says that the handler gets the JSON as it is, whatever the annotation is.
 _AS_JSON = b" \t\t \t  \t"
 
+# Whether a decorator leaves the results of a function as they are, by the decorated function.
+_passes_on: weakref.WeakKeyDictionary[Any, bool] = weakref.WeakKeyDictionary()
+
 
 class _LooseAnnotation:
     """The annotation of a step's work, which may be wrong. The handler then gets plain JSON."""
@@ -100,13 +112,36 @@ class _LooseAnnotation:
         self._work = work
         self._hint = hint
 
+    def call(self, work: Callable[[], Any]) -> Any:
+        """Calls the work. Watches a decorated function until it is known whether its decorator converts results."""
+        outer = None if self._hint is Any else _decorated_function(self._work)
+        if outer is None or outer in _passes_on or sys.getprofile():  # a profiler comes first
+            return work()
+        inner, returned = getattr(inspect.unwrap(outer), "__code__", None), list[Any]()
+
+        def watch(frame: Any, event: str, value: Any) -> None:
+            if event == "return" and frame.f_code is inner:
+                returned[:] = [value]
+
+        sys.setprofile(watch)
+        try:
+            result = work()
+        finally:
+            sys.setprofile(None)
+        if returned and returned[0] is not None and returned[0] not in ([], {}):  # these show no conversion
+            try:
+                _passes_on[outer] = returned[0] is result or _dump(returned[0]) == _dump(result)
+            except (TypeError, ValueError, RecursionError):
+                _passes_on[outer] = False
+        return result
+
     def is_plain(self, data: bytes) -> bool:
         """Returns whether the annotation does not describe a stored result."""
         if data == b"null" and self._hint is not bytes:  # release 0.3 stored None without the mark
             return bool(self._misfit(None, data))
         return data.endswith(_AS_JSON)
 
-    def write_misfit(self, result: Any) -> bytes | None:
+    def write_misfit(self, result: Any, warn: Callable[[str], None]) -> bytes | None:
         """Writes a result of plain JSON that the annotation does not describe, and warns. Returns None for others."""
         if self._hint is Any:
             return None
@@ -116,8 +151,8 @@ class _LooseAnnotation:
             return None
         if not (misfit := self._misfit(result, data)):
             return None
-        _log.warning("step '%s' gives its handler plain JSON, because %s; correct the annotation, or name the"
-                     " type with returns=", self._step, misfit)
+        warn(f"step '{self._step}' gives its handler plain JSON, because {misfit}; correct the annotation, or name"
+             " the type with returns=")
         return data + _AS_JSON
 
     def _misfit(self, result: Any, data: bytes) -> str:
@@ -125,17 +160,24 @@ class _LooseAnnotation:
         if self._hint is bytes:
             return "its result is no bytes"
         try:
-            converted = _read_as(data, self._hint, True)
+            converted = _Converter(True).read(data, self._hint)
         except ValueError as error:
-            return f"its result does not fit its annotation: {error}"
+            return f"{_masked(getattr(error, 'path', 'value'))} does not fit its annotation"
         # An annotation that a decorator has copied describes only the inner function.
-        if _is_decorated(self._work) and _has_objects_for_dicts(converted, result):
+        outer = _decorated_function(self._work)
+        if outer is not None and not _passes_on.get(outer) and _has_objects_for_dicts(converted, result):
             return "its decorator returns a dict in place of the annotated class"
         return ""
 
 
-def _is_decorated(work: Any) -> bool:
-    return hasattr(work, "__wrapped__") or hasattr(_function_in(work), "__wrapped__")
+def _decorated_function(work: Any) -> Any:
+    """Returns the function, or else the class, that a decorator has made; None if the work has no decorator."""
+    for it in (work, _function_in(work)):
+        if hasattr(it, "__wrapped__"):
+            function = getattr(it, "__func__", it)
+            is_key = isinstance(function, Hashable) and type(function).__weakrefoffset__
+            return function if is_key else type(function)
+    return None
 
 
 def _has_objects_for_dicts(converted: Any, plain: Any) -> bool:

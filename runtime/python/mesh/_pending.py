@@ -6,6 +6,7 @@ from typing import Any, ContextManager, Generic, Protocol
 
 from ._errors import WrongVersion
 from ._run import _Run
+from ._run_values import _RunValues
 from ._values import T
 
 
@@ -13,6 +14,7 @@ class _Waits(Protocol):
     """What a Pending needs of the _Flow that has made it."""
 
     run: _Run
+    values: _RunValues
     unhandled: WrongVersion | None
 
     def call(self) -> ContextManager[object]: ...
@@ -45,7 +47,7 @@ class Pending(Generic[T]):
         return self._convert(self._flow.run.download(f"the value of '{self._entry()}'", stored))
 
     def _convert(self, data: bytes) -> Any:
-        return self._flow.run.decode(f"'{self._entry()}'", data, self._hint)
+        return self._flow.values.read(f"'{self._entry()}'", data, self._hint)
 
 
 def _entries_of(awaited: list[Pending[Any]]) -> list[str]:

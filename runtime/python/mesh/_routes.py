@@ -6,10 +6,11 @@ import json
 import re
 import urllib.parse
 import uuid
+from datetime import datetime, timedelta, timezone
 from typing import Any, Mapping
 
 from ._old_releases import _may_repeat_task_of_0_3
-from ._values import Json, Seconds, _millis
+from ._values import Json, _duration_text
 
 # A name of dots alone, or an encoded slash, backslash, semicolon or control character.
 _FRAGILE = re.compile(r"/\.\.?(/|$)|%(2F|5C|3B|7F|[01])")
@@ -22,8 +23,19 @@ def _route(collection: str, *names: str) -> str:
     return "/".join(["/v1", collection, *(urllib.parse.quote(it, safe="") for it in names)])
 
 
-def _duration_text(span: Seconds | str | None) -> str | None:
-    return span if span is None or isinstance(span, str) else f"{_millis(span)}ms"
+def _time_field(value: Any) -> Any:
+    """Writes a duration, or a time, as the mesh reads it. The mesh checks a text and any other value."""
+    if isinstance(value, datetime):
+        if value.utcoffset() is None:
+            raise ValueError(f"the time {value} has no zone; give it one, like datetime.now(timezone.utc)")
+        return value.astimezone(timezone.utc).isoformat().replace("+00:00", "Z")
+    return _duration_text(value) if isinstance(value, (int, float, timedelta)) and type(value) is not bool else value
+
+
+def _with_time_fields(fields: Any, *names: str) -> Any:
+    if not isinstance(fields, Mapping):
+        return fields
+    return {name: _time_field(it) if name in names else it for name, it in fields.items()}
 
 
 def _path(task_id: str, *more: str) -> str:
@@ -50,7 +62,13 @@ def _has_tags(task: Json) -> bool:
 
 def _task_fields(kind: object, fields: Json) -> Json:
     """Translates the options of Client.submit() into the fields of POST /v1/tasks."""
-    task = dict(fields)
+    task: Json = _with_time_fields(fields, "timeout", "notBefore", "deadline", "serialTtl", "serialWait")
+    if isinstance(task.get("backoff"), (tuple, list)) and len(task["backoff"]) == 2:
+        task["backoff"] = dict(zip(("first", "longest"), task["backoff"]))
+    for name in task.keys() & {"backoff", "limit"}:
+        task[name] = _with_time_fields(task[name], "first", "longest", "per")
+    if isinstance(task.get("limits"), (tuple, list)):
+        task["limits"] = [_with_time_fields(it, "per") for it in task["limits"]]
     # Without a back-off, the mesh takes 0 retries for "as the kind says".
     if task.get("retries") == 0 and task.get("backoff") is None and not _may_repeat_task_of_0_3(kind, task):
         task["backoff"] = {"first": "200ms", "longest": "30s"}
@@ -59,7 +77,7 @@ def _task_fields(kind: object, fields: Json) -> Json:
             task[name] = str(value)  # the mesh would ignore a number
     for option, name in (("key_ttl", "serialTtl"), ("key_wait", "serialWait")):
         if (value := task.pop(option, None)) is not None:
-            task[name] = _duration_text(value)
+            task[name] = _time_field(value)
     if (weight := task.pop("weight", None)) is not None:
         task["fairWeight"] = weight
     if isinstance(tags := task.get("tags"), Mapping):

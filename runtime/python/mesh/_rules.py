@@ -19,6 +19,10 @@ class _HandlerRules(NamedTuple):
     policy: Kind[Any, Any] | None = None  # has the retries, the time-out and the retention that the mesh is told
 
     @property
+    def is_strict(self) -> bool:
+        return bool(self.policy and self.policy.strict)
+
+    @property
     def step_retries(self) -> int:
         return self.policy.retries if self.policy else 0
 

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import os
 import queue
 import threading
 import time
+from datetime import datetime, timezone
 from typing import Any, Awaitable, Callable, NamedTuple
 
 from ._background import _shared
@@ -21,7 +23,6 @@ from ._old_releases import _Feature, _features_of
 from ._reports import _Reports
 from ._routes import _path
 from ._transport import _Call
-from ._typed import _read_as
 from ._values import _MAX_VALUE_BYTES, Json, _bytes_of, _checked, _field
 
 
@@ -161,13 +162,6 @@ class _Run:
         except PermanentFailure as error:
             raise self.refuse(str(error)) from None
 
-    def decode(self, what: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
-        try:
-            return _read_as(data, hint, is_own)
-        except ValueError as error:
-            raise self.wrong_version(f"the handler cannot use {what}: {error}; correct its type in the code"
-                                     " and retry this task, or submit a new task with a value that fits") from None
-
     def upload(self, what: str, data: bytes) -> bytes:
         """Returns a small value as it is. Stores any other one, and returns its reference."""
         if len(data) > _MAX_VALUE_BYTES:
@@ -192,7 +186,22 @@ class _Run:
         except MeshError as error:
             raise self.leave({"error": f"{what} cannot be read: {error}"}) from error
 
-    # -- threads
+    # -- time and threads
+
+    def now(self) -> datetime:
+        return datetime.now(timezone.utc)
+
+    def within(self, seconds: float, work: Callable[[], Any]) -> _Outcome | None:
+        """Does work on another thread. Returns None if the time is over first; the work then goes on by itself."""
+        outcomes: queue.SimpleQueue[_Outcome] = queue.SimpleQueue()
+        context = contextvars.copy_context()
+        try:
+            self.spawn(lambda: outcomes.put(_outcome_of(context.run, work)))
+        except RuntimeError as error:  # no failure of the work, so the handler must not catch it
+            raise self.leave({"error": f"a step has no thread: {error}"}) from None
+        with contextlib.suppress(queue.Empty):
+            return outcomes.get(timeout=min(seconds, threading.TIMEOUT_MAX))
+        return None
 
     def spawn(self, work: Callable[[], None]) -> None:
         """Does the work of a step on another thread. Raises RuntimeError if there is none."""

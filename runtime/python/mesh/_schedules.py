@@ -7,9 +7,8 @@ from typing import Any, AsyncGenerator
 from ._kinds import Kind
 from ._modes import _call, _calls
 from ._routes import _route, _task_fields
-from ._task_calls import _name_in, _paged
+from ._task_calls import _name_in, _paged, _payload_for
 from ._transport import _Call, _Peers
-from ._typed import _write
 from ._values import Json, _field
 
 
@@ -23,7 +22,8 @@ class _ScheduleCalls(_Peers):
 
         when: a cron expression, or an interval like "every 5m"
         """
-        task = {**_task_fields(kind, fields), "kind": _name_in(kind), **_field("payload", _write(payload))}
+        data = _payload_for(kind, payload)
+        task = {**_task_fields(kind, fields), "kind": _name_in(kind), **_field("payload", data)}
         body = {"when": when, "zone": zone, "missed": missed, "overlap": overlap, "task": task}
         await self._json(_Call("PUT", _route("schedules", name), body))
 

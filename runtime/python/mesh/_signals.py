@@ -10,7 +10,6 @@ from ._errors import WrongVersion
 from ._history import _History
 from ._old_releases import _is_always_marked
 from ._pending import Pending, _Waits
-from ._typed import _read_as
 
 
 class _Signals:
@@ -40,8 +39,10 @@ class _Signals:
 class _Signal(Pending[Any]):
     """The next signal of a name. It gets its number when the handler takes it."""
 
-    def __init__(self, flow: _Waits, signals: _Signals, name: str, hint: Any = Any) -> None:
-        super().__init__(flow, name, hint)
+    def __init__(self, flow: _Waits, signals: _Signals, name: str, hint: Any = Any, reply: Any = Any) -> None:
+        # From Python 3.11 on, release 0.4 waited for the member of an enum under the name CLASS.MEMBER.
+        super().__init__(flow, f"{name}" if _signal_entry(f"{name}", 1) in signals.history else name, hint)
+        self._reply = reply
         self._signals = signals
         self._number = 0
 
@@ -50,7 +51,7 @@ class _Signal(Pending[Any]):
         try:
             if signals.history.text(mark) == "skipped":
                 raise ValueError("an earlier run could not read it, and has gone on")
-            return _read_as(data, self._hint)
+            return self._flow.values.convert(f"'{self._entry()}'", data, self._hint)
         except ValueError as error:  # its sender may be wrong, so a handler may skip a signal
             if mark in signals.marks:
                 signals.marks[mark] = b"skipped"

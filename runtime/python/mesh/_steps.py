@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import concurrent.futures
 import contextvars
 import functools
@@ -10,19 +11,22 @@ import itertools
 import json
 import queue
 import threading
+import time
 import typing
-from typing import Any, Callable, NamedTuple
+from typing import Any, Awaitable, Callable, NamedTuple
 
 from ._entries import _EntryKind
 from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe
-from ._failures import _freeze, _thaw
+from ._failures import _thaw
 from ._hints import _function_in, _hint_of
 from ._history import _Entry, _History
-from ._old_releases import _Feature, _LooseAnnotation
+from ._json_forms import _write_json
+from ._old_releases import _LooseAnnotation
+from ._packing import _Place
 from ._pending import Pending, _Waits
 from ._run import _Run
-from ._typed import _is_beyond_json, _write_json
-from ._values import _MAX_LARGE_BYTES, _checked, _dump, _millis
+from ._typed import _is_beyond_json
+from ._values import _MAX_LARGE_BYTES, _check_size, _dump, _millis
 
 
 class _Failure(NamedTuple):
@@ -42,6 +46,7 @@ class _Step(Pending[Any]):
         self.work = work
         self.retries = retries
         self.backoff = backoff
+        self.timeout: float | None = None  # for each try, in seconds
         self.is_shielded = False  # whether it was started inside uncancellable()
         self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
         self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
@@ -59,11 +64,17 @@ class _Step(Pending[Any]):
 
     def _convert(self, data: bytes) -> Any:
         hint = Any if self.loose and self.loose.is_plain(data) else self._hint
-        return self._flow.run.decode(f"the result of step '{self.name}'", data, hint, is_own=True)
+        return self._flow.values.read(f"the result of step '{self.name}'", data, hint, is_own=True)
 
-    def write(self, result: Any) -> bytes:
-        if self.loose and (plain := self.loose.write_misfit(result)):
-            return plain
+    def write(self, result: Any, subject: str) -> bytes:
+        """Returns the bytes to store. Raises PermanentFailure, whose text may begin with the subject."""
+        values = self._flow.values
+        if self.loose and (plain := self.loose.write_misfit(result, values.warn)):
+            return _check_size(subject, plain, _MAX_LARGE_BYTES)
+        place = _Place(f"the result of step '{self.name}'", self._hint, write=self._json_of, is_own=True, is_open=False)
+        return values.checked(result, place, subject=subject)
+
+    def _json_of(self, result: Any) -> bytes:
         if self._hint is bytes and isinstance(result, bytes):
             return result
         if self._hint is not Any:
@@ -102,18 +113,48 @@ class _Try:
         self.step = step
         self.is_over = False
         self.lock = threading.Lock()  # keeps a chunk from following the outcome
+        self._deadline = 0.0
+        self._has_timed_out = False  # whether async work was cancelled for that reason
 
     def call(self) -> Any:
+        step = self.step
+        if step.timeout is None:
+            return self._call_in_context()
+        self._deadline = time.monotonic() + step.timeout
+        outcome = step._flow.run.within(step.timeout, self._call_in_context)
+        if outcome and not self._has_timed_out:
+            return outcome.get()
+        with self.lock:
+            self.is_over = True
+        raise TimeoutError(f"step '{step.name}' has not ended within {step.timeout:g} s")
+
+    def _call_in_context(self) -> Any:
         return self._call() if self.step.context is None else self.step.context.copy().run(self._call)
 
     def _call(self) -> Any:
-        before = _current_try.set(self)
+        step, before = self.step, _current_try.set(self)
         try:
-            return _value_of(self.step.work(), self.step._flow.run, not self.step.is_shielded)
+            returned = step.loose.call(step.work) if step.loose else step.work()
+            if step.timeout is not None and inspect.isawaitable(returned):
+                returned = self._until_deadline(returned)
+            return _value_of(returned, step._flow.run, not step.is_shielded)
         finally:
             _current_try.reset(before)
             with self.lock:
                 self.is_over = True
+
+    async def _until_deadline(self, work: Awaitable[Any]) -> Any:
+        """Cancels async work when the time is over."""
+        task = asyncio.ensure_future(work)
+
+        def cancel() -> None:
+            self._has_timed_out = task.cancel()
+
+        timer = task.get_loop().call_later(self._deadline - time.monotonic(), cancel)
+        try:
+            return await task
+        finally:
+            timer.cancel()
 
 
 _current_try: contextvars.ContextVar[_Try | None] = contextvars.ContextVar("mesh_try", default=None)
@@ -243,7 +284,7 @@ class _Steps:
         try:
             result, what = _Try(step).call(), f"step '{step.name}' has run, but its result"
             try:
-                step.fresh = _checked(what, result, step.write, _MAX_LARGE_BYTES)
+                step.fresh = step.write(result, what)
             except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
                 outcome = self.run.refuse(str(error))
             else:
@@ -287,7 +328,7 @@ class _Steps:
             history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
             self._enqueue(step)
         else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
-            frozen = _freeze(outcome, not self.run.has(_Feature.NEW_FAILURES))
+            frozen = step._flow.values.freeze(outcome, f"the failure of step '{step.name}'")
             copy = _thaw(frozen).with_traceback(outcome.__traceback__)
             step.failure = _Failure(next(history.positions), copy, frozen)
             self._failed.append(step)

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import concurrent.futures
 import contextvars
+import random
+from datetime import datetime
 from typing import Any, Callable, Coroutine, Iterable, NoReturn, Union, overload
+from uuid import UUID, uuid4
 
 from ._base_task import _BaseTask
 from ._classes import _UNSET
@@ -12,14 +15,14 @@ from ._entries import _EntryKind, _signal_entry
 from ._flow import _MAX_AWAITED
 from ._kinds import Kind, P, R, Signal
 from ._old_releases import _Feature, _LooseAnnotation
+from ._packing import _Place
 from ._pending import Pending
 from ._replies import Request, _PendingRequest
 from ._routes import _task_fields
 from ._signals import _Signal
 from ._steps import _result_hint, _Step
 from ._streams import _MAX_CHUNK_BYTES
-from ._typed import _write
-from ._values import _MAX_LARGE_BYTES, _MAX_VALUE_BYTES, Seconds, T, _dump, _field, _seconds
+from ._values import _MAX_VALUE_BYTES, Seconds, T, _dump, _field, _seconds
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
 
 Handler = Callable[["Task"], Any]
@@ -54,7 +57,8 @@ class Task(_BaseTask):
             self._flow.emit(data)
 
     def step(self, name: str, work: Work[T], *args: Any, retries: int | None = None,
-             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET) -> T:
+             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET,
+             timeout: Seconds | None = None) -> T:
         """Returns a copy of work(*args). A step that has finished does not run again.
 
         work: may return a concurrent.futures.Future or a coroutine, which the step waits for
@@ -62,11 +66,13 @@ class Task(_BaseTask):
             by default those of a Kind, or else none
         backoff: the pause before the first retry, and the longest one; each retry doubles it
         returns: the type of the result; by default the work's annotation, or else plain JSON
+        timeout: for each try, which then fails with TimeoutError. Async work is cancelled; a thread goes on
         """
-        return self.start(name, work, *args, retries=retries, backoff=backoff, returns=returns).get()
+        return self.start(name, work, *args, retries=retries, backoff=backoff, returns=returns, timeout=timeout).get()
 
     def start(self, name: str, work: Work[T], *args: Any, retries: int | None = None,
-              backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET) -> Pending[T]:
+              backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET,
+              timeout: Seconds | None = None) -> Pending[T]:
         """Starts a step, which runs beside others from the handler's next wait on."""
         with self._flow.call() as flow:
             if retries is None:
@@ -78,16 +84,40 @@ class Task(_BaseTask):
             if not (0 <= retries <= 1000 and 0 <= first <= longest):
                 raise flow.run.refuse(f"step '{name}' has {retries} retries and the back-off"
                                       f" {backoff}; choose 0 to 1,000, and the shorter pause first")
+            if timeout is not None and not _seconds(timeout) > 0:
+                raise flow.run.refuse(f"step '{name}' has the time-out {timeout}; choose more than 0, or None")
             flow.cancels.check_may_start()
             hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
             entry = flow.names.unique(_EntryKind.STEP, name)
             step = _Step(flow, entry, lambda: work(*args), retries, (first, longest), hint)
             if returns is _UNSET and not flow.rules.trusts_annotations:
                 step.loose = _LooseAnnotation(entry, work, hint)
+            step.timeout = None if timeout is None else _seconds(timeout)
             step.is_shielded = flow.cancels.shields > 0
             step.context = contextvars.copy_context() if flow.is_handler() else None
             flow.steps.add(step)
             return step
+
+    def now(self) -> datetime:
+        """Returns the time in UTC, as a step. Such steps are known by their order, like those of uuid and random."""
+        return self._start_now().get()
+
+    def uuid(self) -> UUID:
+        """Returns a random UUID, as a step."""
+        return self._start_uuid().get()
+
+    def random(self) -> float:
+        """Returns a random number from 0 up to, but without, 1, as a step."""
+        return self._start_random().get()
+
+    def _start_now(self) -> Pending[datetime]:
+        return self.start(self._flow.names.next_step("mesh.now"), self._flow.run.now, returns=datetime)
+
+    def _start_uuid(self) -> Pending[UUID]:
+        return self.start(self._flow.names.next_step("mesh.uuid"), uuid4, returns=UUID)
+
+    def _start_random(self) -> Pending[float]:
+        return self.start(self._flow.names.next_step("mesh.random"), random.SystemRandom().random, returns=float)
 
     @overload
     def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> Pending[R]: ...
@@ -104,7 +134,9 @@ class Task(_BaseTask):
         """
         with self._flow.call() as flow:
             entry = flow.names.unique(_EntryKind.CHILD, name)
-            data = flow.run.encode(f"the payload of child '{name}'", payload, _write, _MAX_LARGE_BYTES)
+            place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any))
+            is_started = _EntryKind.START.entry(entry) in flow.history
+            data = b"" if is_started else flow.values.write(payload, place, getattr(kind, "strict", False))
             try:
                 fields = _task_fields(kind, fields)
             except (TypeError, ValueError) as error:
@@ -157,7 +189,7 @@ class Task(_BaseTask):
     def _next(self, kind: type[_Signal], name: Signal[Any] | str) -> _Signal:
         flow = self._flow
         if isinstance(name, Signal):
-            return kind(flow, flow.signals, name.name, name.value)
+            return kind(flow, flow.signals, name.name, name.value, name.reply)
         return kind(flow, flow.signals, flow.names.checked(name))
 
     def _take(self, kind: type[_Signal], name: Signal[Any] | str, timeout: Seconds | None) -> Any:
@@ -221,7 +253,7 @@ class Task(_BaseTask):
     def continue_as_new(self, payload: Any = None) -> NoReturn:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
         with self._flow.call() as flow:
-            data = flow.run.encode("the new payload", payload, _write, _MAX_LARGE_BYTES)
+            data = flow.values.write(payload, _Place("the new payload", flow.payload_type))
             flow.prepare_continuation()
             data = flow.run.upload("the new payload", data)
             taken = [_signal_entry(*it) for it in flow.signals.taken.items()]

@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
+import contextlib
 import uuid
-from typing import Any, AsyncGenerator, Mapping
+from typing import Any, AsyncGenerator, Awaitable, Callable, Mapping
 
-from ._errors import NoReply, NotCompleted, PermanentFailure
+from ._additions import _split_additions
+from ._errors import MeshError, NoReply, NotCompleted, PermanentFailure
 from ._kinds import Kind, Signal, _own_kinds
 from ._large import _load_large, _reference_in, _store_large
 from ._modes import _call, _calls
-from ._routes import _id_with_key, _path, _query, _route, _task_fields
+from ._packing import _is_repetition, _pack_at_client
+from ._routes import _id_with_key, _path, _query, _route, _task_fields, _with_time_fields
 from ._streams import StreamEvent, _events_of
 from ._transport import _Call, _Peers
-from ._typed import _read_as, _write
-from ._values import Json, Seconds, _bytes_of, _dump, _field, _millis, _waits
+from ._typed import _read_as
+from ._values import Json, Seconds, T, _bytes_of, _dump, _duration_text, _field, _waits
 
 
 class _TaskCalls(_Peers):
@@ -32,18 +35,35 @@ class _TaskCalls(_Peers):
         limits: up to 4 of {"key": "api", "max": 10, "per": "1s"}; without "per", "max" tasks run at once
         tags: up to 16 names with values, by which tasks() finds the task and its children
 
+        A duration is seconds, a timedelta or a text. notBefore and deadline also take a datetime with a zone.
         After a debounce or a singleton, get() names the other task as "replaces" or "supersededBy".
         """
-        task = await self._new_task(kind, payload, fields)
-        return str((await self._json(_Call("POST", "/v1/tasks", task)))["id"])
+        data = _payload_for(kind, payload)
+        task = await self._new_task(kind, data, fields)
+        try:
+            return str((await self._json(_Call("POST", "/v1/tasks", task)))["id"])
+        except MeshError as error:
+            if error.status != 409 or not (same := await self._as_stored(task, data, payload, kind)):
+                raise
+        return str((await self._json(_Call("POST", "/v1/tasks", same)))["id"])
 
-    async def _new_task(self, kind: str | Kind[Any, Any], payload: Any, fields: Json) -> Json:
+    async def _as_stored(self, task: Json, data: bytes, payload: Any, kind: str | Kind[Any, Any]) -> Json | None:
+        """Returns a submission with the bytes of the stored task, if those are another form of an equal payload."""
+        with contextlib.suppress(MeshError):  # the conflict stands if the caller may not read the task
+            stored = _bytes_of(await self._json(_Call("GET", _path(task["id"]))), "payload")
+            if stored != _bytes_of(task, "payload") and _is_repetition(
+                    await _load_large(self, task["id"], stored), data, payload, getattr(kind, "payload", Any)):
+                return {**{name: it for name, it in task.items() if not name.startswith("payload")},
+                        **_field("payload", stored)}
+        return None
+
+    async def _new_task(self, kind: str | Kind[Any, Any], payload: bytes, fields: Json) -> Json:
         name = _name_in(kind)
         task = {**_task_fields(kind, fields), "kind": name}
         task["id"] = fields.get("id") or str(uuid.uuid4())  # a repeated request adds no second task
         if "serialKey" in task:
             task["id"] = _id_with_key(task)  # a peer of 0.3 refuses this id; it would ignore the key
-        return {**task, **_field("payload", await _store_large(self, str(task["id"]), name, _write(payload)))}
+        return {**task, **_field("payload", await _store_large(self, str(task["id"]), name, payload))}
 
     @_call
     async def result(self, task_id: str, timeout: Seconds | None = None, *, type: Any = Any) -> Any:
@@ -68,7 +88,7 @@ class _TaskCalls(_Peers):
 
     @_call
     async def get(self, task_id: str) -> Json:
-        """Returns a task as GET /v1/tasks/ID shows it, with "status" and the published "state"."""
+        """Returns a task as GET /v1/tasks/ID shows it, with "status", the published "state" and any "warnings"."""
         task = await self._json(_Call("GET", _path(task_id)))
         for name in ("payload", "result"):
             if _reference_in(data := _bytes_of(task, name)):
@@ -92,7 +112,7 @@ class _TaskCalls(_Peers):
         filters: the other parameters of GET /v1/tasks, like since="2h" or newestFirst=True; `limit` is a page's size
         """
         query = _query(tag=[f"{name}={it}" for name, it in (tags or {}).items()], kind=kind and _name_in(kind),
-                       status=status, withState=with_state or None, **filters)
+                       status=status, withState=with_state or None, **_with_time_fields(filters, "since", "until"))
         return _paged(self, "/v1/tasks", query)
 
     @_calls
@@ -124,10 +144,17 @@ class _TaskCalls(_Peers):
 
         A Signal is always queued, under a random id by default.
         """
+        await self._signal(task_id, name, value, id, False)
+
+    async def _signal(self, task_id: str, name: str | Signal[Any], value: Any, id: str | None, is_strict: bool) -> None:
         if id is None and isinstance(name, Signal):
             id = str(uuid.uuid4())
-        data = await _store_large(self, task_id, None, _write(value))
-        await self._fetch(_Call("POST", _path(task_id, "signals", _name_in(name)) + _query(id=id), data))
+
+        async def send(data: bytes) -> None:
+            path = _path(task_id, "signals", _name_in(name)) + _query(id=id)
+            await self._fetch(_Call("POST", path, await _store_large(self, task_id, None, data)))
+
+        await _send_signal(send, name, value, is_strict)
 
     @_call
     async def signal_or_start(self, /, task_id: str, name: str | Signal[Any], value: Any = None, *,
@@ -140,10 +167,14 @@ class _TaskCalls(_Peers):
         """
         if not task_id:
             raise ValueError(f"the id of the task is {task_id!r}; name the task that gets the signal")
-        data, task = _write(value), await self._new_task(kind, payload, {**fields, "id": task_id})
-        body = {"task": task, **_field("value", await _store_large(self, task["id"], task["kind"], data))}
+        task = await self._new_task(kind, _payload_for(kind, payload), {**fields, "id": task_id})
         path = _path(task["id"], "signals", _name_in(name), "start") + _query(id=uuid.uuid4() if id is None else id)
-        return str((await self._json(_Call("POST", path, body)))["id"])
+
+        async def send(data: bytes) -> str:
+            body = {"task": task, **_field("value", await _store_large(self, task["id"], task["kind"], data))}
+            return str((await self._json(_Call("POST", path, body)))["id"])
+
+        return await _send_signal(send, name, value, getattr(kind, "strict", False))
 
     @_call
     async def ask(self, task_id: str, name: str | Signal[Any], value: Any = None, *, id: str | None = None,
@@ -152,8 +183,18 @@ class _TaskCalls(_Peers):
 
         id: the workflow gets one request for each id, and a repeated call the same reply; random by default
         """
+        return await self._ask(task_id, name, value, id, timeout, False)
+
+    async def _ask(self, task_id: str, name: str | Signal[Any], value: Any, id: str | None, timeout: Seconds | None,
+                   is_strict: bool) -> Any:
         await self._check_may_block(task_id)
-        request_id, data = uuid.uuid4() if id is None else id, await _store_large(self, task_id, None, _write(value))
+        request_id = str(uuid.uuid4()) if id is None else id
+        return await _send_signal(lambda data: self._await_reply(task_id, name, data, request_id, timeout),
+                                  name, value, is_strict)
+
+    async def _await_reply(self, task_id: str, name: str | Signal[Any], data: bytes, request_id: str,
+                           timeout: Seconds | None) -> Any:
+        data = await _store_large(self, task_id, None, data)
         for wait in _waits(timeout):
             call = _long_poll("POST", _path(task_id, "signals", _name_in(name)), wait, id=request_id)
             status, answer, *_ = await self._fetch(call._replace(body=data, refusals=("no-reply", "gone")))
@@ -204,8 +245,26 @@ class _TaskCalls(_Peers):
         return list((await self._json(_Call("GET", "/v1/tenants")))["tenants"])
 
 
+def _payload_for(kind: str | Kind[Any, Any], payload: Any) -> bytes:
+    hint, is_strict = (kind.payload, kind.strict) if isinstance(kind, Kind) else (Any, False)
+    return _pack_at_client(payload, f"the payload of kind '{_name_in(kind)}'", hint, is_strict)
+
+
+async def _send_signal(send: Callable[[bytes], Awaitable[T]], name: str | Signal[Any], value: Any,
+                       is_strict: bool) -> T:
+    """Sends the value of a signal. After a conflict, it sends the bare JSON, which release 0.4 may have sent."""
+    hint = name.value if isinstance(name, Signal) else Any
+    data = _pack_at_client(value, f"the signal '{_name_in(name)}'", hint, is_strict)
+    try:
+        return await send(data)
+    except MeshError as error:
+        if error.status != 409 or (bare := _split_additions(data)[0]) == data:
+            raise
+    return await send(bare)
+
+
 def _long_poll(method: str, path: str, wait: float, **parameters: Any) -> _Call:
-    return _Call(method, path + _query(wait=f"{_millis(wait)}ms", **parameters), timeout=wait + 15)
+    return _Call(method, path + _query(wait=_duration_text(wait), **parameters), timeout=wait + 15)
 
 
 def _name_in(named: str | Kind[Any, Any] | Signal[Any]) -> str:

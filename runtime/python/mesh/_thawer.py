@@ -20,6 +20,7 @@ from ._classes import (
     _is_plain_factory,
     _slots_of,
 )
+from ._library_objects import _recipe_for
 from ._values import Json
 
 
@@ -27,7 +28,8 @@ class _Thawer:
     """Builds the objects of a table again, in full, or raises.
 
     Calls no constructor, setter or __setstate__ that a class has in Python. The only such code that
-    runs is __hash__ and __eq__, for the members of sets and the keys of dicts.
+    runs is __hash__ and __eq__, for the members of sets and the keys of dicts,
+    and the recipes of _library_objects.
     """
 
     def __init__(self, objects: list[Json]) -> None:
@@ -62,7 +64,10 @@ class _Thawer:
             kind = _find_class(node["class"])
             if _declared_fields(kind) != node.get("fields", []):
                 raise TypeError(f"{node['class']} had the fields {node.get('fields', [])}")
-            made = _allocate(kind, lambda: self._arguments(kind, node))
+            if "parts" in node and (recipe := _recipe_for(kind)):
+                made = recipe.make(kind, *map(self.value, node["parts"]))
+            else:
+                made = _allocate(kind, lambda: self._arguments(kind, node))
             self._made.setdefault(number, made)  # a cycle through the arguments may have made it
         return self._made[number]
 

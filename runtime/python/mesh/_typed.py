@@ -1,4 +1,4 @@
-"""Converts values to JSON by their classes, and back by annotations."""
+"""Reads JSON and its additions by annotations."""
 
 from __future__ import annotations
 
@@ -7,70 +7,37 @@ import collections.abc
 import contextlib
 import dataclasses
 import enum
+import functools
 import json
 import pathlib
 import re
-import types
 import typing
 import uuid
+import zoneinfo
 from datetime import date, datetime, time as time_of_day, timedelta
 from decimal import Decimal
-from typing import Any, Callable, Literal, TypeVar, Union
+from typing import Any, Callable, Literal
 
-from ._hints import _field_hints
-from ._values import _decode, _dump
+from ._additions import _STANDARD, _class_in_tags, _split_additions, _tags_of_parts
+from ._defaults import _generated_fields, _generated_in_model
+from ._hints import (
+    _UNIONS,
+    _bare,
+    _hints_of_fields,
+    _hints_of_items,
+    _is_model,
+    _is_typed_dict,
+    _narrowed,
+)
+from ._json_forms import _SCALARS, _ordered, _plain, _with_ordered_sets, _write_json
+from ._losses import _log_once, _Loss, _masked
+from ._values import Json, _decode, _iso_span
 
-_UNIONS = (Union, getattr(types, "UnionType", Union))
 _COLLECTIONS: dict[Any, Any] = {
     list: list, tuple: tuple, set: set, frozenset: frozenset, collections.deque: collections.deque,
     collections.abc.Sequence: list, collections.abc.MutableSequence: list, collections.abc.Iterable: list,
     collections.abc.Collection: list, collections.abc.Set: set}
 _MAPPINGS = (dict, collections.abc.Mapping, collections.abc.MutableMapping)
-
-
-def _write(value: Any) -> bytes:
-    """Writes bytes as they are, None as nothing, and any other value as JSON. Raises TypeError or ValueError."""
-    return value if isinstance(value, bytes) else b"" if value is None else _write_json(value)
-
-
-def _write_json(value: Any) -> bytes:
-    try:
-        return _dump(_plain(value))
-    except RecursionError:
-        raise ValueError("it contains itself, or is nested too deeply") from None
-
-
-def _plain(value: Any) -> Any:
-    """Returns a value as dicts, lists and scalars."""
-    if isinstance(value, enum.Enum):
-        return _plain(value.value)
-    if value is None or isinstance(value, (str, int, float)):
-        return value
-    if isinstance(value, collections.abc.Mapping):
-        return dict(zip(map(_plain, value), map(_plain, value.values())))
-    if isinstance(value, (list, tuple, collections.deque)):
-        return list(map(_plain, value))
-    if isinstance(value, (set, frozenset)):
-        return sorted(map(_plain, value), key=_dump)  # the same bytes in each process
-    if _is_model(type(value)):
-        return value.model_dump(mode="json", by_alias=True, round_trip=True)
-    if dataclasses.is_dataclass(type(value)):
-        return {it.name: _plain(getattr(value, it.name)) for it in dataclasses.fields(value)}
-    if isinstance(value, (date, time_of_day)):
-        return value.isoformat()
-    if isinstance(value, timedelta):
-        seconds, micros = divmod(abs(value) // timedelta.resolution, 10 ** 6)
-        return f"{'-' if value.days < 0 else ''}PT{seconds}.{micros:06}".rstrip("0").rstrip(".") + "S"
-    if isinstance(value, (Decimal, uuid.UUID, pathlib.PurePath)):
-        return str(value)
-    if isinstance(value, bytes):
-        return base64.b64encode(value).decode()
-    raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
-
-
-def _is_model(hint: Any) -> bool:
-    """Returns whether a type is a model of Pydantic 2."""
-    return hasattr(hint, "model_validate_json")
 
 
 def _is_beyond_json(hint: Any) -> bool:
@@ -83,30 +50,20 @@ def _is_beyond_json(hint: Any) -> bool:
     return any(map(_is_beyond_json, typing.get_args(hint)))
 
 
-def _read_as(data: bytes, hint: Any = Any, is_own: bool = False) -> Any:
-    """Reads a value of a type. Raises ValueError, which names the part that does not fit.
+def _is_raw(hint: Any, is_own: bool) -> bool:
+    """Returns whether a value of a type is read as bytes, and not as JSON."""
+    is_optional = typing.get_origin(hint) in _UNIONS and typing.get_args(hint) in (
+        (bytes, type(None)), (type(None), bytes))
+    return hint is bytes or (is_optional and not is_own)
 
-    is_own: whether the value was written from this type, so that other names of fields mean changed code
-    """
-    if hint is Any or hint is object:
-        return _decode(data)
-    if hint is bytes:
-        return data
-    if hint is None or hint is type(None):
-        return None
-    options = typing.get_args(hint) if typing.get_origin(hint) in _UNIONS else ()
-    if set(options) == {bytes, type(None)} and not is_own:
-        return data or None
-    try:
-        value = json.loads(data.decode(), parse_float=_Written, parse_constant=str) if data else None
-    except ValueError:
-        value = data.decode()
-    if hint is str and not isinstance(value, str) and not is_own and data != b"null":
-        return data.decode()  # HTTP and the command line send a text without quotes
-    try:
-        return _Converter(is_own).convert(value, hint, "value")
-    except (TypeError, RecursionError) as error:
-        raise ValueError(str(error)) from error
+
+def _read_as(data: bytes, hint: Any = Any) -> Any:
+    """Reads a value for a client, and logs its losses. Raises ValueError, which names the part that does not fit."""
+    converter = _Converter(False)
+    value = converter.read(data, hint)
+    for loss in converter.losses:
+        _log_once(loss.describe("a value that the client reads"))
+    return value
 
 
 class _Written(float):
@@ -116,13 +73,20 @@ class _Written(float):
         self.text = text
 
 
+_EXACT_DECODER = json.JSONDecoder(parse_float=_Written, parse_constant=str)
+
+
+def _parsed(text: bytes) -> Any:
+    return _EXACT_DECODER.decode(text.decode())
+
+
 def _json_text(value: Any) -> str:
     """Writes parsed JSON again, with the same digits."""
     if isinstance(value, dict):
-        return "{" + ",".join(f"{json.dumps(name)}:{_json_text(it)}" for name, it in value.items()) + "}"
+        return "{" + ",".join(f"{_json_text(name)}:{_json_text(it)}" for name, it in value.items()) + "}"
     if isinstance(value, list):
         return "[" + ",".join(map(_json_text, value)) + "]"
-    return value.text if isinstance(value, _Written) else json.dumps(value)
+    return value.text if isinstance(value, _Written) else json.dumps(value, ensure_ascii=False)
 
 
 def _iso(text: str) -> str:
@@ -130,18 +94,17 @@ def _iso(text: str) -> str:
     return re.sub(r"\.(\d+)", lambda it: f".{it[1]:0<6.6}", re.sub("Z$", "+00:00", text))
 
 
-def _iso_span(text: str) -> timedelta:
-    match = re.fullmatch(r"(-?)P(?=.*\d)(?:(-?\d+)D)?(?:T(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?[\d.]+)S)?)?", text)
-    if not match:
-        raise ValueError("write it like PT1M30S")
-    seconds = sum(Decimal(it or 0) * unit for it, unit in zip(match.groups()[1:], (86_400, 3_600, 60, 1)))
-    return timedelta(microseconds=int(seconds * 10 ** 6) * (-1 if match[1] else 1))
+def _in_zone(moment: Any, key: str) -> Any:
+    """Gives a time its zone back. In a repeated hour, the offset tells which one is meant."""
+    first = moment.replace(tzinfo=zoneinfo.ZoneInfo(key))
+    return first if first.utcoffset() == moment.utcoffset() else first.replace(fold=1)
 
 
 _FROM_TEXT: dict[Any, Callable[[str], Any]] = {
     datetime: lambda it: datetime.fromisoformat(_iso(it)), time_of_day: lambda it: time_of_day.fromisoformat(_iso(it)),
     date: date.fromisoformat, timedelta: _iso_span, Decimal: Decimal, uuid.UUID: uuid.UUID,
-    pathlib.Path: pathlib.Path, bytes: lambda it: base64.b64decode(it, validate=True)}
+    pathlib.Path: pathlib.Path, pathlib.PurePosixPath: pathlib.PurePosixPath,
+    pathlib.PureWindowsPath: pathlib.PureWindowsPath, bytes: lambda it: base64.b64decode(it, validate=True)}
 
 
 class _Misfit(ValueError):
@@ -149,40 +112,83 @@ class _Misfit(ValueError):
 
     def __init__(self, value: Any, hint: Any, path: str, why: object = "") -> None:
         name = hint if typing.get_args(hint) else getattr(hint, "__name__", hint)
-        super().__init__(f"{path} is {_json_text(value):.120}, which is no {name}" + (f" ({why!s:.500})" * bool(why)))
+        because = f" ({why!s:.500})" if why else ""
+        super().__init__(f"{path:.300} is {_json_text(value):.120}, which is no {name}{because}")
+        self.path = path
 
 
 class _Converter:
-    """Turns parsed JSON into the value of a type. A `path` names the part for an error."""
+    """Turns one stored value into the value of a type. A `path` names a part, and a `tag` has its additions.
 
-    def __init__(self, is_own: bool, variables: dict[Any, Any] | None = None) -> None:
+    is_own: whether the value was written from this type, so that other names of fields or classes mean changed code
+    defaults: what earlier runs have generated for missing fields, by path, as JSON and tags
+    may_order: says whether sets get the library's order
+    """
+
+    def __init__(self, is_own: bool, defaults: Json | None = None,
+                 may_order: Callable[[], bool] = lambda: True) -> None:
+        self.generated: dict[str, tuple[Any, Any]] = {}  # the other defaults, by path, each with its type
+        self.losses: list[_Loss] = []
         self._is_own = is_own
-        self._variables = variables or {}  # of a generic dataclass: each type, with the converter of its place
+        self._defaults = defaults or {}
+        self._may_order = may_order
 
-    def convert(self, value: Any, hint: Any, path: str) -> Any:
-        if type(value) is hint and hint not in (list, dict):
-            return value
-        base, args = typing.get_origin(hint) or hint, typing.get_args(hint)
-        if isinstance(hint, TypeVar):
-            converter, actual = self._variables.get(hint, (self, Any))
-            return converter.convert(value, actual, path)
+    def read(self, data: bytes, hint: Any) -> Any:
+        """Raises ValueError, which names the part that does not fit."""
+        if hint is None or hint is type(None):
+            return None
+        if _is_raw(hint, self._is_own):
+            return data if data or hint is bytes else None
+        data, tag = _split_additions(data)
         if hint is Any or hint is object:
-            return json.loads(_json_text(value))
-        if base is typing.Annotated or base is typing.Final:
-            return self.convert(value, args[0], path)
-        if meant := getattr(hint, "__supertype__", None) or getattr(hint, "__value__", None):  # NewType, `type`
-            return self.convert(value, meant, path)
-        if base in _UNIONS:
-            return self._union(value, hint, path)
+            if tag.keys() - {"kept", "unset"}:
+                self.losses.append(_Loss("value", "was sent with classes, and is read as plain JSON", "name its type"))
+            return _decode(data)
         try:
-            return self._build(value, base, args, path)
+            value = _parsed(data) if data else None
+        except ValueError:
+            value = data.decode()
+        if hint is str and not isinstance(value, str) and not self._is_own and data != b"null":
+            return data.decode()  # HTTP and the command line send a text without quotes
+        try:
+            return self.convert(value, hint, "value", tag)
+        except (TypeError, RecursionError) as error:
+            raise ValueError(str(error)) from error
+
+    def convert(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
+        if type(value) is hint and hint in _SCALARS and not tag:
+            return value
+        hint = _bare(hint)
+        try:
+            if "is" in tag:
+                hint = self._tagged_type(hint, tag["is"], path)
+            if hint is Any:
+                if not (tag and isinstance(value, (list, dict))):
+                    return value if type(value) in _SCALARS else json.loads(_json_text(value))
+                hint = type(value)
+            if typing.get_origin(hint) in _UNIONS:
+                return self._union(value, hint, path, {name: it for name, it in tag.items() if name != "is"})
+            return self._build(value, hint, path, tag)
         except _Misfit:
             raise
         except Exception as error:  # also from the checks of a user's class
             raise _Misfit(value, hint, path, str(error)) from error
 
-    def _build(self, value: Any, base: Any, args: tuple[Any, ...], path: str) -> Any:
+    def _tagged_type(self, hint: Any, name: str, path: str) -> Any:
+        """Returns the type of the class that a tag names. A declared type that contradicts the class comes first."""
+        if kind := _class_in_tags(name, hint, self._is_own):
+            return _narrowed(hint, kind) or hint
+        if self._is_own:
+            raise ValueError(f"it was stored as a {name}; keep that class, and import its module at the start")
+        self.losses.append(_Loss(_masked(path), f"was sent as a {name:.200}, and arrives as its declared type",
+                                 "declare that class, and import its module at the start"))
+        return hint
+
+    def _build(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
+        base, args = typing.get_origin(hint) or hint, typing.get_args(hint)
         is_number = type(value) in (int, _Written)
+        if type(value) is base and base in _SCALARS:
+            return value
         if base is Literal:
             return next(it for it in args if json.dumps(_plain(it)) == json.dumps(value))
         if base is None and value is None or (base in (int, float) and type(value) is bool and self._is_own):
@@ -192,74 +198,128 @@ class _Converter:
         if base is int and is_number and Decimal(value.text) == int(value):
             return int(value)
         if base in _FROM_TEXT and (isinstance(value, str) or (base is Decimal and is_number)):
-            return _FROM_TEXT[base](_json_text(value) if is_number else value)
+            made = _FROM_TEXT[base](_json_text(value) if is_number else value)
+            return _in_zone(made, tag["zone"]) if "zone" in tag and base in (datetime, time_of_day) else made
         if base in _COLLECTIONS and isinstance(value, list):
-            is_fixed = base is tuple and args and args[-1] is not ...
-            return _COLLECTIONS[base](self._items(value, args if is_fixed else (args or (Any,))[:1] * len(value), path))
+            made = _COLLECTIONS[base](self._items(value, hint, path, tag))
+            return _ordered(made, self._may_order) if isinstance(made, (set, frozenset)) else made
         if base in _MAPPINGS and isinstance(value, dict):
-            keys, values = args or (Any, Any)
-            return {self._key(key, keys, path): self.convert(it, values, f"{path}[{key!r:.60}]")
-                    for key, it in value.items()}
-        if base in (None, type(None), str, int, float, bool, *_FROM_TEXT, *_COLLECTIONS, *_MAPPINGS):
+            return self._mapping(value, args, path, tag)
+        if base in (None, *_SCALARS, *_FROM_TEXT, *_COLLECTIONS, *_MAPPINGS):
             raise ValueError()
-        return self._instance(value, base, args, path)
+        return self._instance(value, hint, path, tag)
 
-    def _instance(self, value: Any, base: Any, args: tuple[Any, ...], path: str) -> Any:
+    def _instance(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
+        base = typing.get_origin(hint) or hint
         if _is_model(base):
-            return base.model_validate_json(_json_text(value))
+            return self._model(value, base, path, tag)
         if isinstance(base, enum.EnumMeta):
             members: list[Any] = [it for it in base.__members__.values() if _plain(it) == value]  # type: ignore[var-annotated]
             return members[0] if members else base(value)
         if hasattr(base, "_fields") and isinstance(value, list):
-            return base(*self._items(value, tuple(_field_hints(base).values())[:len(value)], path))
-        if dataclasses.is_dataclass(base) or hasattr(base, "_fields") or hasattr(base, "__total__"):
-            variables = {name: (self, it) for name, it in zip(getattr(base, "__parameters__", ()), args)}
-            return _Converter(self._is_own, variables)._record(value, base, path)
-        if base in (collections.Counter, collections.OrderedDict):
-            return base(self._build(value, dict, (*args, Any, Any)[:2], path))
+            return base(*self._items(value, hint, path, tag))
+        if dataclasses.is_dataclass(base) or hasattr(base, "_fields") or _is_typed_dict(base):
+            return self._record(value, hint, path, tag)
+        if base in (collections.Counter, collections.OrderedDict, collections.defaultdict):
+            if not isinstance(value, dict):
+                raise ValueError()
+            items = self._mapping(value, typing.get_args(hint), path, tag)
+            factory = _STANDARD.get(tag.get("factory", ""))
+            return collections.defaultdict(factory, items) if base is collections.defaultdict else base(items)
         raise TypeError("JSON cannot be read as that type; use a dataclass or a Pydantic model")
 
-    def _items(self, values: list[Any], hints: tuple[Any, ...], path: str) -> list[Any]:
+    def _items(self, values: list[Any], hint: Any, path: str, tag: Json) -> list[Any]:
+        hints, tags = _hints_of_items(hint, len(values)), _tags_of_parts(tag, len(values))
         if len(values) != len(hints):
             raise ValueError(f"it needs {len(hints)} items")
-        return [self.convert(it, hints[at], f"{path}[{at}]") for at, it in enumerate(values)]
+        return [self.convert(it, hints[at], f"{path}[{at}]", tags[at]) for at, it in enumerate(values)]
 
-    def _key(self, key: str, hint: Any, path: str) -> Any:
+    def _mapping(self, value: Json, args: tuple[Any, ...], path: str, tag: Json) -> dict[Any, Any]:
+        keys, values = (*args, Any, Any)[:2]
+        parts = zip(value.items(), _tags_of_parts(tag, len(value), "keys"), _tags_of_parts(tag, len(value)))
+        return {self._key(key, keys, path, key_tag): self.convert(it, values, f"{path}[{key!r}]", part_tag)
+                for (key, it), key_tag, part_tag in parts}
+
+    def _key(self, key: str, hint: Any, path: str, tag: Json) -> Any:
         try:
-            return self.convert(key, hint, f"a key of {path}")
+            return self.convert(key, hint, f"a key of {path}", tag)
         except _Misfit:
-            with contextlib.suppress(ValueError):  # JSON has put a number in quotes
-                return self.convert(json.loads(key, parse_float=_Written), hint, path)
+            with contextlib.suppress(ValueError):  # JSON has put a number or a tuple in quotes
+                return self.convert(_parsed(key.encode()), hint, path, tag)
             raise
 
-    def _record(self, value: Any, record: Any, path: str) -> Any:
+    def _record(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
         if not isinstance(value, dict):
             raise ValueError()
-        hints = _field_hints(record)
-        if hasattr(record, "__total__"):  # a TypedDict, which keeps further keys
-            return {name: self.convert(it, hints.get(name, Any), f"{path}.{name}") for name, it in value.items()}
-        if self._is_own and (lost := value.keys() - hints.keys()) and (new := hints.keys() - value.keys()):
-            raise ValueError(f"the field '{min(lost)}' seems to be renamed to '{min(new)}'; keep the old one")
-        fields = {name: self.convert(value[name], it, f"{path}.{name}") for name, it in hints.items() if name in value}
-        later = {name: fields.pop(name) for name, it in getattr(record, "__dataclass_fields__", {}).items()
+        record, hints = typing.get_origin(hint) or hint, _hints_of_fields(hint)
+        is_open = _is_typed_dict(record)  # it keeps further keys
+        if self._is_own and not is_open and (new := hints.keys() - value.keys()):
+            if lost := value.keys() - hints.keys() - set(tag.get("kept", ())):
+                raise ValueError(f"the field '{min(lost)}' seems to be renamed to '{min(new)}'; keep the old one")
+        fields = {name: self.convert(it, hints.get(name, Any), f"{path}.{name}", part_tag)
+                  for (name, it), part_tag in zip(value.items(), _tags_of_parts(tag, len(value)))
+                  if is_open or name in hints}
+        if is_open or not dataclasses.is_dataclass(record):
+            return fields if is_open else record(**fields)
+        return self._dataclass(record, fields, hints, path)
+
+    def _dataclass(self, record: Any, fields: Json, hints: Json, path: str) -> Any:
+        kept = {name: self._default(f"{path}.{name}", it) for name, it in hints.items()
+                if fields.get(name) is None and f"{path}.{name}" in self._defaults}
+        fields.update(kept)
+        later = {name: fields[name] for name, it in record.__dataclass_fields__.items()
                  if not it.init and name in fields}
-        made = record(**fields)
-        for name, it in later.items():
+        made = record(**{name: it for name, it in fields.items() if name not in later})
+        for name, it in {**later, **kept}.items():
             object.__setattr__(made, name, it)
+        for name in _generated_fields(made, fields):
+            self.generated[f"{path}.{name}"] = getattr(made, name), hints[name]
         return made
 
-    def _union(self, value: Any, hint: Any, path: str) -> Any:
+    def _default(self, path: str, hint: Any) -> Any:
+        text, tag = self._defaults[path]
+        return self.convert(_parsed(text.encode()), hint, path, tag)
+
+    def _model(self, value: Any, model: Any, path: str, tag: Json) -> Any:
+        made = model.model_validate_json(_json_text(value))
+        for owner, name, hint, at in _generated_in_model(made, value, path):
+            if at in self._defaults:
+                object.__setattr__(owner, name, self._default(at, hint))
+            else:
+                self.generated[at] = getattr(owner, name), hint
+        made = _with_ordered_sets(made, functools.partial(_ordered, may_order=self._may_order))
+        for name, field in tag.get("fields", {}).items():
+            if name in model.model_fields:
+                self._restore_field(made, name, field, f"{path}.{name}")
+        made.model_fields_set.difference_update(tag.get("unset", ()))
+        return made
+
+    def _restore_field(self, model: Any, name: str, field: Json, path: str) -> None:
+        """Replaces a validated field. A sender's additions must not change what the validation has seen."""
+        validated, before = getattr(model, name), None if self._is_own else _plain(model)
+        text = field["json"].encode() if "json" in field else _write_json(validated)
+        vars(model)[name] = self.convert(_parsed(text), type(model).model_fields[name].annotation, path, field["tags"])
+        if not self._is_own and _plain(model) != before:
+            vars(model)[name] = validated
+            self.losses.append(_Loss(_masked(path), "is changed by its validation", "let the model accept its dump"))
+
+    def _union(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
         """Takes the first type that loses nothing of the value, or else the first that fits."""
         options = [it for it in typing.get_args(hint) if value is None or it is not type(None)]
         if len(options) == 1 or type(value) in options:
-            return self.convert(value, options[0] if len(options) == 1 else type(value), path)
+            return self.convert(value, options[0] if len(options) == 1 else type(value), path, tag)
         fitting = []
         for option in options:
+            trial = _Converter(self._is_own, self._defaults, self._may_order)
             with contextlib.suppress(_Misfit):
-                fitting.append(self.convert(value, option, path))
+                fitting.append((trial.convert(value, option, path, tag), trial))
         if not fitting:
             raise _Misfit(value, hint, path)
-        exact = [it for it in fitting if _plain(it) == value]
-        if len({type(it) for it in exact if dataclasses.is_dataclass(it) or _is_model(it)}) > 1:
+        known = {name: it for name, it in value.items() if name not in tag["kept"]} if "kept" in tag else value
+        exact = [it for it in fitting if _plain(it[0]) == known]
+        if len({type(it) for it, _ in exact if dataclasses.is_dataclass(it) or _is_model(it)}) > 1:
             raise _Misfit(value, hint, path, "several classes fit; tell them apart by a field with a Literal")
-        return (exact or fitting)[0]
+        made, trial = (exact or fitting)[0]
+        self.generated.update(trial.generated)
+        self.losses += trial.losses
+        return made

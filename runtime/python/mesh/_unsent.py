@@ -69,23 +69,29 @@ class _UnsentRequests:
             request = _storing(_chunk_entry(self._chunks, step), data)
             self._add_ahead(request, self.CHUNK_LINGER if self._chunks > 1 else 0)
             self._chunk_bytes += request.size
-            # Async code has the chance to await send_chunks() first.
+            # Async code has the chance to await send_ahead() first.
             is_full = self._chunk_bytes + (-request.size if _running_loop() else request.size) > self.BATCH_BYTES
         if is_full:
-            self.send_chunks()
+            self.send_ahead()
 
     def is_half_full(self) -> bool:
         return 2 * self._chunk_bytes > self.BATCH_BYTES
 
-    def send_chunks(self) -> None:
+    def send_ahead(self) -> None:
+        """Sends the results, the chunks and the notes now."""
         try:
-            self._send_ahead(lambda: True)
+            self._send_ahead_if(lambda: True)
         except MeshError as error:
             raise self._run.refuse(str(error)) from error
 
     def add_policy(self, policy: _Request) -> None:
         with self._lock:
             self._add_ahead(policy, self.POLICY_LINGER)
+
+    def add_note(self, note: _Request) -> None:
+        """Adds a note that leaves with the next report, in front of all that may depend on it."""
+        with self._lock:
+            self._add_ahead(note, math.inf)
 
     def _add_ahead(self, request: _Request, linger: float) -> None:
         if self._is_closed:
@@ -128,7 +134,7 @@ class _UnsentRequests:
         def send() -> None:
             # After a failure the requests stay here, so the handler's next call meets it, too.
             with contextlib.suppress(MeshError, _Left):
-                self._send_ahead(is_due)
+                self._send_ahead_if(is_due)
 
         def check() -> None:
             if is_due() and not self._is_closed:
@@ -136,7 +142,7 @@ class _UnsentRequests:
 
         self._run.later(seconds, check)
 
-    def _send_ahead(self, is_due: Callable[[], bool]) -> None:
+    def _send_ahead_if(self, is_due: Callable[[], bool]) -> None:
         with self._sending:
             if is_due() and not self._is_closed:
                 self._send(is_flush=False)

@@ -6,19 +6,23 @@ import base64
 import contextlib
 import json
 import math
+import re
 import time
 from datetime import timedelta
+from decimal import Decimal
 from typing import Any, Callable, Iterator, TypeVar, Union
 
 from ._errors import PermanentFailure
 
 T = TypeVar("T")
 Json = dict[str, Any]
-Seconds = Union[float, timedelta]
+Seconds = Union[float, timedelta, str]
 
 _MAX_VALUE_BYTES = 256 * 1024
 _MAX_LARGE_BYTES = 16 * 1024 * 1024
 _MAX_STATE_BYTES = 32 * 1024
+
+_MILLIS_OF_UNITS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 
 _ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
 _DECODER = json.JSONDecoder(parse_constant=str)
@@ -39,10 +43,16 @@ def _decode(data: bytes) -> Any:
 
 def _checked(what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: int) -> bytes:
     try:
-        data = encode(value)
+        return _check_size(what, encode(value), max_bytes)
     except (TypeError, ValueError) as error:
-        raise PermanentFailure(f"{what} is not JSON ({error}); use dicts, lists, texts, numbers or"
-                               " dataclasses") from None
+        raise _explaining_json(what, error) from None
+
+
+def _explaining_json(what: str, error: Exception) -> PermanentFailure:
+    return PermanentFailure(f"{what} is not JSON ({error}); use dicts, lists, texts, numbers or dataclasses")
+
+
+def _check_size(what: str, data: bytes, max_bytes: int) -> bytes:
     if len(data) > max_bytes:
         raise PermanentFailure(f"{what} has {len(data)} bytes, more than {max_bytes}; store it"
                                " elsewhere and pass its name")
@@ -60,14 +70,35 @@ def _bytes_of(fields: Json, name: str) -> bytes:
     return base64.b64decode(fields.get(name + "Base64", "")) or fields.get(name, "").encode()
 
 
+def _iso_span(text: str) -> timedelta:
+    match = re.fullmatch(r"(-?)P(?=.*\d)(?:(-?\d+)D)?(?:T(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?[\d.]+)S)?)?", text)
+    if not match:
+        raise ValueError("write it like PT1M30S")
+    seconds = sum(Decimal(it or 0) * unit for it, unit in zip(match.groups()[1:], (86_400, 3_600, 60, 1)))
+    return timedelta(microseconds=int(seconds * 10 ** 6) * (-1 if match[1] else 1))
+
+
 def _seconds(span: Seconds) -> float:
-    return span.total_seconds() if isinstance(span, timedelta) else span
+    """Reads a duration: seconds, a timedelta, or a text like "1m30s" or "PT90S"."""
+    if not isinstance(span, str):
+        return span.total_seconds() if isinstance(span, timedelta) else span
+    if re.fullmatch(r"(\d+(\.\d+)?(ms|s|m|h|d))+", span):
+        return sum(float(it) * _MILLIS_OF_UNITS[unit] for it, unit in re.findall(r"([\d.]+)(\D+)", span)) / 1000
+    with contextlib.suppress(ValueError, ArithmeticError):
+        return _iso_span(span).total_seconds()
+    raise TypeError(f"the text {span!r:.120} is no duration; give seconds, a timedelta or a text like '1m30s'")
 
 
 def _millis(span: Seconds) -> int:
-    if isinstance(span, str):  # the fields of a task take texts like "30s", so users try them here
-        raise TypeError(f"the duration {span!r:.120} is a text; give it as seconds or as a timedelta")
     return round(1000 * min(max(_seconds(span), 0), 365_000 * 86_400))
+
+
+def _duration_text(span: Seconds) -> str:
+    """Writes a duration for the mesh. Peers of 0.3 and 0.4 read at most nine digits in each part."""
+    if (millis := _millis(span)) < 10 ** 9:
+        return f"{millis}ms"
+    days, rest = divmod(millis, _MILLIS_OF_UNITS["d"])
+    return f"{days}d{rest}ms" if rest else f"{days}d"
 
 
 def _waits(timeout: Seconds | None) -> Iterator[float]:

@@ -30,7 +30,7 @@ from ._reports import _Reports
 from ._routes import _path
 from ._run import _Run
 from ._transport import _Call
-from ._values import Json, Seconds, _millis, _seconds
+from ._values import Json, Seconds, _duration_text, _seconds
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 
@@ -69,7 +69,7 @@ class Worker:
             raise ValueError(f"the concurrency is {concurrency}; choose 1 or more")
         self.client: Client = client._plain if isinstance(client, AsyncClient) else client or Client()
         self._name = name
-        self._claim: Json = {"capabilities": list(capabilities), "lease": f"{_millis(lease)}ms"}
+        self._claim: Json = {"capabilities": list(capabilities), "lease": _duration_text(lease)}
         self._wants_lease_process = lease_process
         self._concurrency = concurrency
         self._lease = _seconds(lease)
@@ -209,7 +209,7 @@ class Worker:
 
     def _declare(self, kind: Kind[Any, Any]) -> None:
         """Tells the mesh the retention of a typed kind. After a passing failure, the next run tries again."""
-        body = {} if kind.retention is None else {"retention": f"{_millis(kind.retention)}ms"}
+        body = {} if kind.retention is None else {"retention": _duration_text(kind.retention)}
         try:
             self.client._send(_Call("POST", "/v1/work/kinds/" + kind.name, body, timeout=5))
         except MeshError as error:

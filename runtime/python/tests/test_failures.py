@@ -220,7 +220,7 @@ def copy_of(error: Exception) -> Any:
 
 class Failures(unittest.TestCase):
     def setUp(self) -> None:
-        internals._warned_of.clear()
+        internals._logged.clear()
 
     def test_a_copy_has_the_structure_of_the_original_and_0_3_gets_all_or_nothing(self) -> None:
         read_by_0_3 = 0
@@ -233,7 +233,7 @@ class Failures(unittest.TestCase):
                 copy = internals._thaw(entry)
                 self.assertEqual([], calls)
                 self.assertEqual(structure(error, {}), structure(copy, {}))
-                self.assertEqual(set(), internals._warned_of)
+                self.assertEqual(set(), internals._logged)
                 if "python" in json.loads(entry):
                     self.assertEqual(structure(error, {}), structure(thaw_as_in_0_3(entry), {}))
                     read_by_0_3 += 1
@@ -279,7 +279,7 @@ class Failures(unittest.TestCase):
         for _ in range(2000):
             deep, wide = [deep], (wide, wide)
         for large in ["ü" * 140_000, b"x" * 10 ** 6, list(range(10 ** 5)), deep, wide, ["x" * 5000] * 5000]:
-            internals._warned_of.clear()
+            internals._logged.clear()
             with self.assertLogs("mesh"):
                 entry = internals._freeze(Refused(status={"body": large, "code": 7}))
             self.assertLessEqual(len(entry), 256 * 1024)

@@ -87,8 +87,18 @@ class Annotations(unittest.TestCase):
         for work in (charge, decorated(charge, lambda it: it), parsed):
             self.assertEqual([Receipt(17)] * 2, seen_by_each_run(work))
 
-    def test_a_decorated_step_keeps_the_decimal_that_release_0_4_gave_it(self) -> None:
-        self.assertEqual(repr([Decimal("9.5")] * 2), repr(seen_by_each_run(decorated(price, lambda it: "9.5"))))
+    def test_a_decorator_that_passes_a_dict_on_leaves_the_annotation_in_force(self) -> None:
+        def parsed() -> Receipt:
+            return json.loads('{"number": 17}')  # type: ignore[no-any-return]
+
+        for work in (decorated(parsed, lambda it: it), functools.lru_cache(parsed)):
+            self.assertEqual([Receipt(17)] * 4, seen_by_each_run(work) + seen_by_each_run(work))
+
+    def test_a_decorated_step_keeps_the_decimal_that_release_0_4_gave_it_with_a_warning(self) -> None:
+        internals._logged.clear()
+        with self.assertLogs("mesh", "WARNING") as logs:
+            self.assertEqual(repr([Decimal("9.5")] * 2), repr(seen_by_each_run(decorated(price, lambda it: "9.5"))))
+        self.assertIn("value changes its class from str to Decimal", logs.output[0])
 
     def test_text_stays_text_under_the_annotation_bytes(self) -> None:
         def iban() -> bytes:
@@ -112,6 +122,7 @@ class Annotations(unittest.TestCase):
         def mislabelled() -> Receipt:
             return json.loads("[17]")  # type: ignore[no-any-return]
 
+        internals._logged.clear()
         with self.assertLogs("mesh", "WARNING") as logs:
             self.assertEqual([[17]] * 2, seen_by_each_run(mislabelled))
         self.assertIn("correct the annotation", logs.output[0])

@@ -73,6 +73,8 @@ class _Door:
             view["progress"] = task.progress
         if _EntryKind.STATE.entry() in task.history:
             view["state"] = json.loads(task.history[_EntryKind.STATE.entry()])
+        if warnings := task.history.get(_EntryKind.WARNINGS.entry()):
+            view["warnings"] = warnings.decode().splitlines()
         if status == "completed":
             view.update(_field("result", task.result))
         elif task.error:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import math
 from datetime import datetime, timezone
-from typing import Callable
+from typing import Any, Callable
 
 from .. import AsyncClient, Client, Worker
 from .._errors import _describe
-from .._run import _Run
+from .._run import _Outcome, _outcome_of, _Run
 from .._transport import _Answer, _Call
 from .._values import Json, Seconds, _millis, _seconds
 from ._door import _Door
@@ -105,6 +105,15 @@ class _KitRun(_Run):
     def __init__(self, kit: WorkflowKit, claimed: Json) -> None:
         super().__init__(kit.client, claimed, kit.worker._keeper, math.inf)
         self._task = kit._ledger.find(self.id)
+        self._kit = kit
+
+    def now(self) -> datetime:
+        return self._kit.now()
+
+    def within(self, seconds: float, work: Callable[[], Any]) -> _Outcome | None:
+        """Measures the work by the kit's clock, which the work may move."""
+        began, outcome = self.now(), _outcome_of(work)
+        return outcome if (self.now() - began).total_seconds() < seconds else None
 
     def renew(self, note: str | None = None) -> None:
         self._task.progress = note

@@ -11,6 +11,7 @@ from typing import Iterator
 
 from .._entries import _EntryKind, _kind_of, _step_of_chunk
 from .._errors import _MAX_TEXT, MeshError
+from .._large import _LONGEST_REFERENCE
 from .._values import Json, _bytes_of, _dump
 from .._votes import _VOTE_KIND
 from ._record import _MONTH, _check_name, _Record, _require, _unmodelled
@@ -135,7 +136,9 @@ class _Ledger:
 
     def end_run(self, task: _Record, end: Json) -> None:
         token, task.token = task.token, 0
-        sizes = [len(name) + len(it) for name, it in task.history.items() if _kind_of(name).is_by_handler]
+        # The mesh stores the result of a step as a large value if the history has no room for it.
+        sizes = [len(name) + (min(len(it), _LONGEST_REFERENCE) if _kind_of(name) is _EntryKind.STEP else len(it))
+                 for name, it in task.history.items() if _kind_of(name).is_by_handler]
         if len(sizes) > _MAX_ENTRIES or sum(sizes) > _MAX_HISTORY_BYTES:
             self.fail(task, f"its history is full, with {len(sizes)} entries and {sum(sizes)} bytes;"
                             " continue as new in time", is_permanent=True)

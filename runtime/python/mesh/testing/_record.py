@@ -10,11 +10,10 @@ from typing import Any, Iterable
 
 from .._entries import _EntryKind, _is_of_call, _kind_of, _signal_entry, _signal_in, _starts_pause, _WaitNote
 from .._errors import MeshError
-from .._values import Json, _bytes_of, _field
+from .._values import Json, _bytes_of, _field, _millis
 
 _FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey fairTenant tags"
-_UNITS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
-_MONTH = 30 * _UNITS["d"]
+_MONTH = _millis("30d")
 _NAME = r"[A-Za-z0-9._-]{1,100}"
 
 
@@ -38,8 +37,11 @@ def _check_name(what: str, name: object, pattern: str = _NAME) -> None:
 
 
 def _duration(what: str, text: Any, least: int = 0, most: float = math.inf) -> int:
-    _require(re.fullmatch(r"(\d{1,9}(ms|s|m|h|d))+", str(text)), what, text, "a duration like '30s'")
-    millis = sum(int(number) * _UNITS[unit] for number, unit in re.findall(r"(\d+)(\D+)", text))
+    try:
+        millis = _millis(str(text))
+    except TypeError:
+        millis = -1
+    _require(millis >= 0, what, text, "a duration like '30s'")
     _require(least <= millis <= most, what, text, f"{least} to {most} ms")
     return millis
 
@@ -207,7 +209,7 @@ class _Record:
         self.payload, self.error, self.failures, self.has_begun = payload, "", 0, True
         self.stream.unfinished.clear()
         for entry, value in old.items():
-            if entry == _EntryKind.STATE.entry():
+            if entry in (_EntryKind.STATE.entry(), _EntryKind.WARNINGS.entry()):
                 self.history[entry] = value
             elif entry in last_taken:
                 taking.remove(_signal_in(entry))

@@ -1,0 +1,81 @@
+"""The objects of well-known libraries that a stored failure holds, although their state cannot simply be copied."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from typing import Any, Callable, Iterable, NamedTuple
+
+
+class _Recipe(NamedTuple):
+    parts: Callable[[Any], Iterable[Any]]
+    make: Callable[..., Any]  # takes the class and the parts
+
+
+def _recipe_for(kind: type) -> _Recipe | None:
+    return _RECIPES.get((str(kind.__module__).partition(".")[0], kind.__qualname__))
+
+
+def _harmless_headers(headers: Iterable[tuple[str, str]]) -> list[tuple[str, str]]:
+    """Leaves out the cookies of a response. The headers of a request are never kept, because they hold credentials."""
+    return [(name, value) for name, value in headers if name.lower() != "set-cookie"]
+
+
+def _filled(made: Any, **attributes: Any) -> Any:
+    vars(made).update(attributes)
+    return made
+
+
+def _requests_response(kind: Any, status: int, reason: str, url: str, encoding: str, headers: Any, content: bytes,
+                       request: Any) -> Any:
+    response = _filled(kind(), status_code=status, reason=reason, url=url, encoding=encoding, request=request,
+                       _content=content, _content_consumed=True)
+    response.headers.update(headers)
+    return response
+
+
+def _httpx_response(kind: Any, status: int, headers: Any, content: bytes, request: Any) -> Any:
+    response = kind(status, content=content, request=request)
+    response.headers = type(response.headers)(headers)  # only now, or else the content would be decompressed again
+    return response
+
+
+def _http_message(kind: Any, headers: Any) -> Any:
+    return _filled(kind(), _headers=headers)
+
+
+def _validation_parts(error: Any) -> Iterable[Any]:
+    """The error shows its options only in its message, so this looks for those that give the same message."""
+    hides_input = "input_type=" not in str(error)
+    lines = [{name: it for name, it in line.items() if name != "url"} for line in error.errors()]
+    for line in lines if hides_input else ():
+        line["input"] = None
+    is_python = str(_validation_error(type(error), error.title, lines, "python", hides_input)) == str(error)
+    return error.title, lines, "python" if is_python else "json", hides_input
+
+
+def _validation_error(kind: Any, title: str, lines: list[Any], input_type: str, hides_input: bool) -> Any:
+    def restored(line: Any) -> Any:
+        with contextlib.suppress(KeyError, TypeError):  # a type of error that Pydantic does not know
+            if kind.from_exception_data(title, [line], input_type).errors()[0]["msg"] == line["msg"]:
+                return line
+        custom = sys.modules[kind.__module__].PydanticCustomError(line["type"], line["msg"], line.get("ctx"))
+        return {**line, "type": custom}
+
+    return kind.from_exception_data(title, list(map(restored, lines)), input_type, hides_input)
+
+
+_RECIPES = {
+    ("pydantic_core", "ValidationError"): _Recipe(_validation_parts, _validation_error),
+    ("requests", "Response"): _Recipe(
+        lambda it: (it.status_code, it.reason, it.url, it.encoding, _harmless_headers(it.headers.items()),
+                    it._content or b"", it.request), _requests_response),
+    ("requests", "PreparedRequest"): _Recipe(
+        lambda it: (it.method, it.url), lambda kind, method, url: _filled(kind(), method=method, url=url)),
+    ("httpx", "Response"): _Recipe(
+        lambda it: (it.status_code, _harmless_headers(it.headers.multi_items()), getattr(it, "_content", b""),
+                    it._request), _httpx_response),
+    ("httpx", "Request"): _Recipe(
+        lambda it: (it.method, str(it.url.copy_with(userinfo=b""))), lambda kind, method, url: kind(method, url)),
+    ("http", "HTTPMessage"): _Recipe(lambda it: [_harmless_headers(it.items())], _http_message),
+}

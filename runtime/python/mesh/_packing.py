@@ -1,0 +1,105 @@
+"""The one way of a value into the mesh: write it, read it back, add what the JSON lacks, and name what is lost."""
+
+from __future__ import annotations
+
+import collections.abc
+import contextlib
+import enum
+import itertools
+from typing import Any, Callable, Container, Iterable, NamedTuple
+
+from ._additions import _STANDARD, _split_additions, _with_additions
+from ._hints import _is_record
+from ._json_forms import _SCALARS, _class_of, _write, _write_json
+from ._losses import _LOSES_UNSET, _differences, _log_once, _Loss, _masked
+from ._tagger import _Tagger
+from ._typed import _Converter, _is_raw
+from ._values import _MAX_LARGE_BYTES, _decode
+
+_MAX_LOSSES = 5  # that are named for one value
+_UNREADABLE = "cannot be read as its declared type"
+
+
+class _Place(NamedTuple):
+    """Where a value goes, and how it is read there."""
+
+    name: str  # like "the result of step 'charge'"
+    hint: Any = Any
+    max_bytes: int = _MAX_LARGE_BYTES
+    write: Callable[[Any], bytes] = _write
+    is_own: bool = False  # whether the code that writes the value also reads it
+    is_open: bool = True  # whether a reader may name a type if `hint` is Any
+    obstacle: str = ""  # the remedy, if no additions may travel
+
+
+class _Packed(NamedTuple):
+    data: bytes
+    losses: list[_Loss]
+
+    def accept(self, place: _Place, is_strict: bool, warn: Callable[[str], None]) -> bytes:
+        """Returns the data, and warns of each loss. Raises ValueError for a value that is refused."""
+        if refused := [it for it in self.losses if is_strict or it.is_fatal]:
+            raise ValueError(". And ".join(it.describe(place.name) for it in refused))
+        for loss in self.losses:
+            warn(loss.describe(place.name))
+        return self.data
+
+
+def _pack(value: Any, place: _Place) -> _Packed:
+    """Raises TypeError or ValueError if the value has no JSON. Leaves the check of the size to the caller."""
+    data, hint, is_own = place.write(value), place.hint, place.is_own
+    if hint is Any and place.is_open:
+        hint, is_own = _own_type(value), True
+    if (type(value) in _SCALARS and (hint is type(value) or hint is Any)) or (value is None and hint is None):
+        return _Packed(data, [])
+    if not _losses_of(value, data, hint, is_own):
+        return _Packed(data, [])
+    tagger, tags = _Tagger(is_own), dict[str, Any]()
+    if not (hint is Any or hint is object or _is_raw(hint, is_own)):
+        with contextlib.suppress(TypeError, ValueError, RecursionError):  # such as an annotation that cannot be read
+            tags = tagger.tags(value, hint)
+    obstacle, remaining = "", None
+    if tags:
+        richer = _with_additions(_write_json(value), tags)
+        remaining = _losses_of(value, richer, hint, is_own, tagger.in_unions)
+        obstacle = place.obstacle or ("make the value smaller" if len(richer) > place.max_bytes else "")
+        if not obstacle and not any(it.change == _UNREADABLE for it in remaining):
+            return _Packed(richer, remaining)
+    losses = _losses_of(value, data, hint, is_own, tagger.in_unions)
+    return _Packed(data, [it._replace(remedy=obstacle) for it in losses] if remaining == [] else losses)
+
+
+def _own_type(value: Any) -> Any:
+    """Returns the type that a reader is expected to name, where the writer has declared none."""
+    kind = _class_of(value)
+    if kind in _STANDARD.values() or _is_record(kind) or isinstance(value, enum.Enum):
+        return kind
+    return dict if isinstance(value, collections.abc.Mapping) else list if isinstance(value, list) else Any
+
+
+def _losses_of(value: Any, data: bytes, hint: Any, is_own: bool, in_unions: Container[int] = ()) -> list[_Loss]:
+    try:
+        return _first_losses(_differences(value, _Converter(is_own).read(data, hint), in_unions=in_unions))
+    except (ValueError, RecursionError) as error:
+        return [_Loss(_masked(getattr(error, "path", "value")), _UNREADABLE, "correct the value or the type")]
+
+
+def _first_losses(losses: Iterable[_Loss]) -> list[_Loss]:
+    return list(itertools.islice(sorted(dict.fromkeys(losses), key=lambda it: not it.is_fatal), _MAX_LOSSES))
+
+
+def _pack_at_client(value: Any, name: str, hint: Any, is_strict: bool) -> bytes:
+    """Logs the losses of a value, or raises ValueError."""
+    place = _Place(name, hint)
+    return _pack(value, place).accept(place, is_strict, _log_once)
+
+
+def _is_repetition(stored: bytes, data: bytes, value: Any, hint: Any) -> bool:
+    """Returns whether stored bytes stand for a value that was packed as `data`. Release 0.4 stored no additions."""
+    (old, old_tags), (new, new_tags) = _split_additions(stored), _split_additions(data)
+    if isinstance(value, bytes):
+        return old == new or (stored == value and not old_tags)
+    if (not old_tags or old_tags == new_tags) and not any(_differences(_decode(old), _decode(new))):
+        return True
+    losses = _losses_of(value, stored, _own_type(value) if hint is Any else hint, True)
+    return len(losses) < _MAX_LOSSES and all(it.change == _LOSES_UNSET and not old_tags for it in losses)

@@ -1,0 +1,117 @@
+"""Writes and reads the values of one run."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import Any
+
+from ._additions import _split_additions
+from ._errors import PermanentFailure
+from ._failures import _freeze
+from ._history import _History
+from ._json_forms import _write_json
+from ._losses import _Loss, _masked
+from ._notes import _Choices, _Warnings
+from ._old_releases import _Feature
+from ._packing import _first_losses, _own_type, _pack, _Packed, _Place
+from ._typed import _Converter
+from ._unknown_fields import _UnknownFields
+from ._values import _MAX_VALUE_BYTES, Json, _check_size, _explaining_json
+
+_UPGRADE = "finish the upgrade of the mesh to feature level 3"
+
+
+class _RunValues:
+    """The one path of all values of a handler. Thread-safe.
+
+    The trouble of a value ends the run, because a later run could not repeat it for the handler.
+    """
+
+    KEY_STATE = "the state of the key"
+
+    def __init__(self, history: _History, is_strict: bool) -> None:
+        self.warn = _Warnings(history).add
+        self.choices = _Choices(history)
+        self._run = history.run
+        self._is_strict = is_strict
+        self._obstacle = "" if history.run.has(_Feature.ADDITIONS) else _UPGRADE
+
+    def write(self, value: Any, place: _Place, is_strict: bool = False) -> bytes:
+        """Returns the bytes to store, or fails the task for good. is_strict: whether the receiver's kind is strict."""
+        try:
+            return self.checked(value, place, is_strict)
+        except PermanentFailure as error:
+            raise self._run.refuse(str(error)) from None
+
+    def checked(self, value: Any, place: _Place, is_strict: bool = False, subject: str = "") -> bytes:
+        """Writes like write(), but raises PermanentFailure. A subject names the value in the errors of its JSON."""
+        place = place._replace(obstacle=self._obstacle) if self._obstacle and not place.obstacle else place
+        try:
+            packed = _pack(value, place)
+        except (TypeError, ValueError) as error:
+            raise _explaining_json(subject or place.name, error) from None
+        _check_size(subject or place.name, packed.data, place.max_bytes)
+        return self._accept(packed, place, is_strict)
+
+    def _accept(self, packed: _Packed, place: _Place, is_strict: bool = False) -> bytes:
+        try:
+            return packed.accept(place, is_strict or self._is_strict, self.warn)
+        except ValueError as error:
+            raise PermanentFailure(str(error)) from None
+
+    def write_key_state(self, state: Any, hint: Any, stored: bytes) -> bytes:
+        """Writes a key's next state, with the fields of the stored one that its type does not know."""
+        place = _Place(self.KEY_STATE, hint, _MAX_VALUE_BYTES, is_own=True)
+        data = self.write(state, place)
+        try:
+            old = _Converter(True, self.choices.defaults_of(place.name)).read(
+                stored, _own_type(state) if hint is Any else hint)
+            unknown = _UnknownFields(old, stored, state, data)
+        except (TypeError, ValueError):  # the next state replaces one of another type
+            return data
+        obstacle = self._obstacle or ("make the state smaller" if len(unknown.data) > place.max_bytes else "")
+        dropped = [_Loss(it, "is unknown to this code, and is dropped", obstacle) for it in unknown.kept if obstacle]
+        try:
+            return self._accept(_Packed(data if obstacle else unknown.data, _first_losses(unknown.losses + dropped)),
+                                place)
+        except PermanentFailure as error:
+            raise self._run.refuse(str(error)) from None
+
+    def freeze(self, error: Exception, place: str) -> bytes:
+        """Writes a failure in the forms that the mesh's level asks for."""
+        return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self._run.has(_Feature.ADDITIONS),
+                       lambda loss: self.warn(f"in {place}, {loss}"))
+
+    def read(self, place: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
+        """Returns a value, or ends the run as a wrong version. The place names the value alike in each run."""
+        try:
+            return self.convert(place, data, hint, is_own)
+        except ValueError as error:
+            raise self._run.wrong_version(f"the handler cannot use {place}: {error}; correct its type in the code"
+                                          " and retry this task, or submit a new task with a value that fits") from None
+
+    def convert(self, place: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
+        """Reads like read(), but raises ValueError."""
+        converter = _Converter(is_own, self.choices.defaults_of(place), self.choices.orders_sets)
+        value = converter.read(data, hint)
+        for loss in _first_losses(converter.losses) if converter.losses else ():
+            if self._is_strict and hint is not Any:
+                raise ValueError(f"{loss.path} {loss.change}")
+            self.warn(loss.describe(place))
+        if converter.generated and (defaults := self._storable(place, converter.generated)):
+            self.choices.keep_defaults(place, defaults)
+        return value
+
+    def _storable(self, place: str, generated: dict[str, tuple[Any, Any]]) -> Json:
+        """Returns the defaults that a later run can read, and warns of the others."""
+        defaults = {}
+        for path, (value, hint) in generated.items():
+            with contextlib.suppress(TypeError, ValueError):
+                packed = _pack(value, _Place(path, hint, write=_write_json, is_own=True))
+                if not (packed.losses or self._obstacle):
+                    text, tags = _split_additions(packed.data)
+                    defaults[path] = [text.decode(), tags]
+                    continue
+            remedy = self._obstacle or "let the sender give it"
+            self.warn(_Loss(_masked(path), "is a default that each run generates again", remedy).describe(place))
+        return defaults

@@ -1,0 +1,100 @@
+"""Finds the additions that a value needs."""
+
+from __future__ import annotations
+
+import collections.abc
+import contextlib
+import dataclasses
+import typing
+import zoneinfo
+from datetime import datetime, time as time_of_day
+from typing import Any, Literal
+
+from ._additions import _STANDARD, _class_in_tags, _name_in_tags
+from ._hints import _hints_of_fields, _hints_of_items, _is_model, _is_record, _is_typed_dict, _narrowed, _options_of
+from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order, _write_json
+from ._losses import _differences
+from ._typed import _COLLECTIONS, _MAPPINGS, _Converter, _parsed
+from ._values import Json
+
+
+class _Tagger:
+    """Writes the tags that _Converter reads. It tags only what the declared type does not tell."""
+
+    def __init__(self, is_own: bool) -> None:
+        self.in_unions: set[int] = set()  # the ids of the parts whose declared type is a union
+        self._is_own = is_own
+
+    def tags(self, value: Any, hint: Any, is_key: bool = False) -> Json:
+        if type(value) is hint and hint in _SCALARS or (value is None and not is_key):
+            return {}
+        kind, tag = _class_of(value), dict[str, Any]()
+        options = [it for it in _options_of(hint) if it is not type(None) or is_key]
+        if len(options) > 1:
+            self.in_unions.add(id(value))
+        actual = _narrowed(hint, kind)
+        if actual is not None and not self._is_evident(value, options, hint, is_key):
+            if _class_in_tags(name := _name_in_tags(kind), hint, self._is_own) is kind:
+                tag["is"] = name
+            else:
+                actual = None
+        if actual is None:  # the value arrives as its declared type, but its parts may still travel
+            if len(options) != 1 or _is_model(kind) or (_is_record(kind) and options[0] is Any):
+                return {}
+            actual = options[0]
+        tag.update(self._of_model(value) if _is_model(kind) else self._of_parts(value, actual))
+        return {name: it for name, it in tag.items() if (any(it) if isinstance(it, list) else it)}
+
+    def _is_evident(self, value: Any, options: list[Any], hint: Any, is_key: bool) -> bool:
+        """Returns whether a reader finds the class of a value without a tag."""
+        kind = _class_of(value)
+        if len(options) > 1:
+            with contextlib.suppress(ValueError):
+                return not is_key and _class_of(self._copy(_write_json(value), hint)) is kind
+            return False
+        base = typing.get_origin(options[0]) or options[0]
+        if base is Any:
+            return kind is str if is_key else kind in (*_SCALARS, list, dict)
+        is_mapping = base in _MAPPINGS or _is_typed_dict(base)
+        return base is Literal or kind is (dict if is_mapping else _COLLECTIONS.get(base, base))
+
+    def _copy(self, text: bytes, hint: Any, tag: Json | None = None) -> Any:
+        return _Converter(self._is_own).convert(_parsed(text), hint, "value", tag or {})
+
+    def _of_parts(self, value: Any, hint: Any) -> Json:
+        base, args = typing.get_origin(hint) or hint, typing.get_args(hint)
+        if isinstance(value, (datetime, time_of_day)):
+            return {"zone": isinstance(value.tzinfo, zoneinfo.ZoneInfo) and value.tzinfo.key}
+        if dataclasses.is_dataclass(value):
+            value = _fields_in(value)
+        if isinstance(value, collections.abc.Mapping):
+            if _is_record(base) or _is_typed_dict(base):
+                fields = {} if _is_model(base) else _hints_of_fields(hint)
+                kept = [it for it in value if it not in fields] if dataclasses.is_dataclass(base) else []
+                return {"in": [self.tags(it, fields.get(key, Any)) for key, it in value.items()], "kept": kept}
+            keys, values = (*args, Any, Any)[:2]
+            factory = getattr(value, "default_factory", None)
+            return {"in": [self.tags(it, values) for it in value.values()],
+                    "keys": [self.tags(it, keys, is_key=True) for it in value],
+                    "factory": next((name for name, it in _STANDARD.items() if it is factory), None)}
+        if isinstance(value, (list, tuple, collections.deque, set, frozenset)):
+            items = _in_order(value) if isinstance(value, (set, frozenset)) else value
+            return {"in": list(map(self.tags, items, _hints_of_items(hint, len(items))))}
+        return {}
+
+    def _of_model(self, model: Any) -> Json:
+        declared, fields = type(model).model_fields, {}
+        with contextlib.suppress(ValueError):  # the check of the whole value reports that
+            copy = self._copy(_write_json(model), type(model))
+            for name, it in _fields_in(model).items():
+                other = getattr(copy, name)
+                if any(_differences(it, other)) and not declared[name].exclude:  # an excluded one may be a secret
+                    with contextlib.suppress(TypeError, ValueError):
+                        fields[name] = self._of_field(it, other, declared[name].annotation)
+        return {"unset": [it for it in declared if it not in model.model_fields_set], "fields": fields}
+
+    def _of_field(self, value: Any, validated: Any, hint: Any) -> Json:
+        """Raises TypeError or ValueError if the field cannot travel beside its model."""
+        tags, text = self.tags(value, hint), _write_json(value)
+        self._copy(text, hint, tags)
+        return {"tags": tags} if text == _write_json(validated) else {"tags": tags, "json": text.decode()}
