@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import functools
-from typing import Any, Iterator
+from typing import Any, Iterator, Sized
 
 from ._classes import _is_plain_factory
 from ._hints import _classes_in, _field_hints, _is_model
@@ -18,9 +18,8 @@ def _generated_fields(made: Any, given: Json) -> Iterator[str]:
     kind: Any = type(made)
     for name, field in kind.__dataclass_fields__.items():
         if given.get(name) is None and name in _field_hints(kind):
-            value, factory = getattr(made, name, None), field.default_factory
-            is_empty = factory is not dataclasses.MISSING and _is_plain_factory(factory) and not value
-            if not (value is None or value is field.default or is_empty):
+            value = getattr(made, name, None)
+            if not (value is None or value is field.default or (isinstance(value, Sized) and len(value) == 0)):
                 yield name
 
 

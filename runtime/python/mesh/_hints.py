@@ -94,9 +94,14 @@ def _is_typed_dict(kind: Any) -> bool:
     return hasattr(kind, "__total__")
 
 
+def _base_and_arguments(hint: Any) -> tuple[Any, tuple[Any, ...]]:
+    """Returns (list, (int,)) for list[int], and (int, ()) for int."""
+    return (hint, ()) if type(hint) is type else (typing.get_origin(hint) or hint, typing.get_args(hint))
+
+
 def _bare(hint: Any) -> Any:
     """Returns the type behind Annotated, Final, NewType or an alias. An open type variable is Any."""
-    if hint is object or isinstance(hint, TypeVar):
+    if hint is Any or hint is object or isinstance(hint, TypeVar):
         return Any
     if type(hint) is type:
         return hint
@@ -108,14 +113,13 @@ def _bare(hint: Any) -> Any:
 
 def _options_of(hint: Any) -> list[Any]:
     """Returns the types of a union, or else the one type."""
-    hint = _bare(hint)
-    is_union = typing.get_origin(hint) in _UNIONS
-    return [it for option in typing.get_args(hint) for it in _options_of(option)] if is_union else [hint]
+    base, args = _base_and_arguments(hint := _bare(hint))
+    return [it for option in args for it in _options_of(option)] if base in _UNIONS else [hint]
 
 
 def _narrowed(hint: Any, kind: Any) -> Any:
     """Returns the type of a value that has a class and a declared type; None if these contradict each other."""
-    options = [(it, typing.get_origin(it) or it, typing.get_args(it)) for it in _options_of(hint)]
+    options = [(it, *_base_and_arguments(it)) for it in _options_of(hint)]
     for option, base, args in options:
         if base is kind or (kind is dict and _is_typed_dict(base)) or (base is Literal and kind in map(type, args)):
             return option
@@ -130,7 +134,7 @@ def _narrowed(hint: Any, kind: Any) -> Any:
 
 def _hints_of_fields(hint: Any) -> dict[str, Any]:
     """Returns the types of a record's fields, with the arguments of a generic record in place of its variables."""
-    base, args = typing.get_origin(hint) or hint, typing.get_args(hint)
+    base, args = _base_and_arguments(hint)
     if not args:
         return _field_hints(base)
     variables = dict(zip(getattr(base, "__parameters__", ()), args))
@@ -146,7 +150,7 @@ def _hints_of_fields(hint: Any) -> dict[str, Any]:
 
 def _hints_of_items(hint: Any, count: int) -> tuple[Any, ...]:
     """Returns the types of a collection's items. A tuple may ask for another number of them."""
-    base, args = typing.get_origin(hint) or hint, typing.get_args(hint)
+    base, args = _base_and_arguments(hint)
     if hasattr(base, "_fields"):
         return tuple(_hints_of_fields(hint).values())[:count]
     return args if base is tuple and args and args[-1] is not ... else (args or (Any,))[:1] * count
@@ -155,9 +159,12 @@ def _hints_of_items(hint: Any, count: int) -> tuple[Any, ...]:
 @functools.lru_cache(maxsize=1024)
 def _classes_in(record: Any) -> frozenset[Any]:
     """Returns a dataclass or a model with all classes that its annotations lead to."""
-    found, unseen = set(), [record]
+    found, seen, unseen = set(), dict[int, Any](), [record]
     while unseen:
         for hint in _options_of(unseen.pop()):
+            if id(hint) in seen:  # an alias may contain itself
+                continue
+            seen[id(hint)] = hint
             base: Any = typing.get_origin(hint) or hint
             unseen += typing.get_args(hint)
             if isinstance(base, type) and base not in found:

@@ -15,11 +15,12 @@ from typing import Any, Container, Iterator, NamedTuple
 
 from ._errors import _log
 from ._hints import _is_model, _is_record
-from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order, _plain
+from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order
 
 _DECLARE = "declare a type that describes it, or convert it yourself"
 _KEEP_IN_FIELD = "keep it in an ordinary field, which its class reads as it writes it"
 _LOSES_UNSET = "forgets which of its fields were set"
+_DROPPED = "is dropped"
 _MAX_LOGGED = 1_000
 
 
@@ -65,9 +66,7 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
     kind, other = _class_of(value), _class_of(copy)
     if kind is not other:
         if kind is dict and (dataclasses.is_dataclass(other) or _is_model(other)):
-            known = {*_fields_in(copy), *_plain(copy)}
-            yield from (_Loss(_path_to(path, it), "is dropped", "give its type that field")
-                        for it in value if it not in known)
+            yield from _dropped_keys(value, copy, path)
         elif not (kind is int and other in (float, Decimal) and value == copy):
             is_fatal = id(value) in in_unions and _is_record(kind) and _is_record(other) and other not in kind.__mro__
             remedy = "tell the classes apart by a field with a Literal" if is_fatal else _DECLARE
@@ -80,6 +79,21 @@ def _differences(value: Any, copy: Any, path: str = "value", in_unions: Containe
         yield _Loss(path, "loses its time zone", "use a ZoneInfo or a fixed offset")
     elif not _is_equal(value, copy):
         yield _Loss(path, "arrives with another value", _KEEP_IN_FIELD)
+
+
+def _dropped_keys(given: dict[Any, Any], record: Any, path: str) -> Iterator[_Loss]:
+    """Yields the keys of a dict, at any depth, that the record which was made of it has no field for."""
+    fields = _fields_in(record)
+    if _is_model(type(record)):
+        aliases = {type(record).model_fields[name].alias: it for name, it in fields.items()}
+        fields = {**fields, **aliases, **(record.model_extra or {})}
+        if getattr(record, "__pydantic_root_model__", False):
+            given = {"root": given}
+    for key, it in given.items():
+        if key not in fields:
+            yield _Loss(_path_to(path, key), _DROPPED, "give its type that field")
+        else:
+            yield from (loss for loss in _differences(it, fields[key], _path_to(path, key)) if loss.change == _DROPPED)
 
 
 def _path_to(path: str, key: Any) -> str:

@@ -9,9 +9,10 @@ import itertools
 from typing import Any, Callable, Container, Iterable, NamedTuple
 
 from ._additions import _STANDARD, _split_additions, _with_additions
-from ._hints import _is_record
-from ._json_forms import _SCALARS, _class_of, _write, _write_json
+from ._hints import _is_record, _options_of
+from ._json_forms import _class_of, _write, _write_json
 from ._losses import _LOSES_UNSET, _differences, _log_once, _Loss, _masked
+from ._simple import _is_simple
 from ._tagger import _Tagger
 from ._typed import _Converter, _is_raw
 from ._values import _MAX_LARGE_BYTES, _decode
@@ -50,16 +51,16 @@ def _pack(value: Any, place: _Place) -> _Packed:
     data, hint, is_own = place.write(value), place.hint, place.is_own
     if hint is Any and place.is_open:
         hint, is_own = _own_type(value), True
-    if (type(value) in _SCALARS and (hint is type(value) or hint is Any)) or (value is None and hint is None):
+    if _is_simple(value, hint) or not (losses := _losses_of(value, data, hint, is_own, limit=1)):
         return _Packed(data, [])
-    if not _losses_of(value, data, hint, is_own):
-        return _Packed(data, [])
+    if data is value and losses[0].change != _UNREADABLE:  # bytes go as they are, and may be JSON already
+        return _Packed(data, losses if bytes in _options_of(hint) else [])
     tagger, tags = _Tagger(is_own), dict[str, Any]()
     if not (hint is Any or hint is object or _is_raw(hint, is_own)):
-        with contextlib.suppress(TypeError, ValueError, RecursionError):  # such as an annotation that cannot be read
+        with contextlib.suppress(Exception):  # such as an annotation that cannot be read
             tags = tagger.tags(value, hint)
     obstacle, remaining = "", None
-    if tags:
+    if tags or (data is value and bytes in _options_of(hint)):
         richer = _with_additions(_write_json(value), tags)
         remaining = _losses_of(value, richer, hint, is_own, tagger.in_unions)
         obstacle = place.obstacle or ("make the value smaller" if len(richer) > place.max_bytes else "")
@@ -77,10 +78,12 @@ def _own_type(value: Any) -> Any:
     return dict if isinstance(value, collections.abc.Mapping) else list if isinstance(value, list) else Any
 
 
-def _losses_of(value: Any, data: bytes, hint: Any, is_own: bool, in_unions: Container[int] = ()) -> list[_Loss]:
+def _losses_of(value: Any, data: bytes, hint: Any, is_own: bool, in_unions: Container[int] = (),
+               limit: int | None = None) -> list[_Loss]:
     try:
-        return _first_losses(_differences(value, _Converter(is_own).read(data, hint), in_unions=in_unions))
-    except (ValueError, RecursionError) as error:
+        copy = _Converter(is_own).read(data, hint)
+        return _first_losses(itertools.islice(_differences(value, copy, in_unions=in_unions), limit))
+    except Exception as error:  # also from the code of a user's class, which must not fail what can be stored
         return [_Loss(_masked(getattr(error, "path", "value")), _UNREADABLE, "correct the value or the type")]
 
 

@@ -5,13 +5,21 @@ from __future__ import annotations
 import collections.abc
 import contextlib
 import dataclasses
-import typing
 import zoneinfo
 from datetime import datetime, time as time_of_day
 from typing import Any, Literal
 
 from ._additions import _STANDARD, _class_in_tags, _name_in_tags
-from ._hints import _hints_of_fields, _hints_of_items, _is_model, _is_record, _is_typed_dict, _narrowed, _options_of
+from ._hints import (
+    _base_and_arguments,
+    _hints_of_fields,
+    _hints_of_items,
+    _is_model,
+    _is_record,
+    _is_typed_dict,
+    _narrowed,
+    _options_of,
+)
 from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order, _write_json
 from ._losses import _differences
 from ._typed import _COLLECTIONS, _MAPPINGS, _Converter, _parsed
@@ -26,33 +34,39 @@ class _Tagger:
         self._is_own = is_own
 
     def tags(self, value: Any, hint: Any, is_key: bool = False) -> Json:
-        if type(value) is hint and hint in _SCALARS or (value is None and not is_key):
+        if not is_key and (value is None or (type(value) in _SCALARS and (hint is Any or hint is type(value)))):
             return {}
-        kind, tag = _class_of(value), dict[str, Any]()
+        if is_key and type(value) is str and (hint is Any or hint is str):
+            return {}
+        kind = _class_of(value)
         options = [it for it in _options_of(hint) if it is not type(None) or is_key]
         if len(options) > 1:
             self.in_unions.add(id(value))
-        actual = _narrowed(hint, kind)
-        if actual is not None and not self._is_evident(value, options, hint, is_key):
+        if (actual := _narrowed(hint, kind)) is not None:
+            tag = self._of_content(value, actual)
+            if self._is_evident(value, options, hint, tag, is_key):
+                return tag
             if _class_in_tags(name := _name_in_tags(kind), hint, self._is_own) is kind:
-                tag["is"] = name
-            else:
-                actual = None
-        if actual is None:  # the value arrives as its declared type, but its parts may still travel
-            if len(options) != 1 or _is_model(kind) or (_is_record(kind) and options[0] is Any):
-                return {}
-            actual = options[0]
-        tag.update(self._of_model(value) if _is_model(kind) else self._of_parts(value, actual))
+                return {"is": name, **tag}
+            if not _is_record(kind):
+                return tag
+        # The value arrives as its declared type, but its parts may still travel.
+        if len(options) != 1 or _is_model(kind) or (_is_record(kind) and options[0] is Any):
+            return {}
+        return self._of_content(value, options[0])
+
+    def _of_content(self, value: Any, hint: Any) -> Json:
+        tag = self._of_model(value) if _is_model(type(value)) else self._of_parts(value, hint)
         return {name: it for name, it in tag.items() if (any(it) if isinstance(it, list) else it)}
 
-    def _is_evident(self, value: Any, options: list[Any], hint: Any, is_key: bool) -> bool:
-        """Returns whether a reader finds the class of a value without a tag."""
+    def _is_evident(self, value: Any, options: list[Any], hint: Any, tag: Json, is_key: bool) -> bool:
+        """Returns whether a reader finds the class of a value although its tag does not name one."""
         kind = _class_of(value)
         if len(options) > 1:
             with contextlib.suppress(ValueError):
-                return not is_key and _class_of(self._copy(_write_json(value), hint)) is kind
+                return not is_key and _class_of(self._copy(_write_json(value), hint, tag)) is kind
             return False
-        base = typing.get_origin(options[0]) or options[0]
+        base = _base_and_arguments(options[0])[0]
         if base is Any:
             return kind is str if is_key else kind in (*_SCALARS, list, dict)
         is_mapping = base in _MAPPINGS or _is_typed_dict(base)
@@ -62,7 +76,7 @@ class _Tagger:
         return _Converter(self._is_own).convert(_parsed(text), hint, "value", tag or {})
 
     def _of_parts(self, value: Any, hint: Any) -> Json:
-        base, args = typing.get_origin(hint) or hint, typing.get_args(hint)
+        base, args = _base_and_arguments(hint)
         if isinstance(value, (datetime, time_of_day)):
             return {"zone": isinstance(value.tzinfo, zoneinfo.ZoneInfo) and value.tzinfo.key}
         if dataclasses.is_dataclass(value):

@@ -23,6 +23,7 @@ from ._defaults import _generated_fields, _generated_in_model
 from ._hints import (
     _UNIONS,
     _bare,
+    _base_and_arguments,
     _hints_of_fields,
     _hints_of_items,
     _is_model,
@@ -42,18 +43,18 @@ _MAPPINGS = (dict, collections.abc.Mapping, collections.abc.MutableMapping)
 
 def _is_beyond_json(hint: Any) -> bool:
     """Returns whether a type has a part that json.dumps() refuses."""
-    base = typing.get_origin(hint) or hint
+    base, args = _base_and_arguments(hint)
     if isinstance(base, type) and not issubclass(base, (str, int, float, dict, list, tuple)) and (
             base in _FROM_TEXT or issubclass(base, (enum.Enum, set, frozenset))
             or dataclasses.is_dataclass(base) or _is_model(base)):
         return True
-    return any(map(_is_beyond_json, typing.get_args(hint)))
+    return any(map(_is_beyond_json, args))
 
 
 def _is_raw(hint: Any, is_own: bool) -> bool:
     """Returns whether a value of a type is read as bytes, and not as JSON."""
-    is_optional = typing.get_origin(hint) in _UNIONS and typing.get_args(hint) in (
-        (bytes, type(None)), (type(None), bytes))
+    base, args = _base_and_arguments(hint)
+    is_optional = base in _UNIONS and args in ((bytes, type(None)), (type(None), bytes))
     return hint is bytes or (is_optional and not is_own)
 
 
@@ -166,7 +167,7 @@ class _Converter:
                 if not (tag and isinstance(value, (list, dict))):
                     return value if type(value) in _SCALARS else json.loads(_json_text(value))
                 hint = type(value)
-            if typing.get_origin(hint) in _UNIONS:
+            if _base_and_arguments(hint)[0] in _UNIONS:
                 return self._union(value, hint, path, {name: it for name, it in tag.items() if name != "is"})
             return self._build(value, hint, path, tag)
         except _Misfit:
@@ -177,7 +178,7 @@ class _Converter:
     def _tagged_type(self, hint: Any, name: str, path: str) -> Any:
         """Returns the type of the class that a tag names. A declared type that contradicts the class comes first."""
         if kind := _class_in_tags(name, hint, self._is_own):
-            return _narrowed(hint, kind) or hint
+            return kind if hint is Any else _narrowed(hint, kind) or hint
         if self._is_own:
             raise ValueError(f"it was stored as a {name}; keep that class, and import its module at the start")
         self.losses.append(_Loss(_masked(path), f"was sent as a {name:.200}, and arrives as its declared type",
@@ -185,7 +186,7 @@ class _Converter:
         return hint
 
     def _build(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
-        base, args = typing.get_origin(hint) or hint, typing.get_args(hint)
+        base, args = _base_and_arguments(hint)
         is_number = type(value) in (int, _Written)
         if type(value) is base and base in _SCALARS:
             return value
@@ -210,7 +211,7 @@ class _Converter:
         return self._instance(value, hint, path, tag)
 
     def _instance(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
-        base = typing.get_origin(hint) or hint
+        base = _base_and_arguments(hint)[0]
         if _is_model(base):
             return self._model(value, base, path, tag)
         if isinstance(base, enum.EnumMeta):
@@ -251,7 +252,7 @@ class _Converter:
     def _record(self, value: Any, hint: Any, path: str, tag: Json) -> Any:
         if not isinstance(value, dict):
             raise ValueError()
-        record, hints = typing.get_origin(hint) or hint, _hints_of_fields(hint)
+        record, hints = _base_and_arguments(hint)[0], _hints_of_fields(hint)
         is_open = _is_typed_dict(record)  # it keeps further keys
         if self._is_own and not is_open and (new := hints.keys() - value.keys()):
             if lost := value.keys() - hints.keys() - set(tag.get("kept", ())):
@@ -264,15 +265,16 @@ class _Converter:
         return self._dataclass(record, fields, hints, path)
 
     def _dataclass(self, record: Any, fields: Json, hints: Json, path: str) -> Any:
-        kept = {name: self._default(f"{path}.{name}", it) for name, it in hints.items()
-                if fields.get(name) is None and f"{path}.{name}" in self._defaults}
+        is_complete = len(fields) == len(hints) and all(it is not None for it in fields.values())
+        kept = {} if is_complete else {name: self._default(f"{path}.{name}", it) for name, it in hints.items()
+                                       if fields.get(name) is None and f"{path}.{name}" in self._defaults}
         fields.update(kept)
-        later = {name: fields[name] for name, it in record.__dataclass_fields__.items()
+        later = {name: fields.pop(name) for name, it in record.__dataclass_fields__.items()
                  if not it.init and name in fields}
-        made = record(**{name: it for name, it in fields.items() if name not in later})
+        made = record(**fields)
         for name, it in {**later, **kept}.items():
             object.__setattr__(made, name, it)
-        for name in _generated_fields(made, fields):
+        for name in () if is_complete else _generated_fields(made, {**fields, **later}):
             self.generated[f"{path}.{name}"] = getattr(made, name), hints[name]
         return made
 

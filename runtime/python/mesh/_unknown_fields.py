@@ -53,6 +53,8 @@ class _UnknownFields:
         self.kept: list[str] = []  # paths
         self.losses: list[_Loss] = []
         self.data = data
+        if _write_json(old) == _split_additions(stored)[0]:  # the type knows every field
+            return
         state = _StatePart.of(new, data)
         self._copy(_StatePart.of(old, stored), state, "value")
         if self.kept:
@@ -64,7 +66,7 @@ class _UnknownFields:
             return
         if is_record and type(old.value) is not type(new.value):
             return
-        if is_record and hasattr(old.value, "__pydantic_root_model__") and old.value.__pydantic_root_model__:
+        if is_record and getattr(old.value, "__pydantic_root_model__", False):
             self._copy(_StatePart(old.value.root, old.json, {}), _StatePart(new.value.root, new.json, {}), path)
         elif isinstance(old.json, dict) and (is_record or isinstance(old.value, dict) and isinstance(new.value, dict)):
             self._copy_fields(old, new, path, is_record)

@@ -261,7 +261,7 @@ class Mistakes(Case):
             "17 tags": lambda task: [task.tag(f"t{it}", it) for it in range(17)],
             "needs 2 of": lambda task: task.vote("a", "?", ["ada", "ada"], needed=2, within=1),
             "a list of names": lambda task: task.vote("a", "?", "ada", needed=1, within=1),
-            "'3d' is a text": lambda task: task.vote("a", "?", ["ada"], needed=1, within="3d"),
+            "'soon' is no duration": lambda task: task.vote("a", "?", ["ada"], needed=1, within="soon"),
         }
         self.start(lambda task: wrong[task.payload](task))
         for at, reason in enumerate(wrong):
@@ -269,8 +269,8 @@ class Mistakes(Case):
             self.assert_fails(reason, refused)
             self.assertEqual(1, client.get(refused)["attempt"], reason)
 
-    def test_a_time_out_as_text_is_refused_with_the_remedy(self) -> None:
-        self.assertRaisesRegex(TypeError, "'30s' is a text", client.ask, self.submit(), "a", timeout="30s")
+    def test_a_time_out_that_is_no_duration_is_refused_with_the_remedy(self) -> None:
+        self.assertRaisesRegex(TypeError, "'30' is no duration", client.ask, self.submit(), "a", timeout="30")
 
 
 if __name__ == "__main__":

@@ -67,7 +67,7 @@ class Program:
         drawn = self.draw(1 + seed % 3, False)
         exec(compile("\n".join(self.lines), self.name, "exec", dont_inherit=True), vars(self.module))
         self.hint, self.value = eval(f"list[{drawn.hint}]", vars(self.module)), [drawn.make(), drawn.make()]
-        if seed % 2 and drawn.hint != "Any" and self.value[0] is not None and "bytes" not in drawn.hint[:15]:
+        if seed % 2 and not isinstance(self.value[0], (bytes, type(None))):
             self.hint, self.value = self.hint.__args__[0], self.value[0]
         self.kind = mesh.Kind(self.name, self.hint, self.hint, retries=0)
         self.signal = mesh.Signal("value", self.hint, reply=self.hint)
@@ -219,7 +219,8 @@ class DrawnValues(unittest.TestCase):
                         self.assertFalse(program.must_travel, logs.output)
                         continue
                 shown = kit.client.get(f"{program.name}~main").get("warnings", [])
-                for place, it in zip([*PLACES, "reply"], arrived):
+                for at, place in enumerate([*PLACES, "reply"]):
+                    it = arrived[at]
                     if program.must_travel or len(logs.output) == 1:
                         self.assertEqual(picture(program.value), picture(it), (place, logs.output))
                     elif place in ("step", "reply") and picture(program.value) != picture(it):

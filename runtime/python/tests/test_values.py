@@ -103,6 +103,20 @@ class Losses(Kit):
                           "in the published state, value.cents cannot be read as its declared type"],
                          [it.partition(";")[0] for it in task.get()["warnings"]])
 
+    def test_a_class_that_changes_its_own_fields_gives_a_warning(self) -> None:
+        @dataclasses.dataclass
+        class Cents:
+            amount: int
+
+            def __init__(self, amount: int) -> None:
+                self.amount = 100 * amount
+
+        marked = Fee(1)
+        vars(marked)["is_paid"] = True
+        for value, loss in ((Cents(1), "value.amount arrives with another value"), (marked, "value.is_paid is no")):
+            with self.assertRaisesRegex(ValueError, loss):
+                self.client.submit(mesh.Kind("pay", type(value), strict=True), value)
+
     def test_the_last_line_says_that_warnings_are_missing(self) -> None:
         task = self.start(lambda task: [task.step("pair", lambda: (1, 2)) for _ in range(60)])
         task.result()
@@ -128,8 +142,17 @@ class Losses(Kit):
         kind = mesh.Kind("pay", Fee, strict=True)
         with self.assertRaisesRegex(ValueError, "in the payload of kind 'pay', value.tip is dropped"):
             self.client.submit(kind, {"cents": 1, "tip": 2})
+        with self.assertRaisesRegex(ValueError, r"value.fees\[\*].tip is dropped"):
+            self.client.submit(mesh.Kind("open", Account, strict=True), {"fees": [{"cents": 1, "tip": 2}]})
         task = self.client.start(kind, {"cents": 1})
         self.assertRaisesRegex(ValueError, "in the signal 'go'", task.signal, mesh.Signal("go", str), Decimal(1))
+
+    def test_bytes_go_as_they_are_unless_their_type_could_not_read_them(self) -> None:
+        self.client.submit(mesh.Kind("pay", Fee, strict=True), b'{"cents":1}')
+        kind = mesh.Kind("upload", Union[str, bytes], str, strict=True)
+        self.kit.worker.handle(kind)(lambda task, it: repr(it))
+        self.assertEqual(repr(b"\xff"), self.client.start(kind, b"\xff").result())
+        self.assertRaisesRegex(ValueError, "from bytes to str", self.client.submit, kind, b"hello")
 
     def test_a_sender_cannot_name_a_class_outside_the_declared_type(self) -> None:
         data = internals._with_additions(b'{"cents":1}', {"is": f"{__name__}:Fee"})
