@@ -34,6 +34,9 @@ def _compiled_hint(text: str) -> Any:
 
 def _resolved(hint: Any, names: dict[str, Any]) -> Any:
     """Returns the type that an annotation means. Raises TypeError if it has an unknown name."""
+    if type(hint) is type:
+        return hint
+
     def holder() -> None: ...
 
     try:
@@ -52,6 +55,8 @@ def _resolved(hint: Any, names: dict[str, Any]) -> Any:
 
 def _function_in(call: Any) -> Any:
     """Returns the function behind a partial or a callable object."""
+    if type(call) is types.FunctionType:
+        return call
     while isinstance(call, functools.partial):
         call = call.func
     return call if inspect.isroutine(call) or isinstance(call, type) else type(call).__call__
@@ -59,7 +64,9 @@ def _function_in(call: Any) -> Any:
 
 def _hint_of(call: Callable[..., Any], name: str) -> Any:
     """Returns the type of a parameter, or of "return"; Any if it has none."""
-    function = inspect.unwrap(_function_in(call))
+    function = _function_in(call)
+    if hasattr(function, "__wrapped__"):
+        function = inspect.unwrap(function)
     hints = getattr(function, "__annotations__", {})
     return _resolved(hints[name], getattr(function, "__globals__", {})) if name in hints else Any
 

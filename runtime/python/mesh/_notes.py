@@ -61,6 +61,8 @@ class _Choices:
 
     def load(self) -> None:
         history = self._history
+        if not history.entries:
+            return
         if note := history.text(_EntryKind.TYPES.entry()):
             with contextlib.suppress(ValueError, TypeError):  # the note of another library
                 self._note = dict(json.loads(note))
@@ -88,6 +90,8 @@ class _Choices:
 
     def store_rest(self) -> None:
         """Stores the defaults that the note had no room for. Call it only when the history is replayed."""
+        if not self._unstored:
+            return
         with self._lock:
             unstored, self._unstored = self._unstored, {}
         for place, defaults in unstored.items():

@@ -51,7 +51,7 @@ class _RunValues:
         except (TypeError, ValueError) as error:
             raise _explaining_json(subject or place.name, error) from None
         _check_size(subject or place.name, packed.data, place.max_bytes)
-        return self._accept(packed, place, is_strict)
+        return self._accept(packed, place, is_strict) if packed.losses else packed.data
 
     def _accept(self, packed: _Packed, place: _Place, is_strict: bool = False) -> bytes:
         try:

@@ -32,6 +32,7 @@ from ._hints import (
 )
 from ._json_forms import _SCALARS, _ordered, _plain, _with_ordered_sets, _write_json
 from ._losses import _log_once, _Loss, _masked
+from ._simple import _fields_of_simple_class
 from ._values import Json, _decode, _iso_span
 
 _COLLECTIONS: dict[Any, Any] = {
@@ -106,6 +107,7 @@ _FROM_TEXT: dict[Any, Callable[[str], Any]] = {
     date: date.fromisoformat, timedelta: _iso_span, Decimal: Decimal, uuid.UUID: uuid.UUID,
     pathlib.Path: pathlib.Path, pathlib.PurePosixPath: pathlib.PurePosixPath,
     pathlib.PureWindowsPath: pathlib.PureWindowsPath, bytes: lambda it: base64.b64decode(it, validate=True)}
+_BUILT_IN = {None, *_SCALARS, *_FROM_TEXT, *_COLLECTIONS, *_MAPPINGS}
 
 
 class _Misfit(ValueError):
@@ -206,7 +208,7 @@ class _Converter:
             return _ordered(made, self._may_order) if isinstance(made, (set, frozenset)) else made
         if base in _MAPPINGS and isinstance(value, dict):
             return self._mapping(value, args, path, tag)
-        if base in (None, *_SCALARS, *_FROM_TEXT, *_COLLECTIONS, *_MAPPINGS):
+        if base in _BUILT_IN:
             raise ValueError()
         return self._instance(value, hint, path, tag)
 
@@ -260,21 +262,22 @@ class _Converter:
         fields = {name: self.convert(it, hints.get(name, Any), f"{path}.{name}", part_tag)
                   for (name, it), part_tag in zip(value.items(), _tags_of_parts(tag, len(value)))
                   if is_open or name in hints}
-        if is_open or not dataclasses.is_dataclass(record):
-            return fields if is_open else record(**fields)
+        if is_open:
+            return fields
+        if (len(fields) == len(hints) and _fields_of_simple_class(record)) or not dataclasses.is_dataclass(record):
+            return record(**fields)
         return self._dataclass(record, fields, hints, path)
 
     def _dataclass(self, record: Any, fields: Json, hints: Json, path: str) -> Any:
-        is_complete = len(fields) == len(hints) and all(it is not None for it in fields.values())
-        kept = {} if is_complete else {name: self._default(f"{path}.{name}", it) for name, it in hints.items()
-                                       if fields.get(name) is None and f"{path}.{name}" in self._defaults}
+        kept = {name: self._default(f"{path}.{name}", it) for name, it in hints.items()
+                if fields.get(name) is None and f"{path}.{name}" in self._defaults}
         fields.update(kept)
         later = {name: fields.pop(name) for name, it in record.__dataclass_fields__.items()
                  if not it.init and name in fields}
         made = record(**fields)
         for name, it in {**later, **kept}.items():
             object.__setattr__(made, name, it)
-        for name in () if is_complete else _generated_fields(made, {**fields, **later}):
+        for name in _generated_fields(made, {**fields, **later}):
             self.generated[f"{path}.{name}"] = getattr(made, name), hints[name]
         return made
 
