@@ -3,8 +3,9 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
+import { parseJson } from "../src/values/json.js";
+import { stringifyJson } from "../src/values/writer.js";
 import { bytes, ExactNumber, type Handler, kind, type Schema, type Task, TimedOut } from "../src/workflow/index.js";
-import { parseJson, stringifyJson } from "../src/workflow/json.js";
 import type { Report } from "../src/workflow/run.js";
 import { Ledger } from "./ledger.js";
 
@@ -111,12 +112,9 @@ const REFUSED: [RegExp, (task: Task) => Promise<unknown>][] = [
   [/no option 'retry'/, (task) => task.step("a", () => 1, { retry: 3 } as never)],
   [/'soon' is no duration/, (task) => task.sleep("soon" as never)],
   [/the name 'a b'/, (task) => task.step("a b", () => 1)],
-  [/has NaN at 'sum.0'/, (task) => task.step("a", () => ({ sum: [NaN] }))],
-  [/has undefined at '0'/, (task) => task.step("a", () => [undefined])],
-  [/class Map/, (task) => task.step("a", () => new Map())],
-  [/class Date/, (task) => task.step("a", () => new Date())],
-  [/small bigint 5n/, (task) => task.step("a", () => 5n)],
-  [/the schema 'bytes'/, (task) => task.step("a", () => Buffer.from("1"))],
+  [/has a function at 'sum.0'/, (task) => task.step("a", () => ({ sum: [String] }))],
+  [/class WeakMap/, (task) => task.step("a", () => new WeakMap())],
+  [/the schema 'bytes'/, (task) => task.step("a", () => "1" as never, { result: bytes })],
   [/has a promise at 'a'/, async (task) => ({ a: task.step("a", () => 1) })],
   [/at: no date/, (task) => task.step("a", () => 1 as never, { result: date })],
 ];

@@ -174,14 +174,14 @@ function entryOf(line: string): WireEntry {
   const [type, code] = value.split(" ");
   const error =
     type === "declined" ? new Declined(Number(code)) : type === "not" ? new NotCompleted(value) : new PermanentFailure(`declined ${code}`);
-  return { name, value: freeze(error, program.errors).entry };
+  return { name, value: freeze(error, program).entry };
 }
 
 function lineOf({ name, value = "", timerMillis, task, detached }: StepRequest): string {
   if (timerMillis !== undefined) return `timer ${name} ${timerMillis}`;
   if (task) return ["child", name, task["kind"], task["payload"], detached ? "detached" : "attached"].map(String).join(" ");
   if (!isFailure(name, value)) return `${name}=${value}`;
-  const error = thaw(value, program.errors);
+  const error = thaw(value, program);
   return `${name}=${textOfFailure(error).replace("declined", error instanceof PermanentFailure ? "permanent" : "declined")}`;
 }
 

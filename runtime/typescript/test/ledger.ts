@@ -1,5 +1,5 @@
 import { execute } from "../src/workflow/execution.js";
-import type { Handler, Kind } from "../src/workflow/index.js";
+import type { ContextHandler, Kind } from "../src/workflow/index.js";
 import type { Execution, Report, StepRequest, WireEntry } from "../src/workflow/run.js";
 
 /** The history of one task, in which a test decides when each event happens. */
@@ -12,13 +12,14 @@ export class Ledger {
   onWire: () => Promise<void> = async () => {};
   /** False at feature level 1. */
   takesNotes = true;
+  level = 2;
   private note = "";
 
   has(name: string): boolean {
     return this.entries.some((it) => it.name === name);
   }
 
-  start(kind: Kind, handler: Handler, payload = ""): Execution {
+  start(kind: Kind, handler: ContextHandler, payload = ""): Execution {
     const steps = [...this.entries, { name: "note:", value: this.note }];
     const overWire = async <T>(request: () => T): Promise<T> => {
       await this.onWire();
@@ -32,7 +33,7 @@ export class Ledger {
     const noted = this.entries.length > 0 ? 1 : 0;
     return execute(
       {
-        claimed: { id: "t", kind: kind.name, token: 1, attempt: 1, notes: this.takesNotes, payload, steps: noted ? steps : [] },
+        claimed: { id: "t", kind: kind.name, token: 1, attempt: 1, notes: this.takesNotes, level: this.level, payload, steps: noted ? steps : [] },
         store: (requests) => overWire(() => this.apply(requests)),
         read: (from) => overWire(() => ({ steps: this.entries.slice(from - noted) })),
         upload: unused,
@@ -47,7 +48,7 @@ export class Ledger {
   }
 
   /** Runs a handler once, and stores its report. */
-  async run(kind: Kind, handler: Handler, payload = ""): Promise<Report | undefined> {
+  async run(kind: Kind, handler: ContextHandler, payload = ""): Promise<Report | undefined> {
     const execution = this.start(kind, handler, payload);
     const report = await execution.report;
     this.apply(report?.steps ?? []);

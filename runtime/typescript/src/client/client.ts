@@ -1,11 +1,15 @@
 import { randomUUID } from "node:crypto";
 import { type Api, POLL } from "../http/api.js";
 import { query, route } from "../http/routes.js";
-import { InvalidValue } from "../workflow/errors.js";
+import { hasCode, unless } from "../http/transport.js";
+import { type Data, dataOf, field } from "../values/data.js";
+import { type Duration, timeText } from "../values/durations.js";
+import { decode, encode, isSameValue } from "../values/encoding.js";
+import { InvalidValue } from "../values/errors.js";
+import type { Schema } from "../values/schema.js";
 import { checkName, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../workflow/options.js";
-import { dataOf, decode, type Duration, field, type Schema } from "../workflow/values.js";
-import { type Abortable, checked, encodeValid, timeText } from "./arguments.js";
+import { type Abortable, checked } from "./arguments.js";
 import { type ClientOptions, connect } from "./connect.js";
 import { awaitResult, type SignalOptions, TaskHandle } from "./handle.js";
 import { acquire, type Lock, type LockOptions } from "./lock.js";
@@ -83,33 +87,44 @@ export class Client {
     const { id = randomUUID(), signal } = checked("signalOrStart()", options, "id");
     if (!taskOptions.id) throw new InvalidValue("signalOrStart() has no id of a task; name the task that gets the signal, like { id: 'cart-ada' }");
     const declared = signalOf(name);
-    const data = await encodeValid(`signal '${declared.name}'`, value, declared.value);
-    const task = await this.#newTask(kindOf(kind), payload, taskOptions, signal);
-    const body = JSON.stringify({ task, ...field("value", await this.#api.pack(task.id, task.kind, data, signal)) });
+    const data = await encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(kindOf(kind).strict));
+    const [task, own] = await this.#newTask(kindOf(kind), payload, taskOptions);
+    const packed = field("payload", await this.#api.pack(task.id, task.kind, own, signal));
+    const body = JSON.stringify({ task: { ...task, ...packed }, ...field("value", await this.#api.pack(task.id, task.kind, data, signal)) });
     await this.#api.json({ method: "POST", path: route`/v1/tasks/${task.id}/signals/${declared.name}/start` + query({ id }), body, signal });
     return this.task(task.id, kind);
   }
 
   async #submit(kind: Kind, payload: unknown, { signal, ...options }: StartOptions, poll?: typeof POLL): Promise<TaskView> {
     checked("a task", { signal });
-    const body = JSON.stringify(await this.#newTask(kind, payload, options, signal));
+    const api = this.#api;
+    const [task, data] = await this.#newTask(kind, payload, options);
     const path = "/v1/tasks" + query({ wait: poll?.wait, tagged: options.tags && true });
-    return this.#api.json({ method: "POST", path, body, signal, timeoutMillis: poll?.timeoutMillis });
+    const post = (packed: Data): Promise<TaskView> =>
+      api.json({ method: "POST", path, body: JSON.stringify({ ...task, ...field("payload", packed) }), signal, timeoutMillis: poll?.timeoutMillis });
+    try {
+      return await post(await api.pack(task.id, kind.name, data, signal));
+    } catch (error) {
+      // The mesh compares bytes. So an equal payload in another order, or from another release, goes again as it is stored.
+      const known = hasCode(error, "conflict") && (await api.get<TaskView>(route`/v1/tasks/${task.id}`, signal).catch(unless("not-found", "gone")));
+      const stored = known ? dataOf(known, "payload") : "";
+      if (stored.length === 0 || !(await isSameValue(await api.resolve(task.id, stored, signal), data, kind.payload))) throw error;
+      return post(stored);
+    }
   }
 
   /** Gives the task its whole id, so that a repeated request adds no second task, and a peer of 0.3 cannot ignore the key. */
-  async #newTask(kind: Kind, payload: unknown, options: TaskOptions, signal?: AbortSignal): Promise<{ id: string; kind: string }> {
+  async #newTask(kind: Kind, payload: unknown, options: TaskOptions): Promise<[task: { id: string; kind: string }, payload: Data]> {
     const fields = taskFields(options);
     const { id: given = randomUUID(), key } = options;
     if (typeof given !== "string") throw new InvalidValue(`the id ${String(given)} is no text; convert it with String()`);
     const id = key === undefined || given.startsWith(`${key}~`) ? given : `${checkName(key)}~${given}`;
-    const data = await encodeValid(`the payload of '${kind.name}'`, payload, kind.payload);
-    return { ...fields, id, kind: kind.name, ...field("payload", await this.#api.pack(id, kind.name, data, signal)) };
+    return [{ ...fields, id, kind: kind.name }, await encode(`the payload of '${kind.name}'`, payload, kind.payload, this.#api.rules(kind.strict))];
   }
 
   /** Returns the handle of a task, without a request. The kind gives the result its type. */
   task<R = unknown>(id: string, kind?: Kind<unknown, R> | string): TaskHandle<R> {
-    return new TaskHandle(this.#api, id, typeof kind === "object" ? kind.result : undefined);
+    return new TaskHandle(this.#api, id, typeof kind === "object" ? kind : undefined);
   }
 
   /** Yields the tasks that match all filters, and reads each page when it is needed. */

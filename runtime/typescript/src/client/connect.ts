@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { Api, type Log } from "../http/api.js";
 import { Peers } from "../http/peers.js";
 import type { Transport } from "../http/transport.js";
-import { InvalidValue, messageOf } from "../workflow/errors.js";
+import { type Duration, millis } from "../values/durations.js";
+import { InvalidValue, messageOf } from "../values/errors.js";
 import { checkOptions } from "../workflow/kinds.js";
-import { type Duration, millis } from "../workflow/values.js";
 
 const CERTIFICATE = "-----BEGIN CERTIFICATE-----";
 

@@ -2,11 +2,13 @@ import { randomUUID } from "node:crypto";
 import { type Api, POLL } from "../http/api.js";
 import { query, route } from "../http/routes.js";
 import { problemOf } from "../http/transport.js";
+import { type Data, dataOf } from "../values/data.js";
+import { decode, encode } from "../values/encoding.js";
+import type { Schema } from "../values/schema.js";
+import { stringifyJson } from "../values/writer.js";
 import { NoReply, NotCompleted } from "../workflow/errors.js";
-import { stringifyJson } from "../workflow/json.js";
-import { checkSchemas, type Signal, signalOf } from "../workflow/kinds.js";
-import { type Data, dataOf, decode, type Schema } from "../workflow/values.js";
-import { type Abortable, checked, encodeValid } from "./arguments.js";
+import { checkSchemas, type Kind, type Signal, signalOf } from "../workflow/kinds.js";
+import { type Abortable, checked } from "./arguments.js";
 import { follow, type StreamEvent } from "./streams.js";
 import type { HistoryEntry, TaskView } from "./views.js";
 
@@ -20,11 +22,13 @@ export class TaskHandle<R = unknown> {
   readonly #api: Api;
   readonly #path: string;
   readonly #schema: Schema<R> | undefined;
+  readonly #isStrict: boolean;
 
-  constructor(api: Api, readonly id: string, schema?: Schema<R>) {
+  constructor(api: Api, readonly id: string, kind?: Kind<unknown, R>) {
     this.#api = api;
     this.#path = route`/v1/tasks/${id}`;
-    this.#schema = schema;
+    this.#schema = kind?.result;
+    this.#isStrict = kind?.strict === true;
   }
 
   /** Waits for the result. Throws NotCompleted if the task ends without one. */
@@ -69,7 +73,7 @@ export class TaskHandle<R = unknown> {
   }
 
   async #prepare({ name, value: schema }: Signal, value: unknown, signal?: AbortSignal): Promise<[path: string, body: Data]> {
-    const data = await encodeValid(`signal '${name}'`, value, schema);
+    const data = await encode(`signal '${name}'`, value, schema, this.#api.rules(this.#isStrict));
     return [this.#path + route`/signals/${name}`, await this.#api.pack(this.id, undefined, data, signal)];
   }
 

@@ -5,8 +5,8 @@ import type { Api } from "../http/api.js";
 import { route } from "../http/routes.js";
 import { unless } from "../http/transport.js";
 import { Session } from "../session/session.js";
-import { InvalidValue } from "../workflow/errors.js";
-import { type Duration, millis } from "../workflow/values.js";
+import { type Duration, millis } from "../values/durations.js";
+import { InvalidValue } from "../values/errors.js";
 import { type Abortable, checked } from "./arguments.js";
 
 /** A request is replaced while it still waits, so that the session keeps its place in the line. */

@@ -2,10 +2,15 @@ import type { Api } from "../http/api.js";
 import { backoffMillis, pause } from "../http/peers.js";
 import { query, route } from "../http/routes.js";
 import { unless } from "../http/transport.js";
-import { InvalidValue, MeshError } from "../workflow/errors.js";
+import { type Data, dataOf, field } from "../values/data.js";
+import { type Duration, timeText } from "../values/durations.js";
+import { decode, encode, type Soon } from "../values/encoding.js";
+import { InvalidValue } from "../values/errors.js";
+import type { Schema } from "../values/schema.js";
+import { keepUnknownFields } from "../values/unknown-fields.js";
+import { MeshError } from "../workflow/errors.js";
 import { checkOptions, checkRange, checkSchemas } from "../workflow/kinds.js";
-import { type Data, dataOf, decode, type Duration, field, type Schema } from "../workflow/values.js";
-import { type Abortable, checked, encodeValid, timeText } from "./arguments.js";
+import { type Abortable, checked } from "./arguments.js";
 import { changesOf } from "./watch.js";
 
 const MAX_UPDATE_TRIES = 100;
@@ -75,20 +80,28 @@ export class Memory<T = unknown> {
   }
 
   async get(key: string, options: ReadOptions = {}): Promise<Entry<T> | undefined> {
-    const { stale, signal } = checked("get()", options, "stale");
+    const found = await this.#read(key, checked("get()", options, "stale"));
+    return found && this.#entry(found, found.data);
+  }
+
+  async #read(key: string, { stale, signal }: ReadOptions): Promise<(WireEntry & { data: Data }) | undefined> {
     const path = this.#pathOf(key) + query({ consistency: stale ? "stale" : undefined });
     const answer = await this.#api.send({ method: "GET", path, signal }).catch(unless("not-found"));
     if (!answer) return undefined;
     const version = Number(/\d+/.exec(String(answer.headers.etag))?.[0]);
     if (!version) throw new MeshError("the answer has no version in its ETag; let the proxy pass this header on", answer.status);
-    return this.#entry({ key, version, expires: answer.headers["mesh-expires"]?.toString() }, answer.body);
+    return { key, version, expires: answer.headers["mesh-expires"]?.toString(), data: answer.body };
   }
 
   /** Writes a value, and returns its version. */
   async put(key: string, value: T, options: WriteOptions = {}): Promise<number> {
-    const { ttl, session } = checked("put()", options, "ifVersion", "ttl", "session");
-    const path = this.#pathOf(key) + query({ ttl: timeText(ttl), session });
-    return (await this.#write<WireEntry>("PUT", path, options, await this.#encode(key, value))).version;
+    checked("put()", options, "ifVersion", "ttl", "session");
+    return this.#put(key, await this.#encode(key, value), options);
+  }
+
+  async #put(key: string, data: Data, options: WriteOptions): Promise<number> {
+    const path = this.#pathOf(key) + query({ ttl: timeText(options.ttl), session: options.session });
+    return (await this.#write<WireEntry>("PUT", path, options, data)).version;
   }
 
   /** Deletes a key, and returns whether it existed. */
@@ -106,9 +119,11 @@ export class Memory<T = unknown> {
   async update(key: string, change: (old: T | undefined) => T | PromiseLike<T>, options: Abortable & Lifetime = {}): Promise<T> {
     const { signal } = checked("update()", options, "ttl", "session");
     for (let tries = 0; tries < MAX_UPDATE_TRIES; tries++) {
-      const old = await this.get(key, { signal });
-      const next = await change(old?.value);
-      if (await this.put(key, next, { ...options, ifVersion: old?.version ?? 0 }).catch(unless("mismatch"))) return next;
+      const old = await this.#read(key, { signal });
+      const next = await change(old && (await this.#entry(old, old.data)).value);
+      const own = await this.#encode(key, next);
+      const data = old && this.#schema ? await keepUnknownFields(`the value of '${key}'`, old.data, own, this.#schema, this.#api.rules()) : own;
+      if (await this.#put(key, data, { ...options, ifVersion: old?.version ?? 0 }).catch(unless("mismatch"))) return next;
       await pause(backoffMillis(tries) / 10, signal);
     }
     throw new MeshError(`too many others change '${key}' at the same time; try again`, 429, "too-much");
@@ -159,9 +174,9 @@ export class Memory<T = unknown> {
     return this.#api.json({ method, path, headers, body, signal, once: true });
   }
 
-  #encode(key: string, value: T): Promise<Data> {
+  #encode(key: string, value: T): Soon<Data> {
     if (value === undefined) throw new InvalidValue(`the value of '${key}' is undefined; use null, or delete the key`);
-    return encodeValid(`the value of '${key}'`, value, this.#schema);
+    return encode(`the value of '${key}'`, value, this.#schema, this.#api.rules());
   }
 
   async #entry(entry: WireEntry, data = dataOf(entry, "value")): Promise<Entry<T>> {

@@ -1,7 +1,10 @@
 import { createHash } from "node:crypto";
+import { type Data, dataOf, needsReference, referenceIn, referenceTo } from "../values/data.js";
+import { decode, type Rules } from "../values/encoding.js";
+import { parseJson } from "../values/json.js";
+import { isNewToLog } from "../values/losses.js";
+import type { Schema } from "../values/schema.js";
 import { MeshError } from "../workflow/errors.js";
-import { parseJson } from "../workflow/json.js";
-import { type Data, dataOf, decode, needsReference, referenceIn, referenceTo, type Schema } from "../workflow/values.js";
 import { query, route } from "./routes.js";
 import { type Answer, type Call, refusalOf, type Transport, unless } from "./transport.js";
 
@@ -51,6 +54,11 @@ export class Api {
     }
   }
 
+  /** Returns the rules for the values that a client sends. A client can only log a loss. */
+  rules(isStrict = false): Rules {
+    return { isStrict, keepsTypes: true, warn: (it) => isNewToLog(this, it) && this.warn(it) };
+  }
+
   /** Stores a large value for a task, and returns its name. A new task needs its kind. */
   async upload(task: string, kind: string | undefined, body: Data, signal?: AbortSignal): Promise<string> {
     const path = route`/v1/tasks/${task}/values` + query({ kind });
@@ -71,10 +79,13 @@ export class Api {
 
   /** Decodes a field of a task, which may be a reference. */
   async unpack<T>(task: { readonly id: string }, field: string, schema?: Schema<T>, signal?: AbortSignal): Promise<T> {
-    const data = dataOf(task, field);
+    return decode(`the ${field} of task '${task.id}'`, await this.resolve(task.id, dataOf(task, field), signal), schema);
+  }
+
+  /** Returns the value behind a reference, and any other data as it is. */
+  async resolve(task: string, data: Data, signal?: AbortSignal): Promise<Data> {
     const name = referenceIn(data);
-    const large = name && (await this.download(task.id, name, signal).catch(unless("no-route")));
-    return decode(`the ${field} of task '${task.id}'`, large ?? data, schema);
+    return (name ? await this.download(task, name, signal).catch(unless("no-route")) : undefined) ?? data;
   }
 }
 

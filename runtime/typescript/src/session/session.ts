@@ -2,7 +2,9 @@ import { Worker as Thread } from "node:worker_threads";
 import type { Api } from "../http/api.js";
 import { Peers } from "../http/peers.js";
 import { route } from "../http/routes.js";
-import { MeshError, messageOf } from "../workflow/errors.js";
+import { durationText } from "../values/durations.js";
+import { messageOf } from "../values/errors.js";
+import { MeshError } from "../workflow/errors.js";
 import type { Kept } from "./keeper.js";
 import { Lease, now } from "./lease.js";
 
@@ -20,7 +22,7 @@ export class Session {
 
   static async open(api: Api, owner: string, timeoutMillis: number, signal?: AbortSignal, patienceMillis?: number): Promise<Session> {
     const sentAt = now();
-    const body = JSON.stringify({ owner, timeout: `${timeoutMillis}ms` });
+    const body = JSON.stringify({ owner, timeout: durationText(timeoutMillis) });
     const { id } = await api.json<{ id: string }>({ method: "POST", path: "/v1/sessions", body, signal, patienceMillis, timeoutMillis: ANSWER_MILLIS });
     const lease = new Lease(id, timeoutMillis);
     lease.confirm(sentAt);

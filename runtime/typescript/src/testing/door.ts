@@ -3,8 +3,9 @@
 import { Buffer } from "node:buffer";
 import { isDeepStrictEqual } from "node:util";
 import type { Answer, Call, Transport } from "../http/transport.js";
-import { parseJson, stringifyJson } from "../workflow/json.js";
-import { bytesOf, type Data, dataOf, field, textOf } from "../workflow/values.js";
+import { bytesOf, type Data, dataOf, field, textOf } from "../values/data.js";
+import { parseJson } from "../values/json.js";
+import { stringifyJson } from "../values/writer.js";
 import type { Ledger } from "./ledger.js";
 import { type Fields, TaskRecord } from "./record.js";
 import { check, checkModelled, checkName, NotModelled, Refusal } from "./refusals.js";
@@ -169,11 +170,12 @@ function view(task: TaskRecord, withState = true): object {
     ...task.summary(),
     status: statusOf(task),
     state: withState && task.text("state:") ? parseJson(task.text("state:")) : undefined,
+    warnings: task.text("note:warnings") ? task.text("note:warnings").split("\n") : undefined,
     error: task.end === "completed" ? undefined : task.error,
     progress: task.token ? task.progress : undefined,
   };
 }
 
 function answer(status: number, value: unknown): Answer {
-  return { status, headers: {}, body: Buffer.from(value instanceof Uint8Array ? value : stringifyJson(value, "the answer", true)) };
+  return { status, headers: {}, body: Buffer.from(value instanceof Uint8Array ? value : stringifyJson(value)) };
 }

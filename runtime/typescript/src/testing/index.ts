@@ -6,10 +6,10 @@
  */
 
 import { Client, Worker } from "../index.js";
+import { type Duration, millis } from "../values/durations.js";
 import { execute } from "../workflow/execution.js";
 import { checkOptions } from "../workflow/kinds.js";
 import type { Run } from "../workflow/run.js";
-import { type Duration, millis } from "../workflow/values.js";
 import { Door } from "./door.js";
 import { Ledger } from "./ledger.js";
 import { check, NotModelled } from "./refusals.js";

@@ -1,8 +1,8 @@
 /** The rules of a ledger, in memory. They follow the Java packages in dev.mesh.protocols.tasks. */
 
 import { createHash } from "node:crypto";
+import { type Data, dataOf, sizeOf, textOf } from "../values/data.js";
 import type { End, StepRequest } from "../workflow/run.js";
-import { type Data, dataOf, sizeOf, textOf } from "../workflow/values.js";
 import { BY_HANDLER, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
 
@@ -11,6 +11,7 @@ const KEY_WAIT_MILLIS = 60_000;
 const CLEANUP_WAIT_MILLIS = 600_000;
 const MAX_ENTRIES = 25_000;
 const MAX_HISTORY_BYTES = 4 << 20;
+const REFERENCE_BYTES = 90;
 const MAX_ERROR_LENGTH = 2000;
 
 /** All tasks and keys, and the clock. It runs no handler. */
@@ -135,7 +136,7 @@ export class Ledger {
 
   endRun(task: TaskRecord, end: End): void {
     const own = [...task.history].filter(([name]) => BY_HANDLER.test(name));
-    const bytes = own.reduce((sum, [name, value]) => sum + name.length + sizeOf(value), 0);
+    const bytes = own.reduce((sum, [name, value]) => sum + name.length + leastSizeOf(name, value), 0);
     if (own.length > MAX_ENTRIES || bytes > MAX_HISTORY_BYTES) {
       const error = `its history is full, with ${own.length} entries and ${bytes} bytes; continue as new in time`;
       this.fail(task, { error, permanent: true });
@@ -284,6 +285,11 @@ export class Ledger {
   #decide(task: TaskRecord, status: string): void {
     this.#end(task, "completed", JSON.stringify({ status, decision: task.id, votes: Object.fromEntries(task.votes) }));
   }
+}
+
+/** The mesh replaces the result of a step with a reference when the history has no room for it. */
+function leastSizeOf(entry: string, value: Data): number {
+  return entry.includes(":") ? sizeOf(value) : Math.min(sizeOf(value), REFERENCE_BYTES);
 }
 
 function voteOf(task: TaskRecord): { voters: string[]; needed: number; withinMillis: number } {

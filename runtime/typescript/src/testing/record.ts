@@ -1,7 +1,8 @@
 /** A task of the kit: its fields, its history and its stream. */
 
+import { type Data, dataOf, field, textOf } from "../values/data.js";
+import { type Duration, millis } from "../values/durations.js";
 import type { Claimed, WireEntry } from "../workflow/run.js";
-import { type Data, dataOf, type Duration, field, millis, textOf } from "../workflow/values.js";
 import { check, checkModelled, checkName } from "./refusals.js";
 
 export const MONTH_MILLIS = millis("30d");
@@ -223,7 +224,7 @@ export class TaskRecord {
     [this.payload, this.error, this.failures, this.hasBegun] = [payload, undefined, 0, true];
     for (const [entry, value] of history) {
       const sender = senders.get(entry);
-      if (entry === "state:") this.store(entry, value);
+      if (entry === "state:" || entry === "note:warnings") this.store(entry, value);
       else if (lastTaken.includes(entry)) taking.delete(partOf(entry));
       else if (sender && !taking.has(partOf(entry))) this.addSignal(partOf(entry), value, sender);
     }

@@ -2,9 +2,9 @@
 
 import { fail } from "node:assert";
 import { AsyncLocalStorage } from "node:async_hooks";
+import { field } from "../values/data.js";
 import type { End, Execution, Run, StepRequest } from "../workflow/run.js";
 import { nextLoop } from "../workflow/turns.js";
-import { field } from "../workflow/values.js";
 import type { Ledger } from "./ledger.js";
 import type { TaskRecord } from "./record.js";
 import { NotModelled, Refusal } from "./refusals.js";
@@ -124,13 +124,14 @@ export class Scheduler {
   #routesOf(running: Running): Run {
     const { task } = running;
     return {
-      claimed: { ...task.summary(), ...field("payload", task.payload), notes: true, steps: task.page() },
+      claimed: { ...task.summary(), ...field("payload", task.payload), notes: true, level: 3, steps: task.page() },
       store: async (steps) => {
         if (!this.#takes(running, steps)) throw new Refusal("the run is over");
       },
       read: async (from) => ({ steps: task.page(from) }),
       upload: async (data) => this.ledger.upload(data),
       download: async (name) => this.ledger.download(name),
+      now: () => new Date(this.ledger.now),
       progress: (note) => (task.progress = note),
       warn: (...parts) => console.warn("mesh:", ...parts),
     };

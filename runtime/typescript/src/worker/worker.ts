@@ -1,8 +1,8 @@
 import { apiOf, Client } from "../client/client.js";
-import { InvalidValue } from "../workflow/errors.js";
+import { type Duration, millis } from "../values/durations.js";
+import { InvalidValue } from "../values/errors.js";
 import { checkName, checkOptions, checkRange, type Kind, kindOf } from "../workflow/kinds.js";
-import type { Handler } from "../workflow/task.js";
-import { type Duration, millis } from "../workflow/values.js";
+import type { ContextHandler, Handler } from "../workflow/task.js";
 import { Claims, type Settings } from "./claims.js";
 import type { Registered } from "./remote-run.js";
 
@@ -51,7 +51,9 @@ export class Worker implements AsyncDisposable {
   }
 
   /** Registers the handler of a kind, also after the start. */
-  handle<P, R>(kind: Kind<P, R> | string, handler: Handler<P, NoInfer<R>>): this {
+  handle<P, R>(kind: Kind<P, R> | string, handler: ContextHandler<P, NoInfer<R>>): this;
+  handle<P, R>(kind: Kind<P, R> | string, handler: Handler<P, NoInfer<R>>): this;
+  handle<P, R>(kind: Kind<P, R> | string, handler: ContextHandler<P, R>): this {
     const declared = kindOf(kind);
     const name = checkName(declared.name);
     if (typeof handler !== "function") throw new InvalidValue(`the handler of '${name}' is no function; pass async (payload, task) => ...`);

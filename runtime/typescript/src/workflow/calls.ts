@@ -1,23 +1,34 @@
-import { InvalidValue, TimedOut } from "./errors.js";
+import { randomUUID } from "node:crypto";
+import { type Data, field, MAX_VALUE_BYTES } from "../values/data.js";
+import { type Duration, millis } from "../values/durations.js";
+import { encode, type Soon } from "../values/encoding.js";
+import { InvalidValue } from "../values/errors.js";
+import type { Schema } from "../values/schema.js";
+import { TimedOut } from "./errors.js";
 import type { Flow } from "./flow.js";
+import { ignore } from "./host.js";
 import { checkName, checkOptions, checkRange, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "./kinds.js";
 import { taskFields } from "./options.js";
 import type { Door } from "./pending.js";
 import { scopes } from "./scope.js";
 import { NextSignal, signalEntry, Source, Step } from "./sources.js";
-import type { Child, ChildOptions, Pending, Request, StepContext, StepOptions, Task, Verdict, Vote } from "./task.js";
-import { type Duration, encode, field, MAX_VALUE_BYTES, millis, type Schema } from "./values.js";
+import type { Child, ChildOptions, Pending, Request, StepContext, StepOptions, TaskContext, Verdict, Vote } from "./task.js";
 import { AllWait, FirstWait, MAX_AWAITED } from "./waits.js";
 
 const MAX_STATE_BYTES = 32 * 1024;
 const MAX_NODE_TIMER_MILLIS = 2 ** 31 - 1;
 
+/** Reads the result of `now`, which is plain JSON at every feature level. */
+const INSTANT: Schema<Date> = {
+  "~standard": { version: 1, vendor: "mesh-coordinator", validate: (it) => ({ value: new Date(it as string) }) },
+};
+
 interface Within {
   readonly timeout: Duration;
 }
 
-/** The calls of a handler. They check and translate their arguments; `Task` says what they mean. */
-export class Calls implements Task {
+/** The calls of a handler. They check and translate their arguments; `TaskContext` says what they mean. */
+export class Calls implements TaskContext {
   readonly id: string;
   readonly kind: string;
   readonly token: number;
@@ -76,13 +87,27 @@ export class Calls implements Task {
     });
   }
 
+  now(): Pending<Date> {
+    return this.step(this.#flow.next("mesh.now."), () => this.#flow.host.run.now?.() ?? new Date(), { result: INSTANT });
+  }
+
+  uuid(): Pending<string> {
+    return this.step<string>(this.#flow.next("mesh.uuid."), () => randomUUID());
+  }
+
+  random(): Pending<number> {
+    return this.step(this.#flow.next("mesh.random."), () => Math.random());
+  }
+
   child<P, R>(name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions = {}): Child<R> {
     const door = this.#door;
     const child = door.start<R>(() => {
       const its = kindOf(kind);
       const { detached = false, ...fields } = options;
       const entry = this.#flow.unique("child:", name);
-      const data = encode(`the payload of child '${name}'`, payload, its.payload);
+      const { values } = this.#flow;
+      const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true };
+      const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
       this.#flow.startChild(entry, its.name, taskFields(fields), data, detached);
       return new Source(entry, its.result);
     });
@@ -151,8 +176,12 @@ export class Calls implements Task {
 
   #reply(signal: string, value: unknown, schema: Schema<unknown> | undefined): Promise<void> {
     return this.#door.promise(() => {
-      const isNew = this.#flow.reply(signal, encode(`the reply to '${signal}'`, value, schema, MAX_VALUE_BYTES));
-      return this.#door.turns.chore(() => (isNew ? this.#flow.history.flush() : undefined));
+      const { history, values } = this.#flow;
+      const { turns } = this.#door;
+      if (!this.#flow.beginReply(signal)) return turns.chore(() => undefined);
+      const data = values.write(`the reply to '${signal}'`, value, schema, { admitsMisfit: true, maxBytes: MAX_VALUE_BYTES });
+      history.store(`reply:${signal}`, data);
+      return turns.chore(() => history.flush());
     });
   }
 
@@ -216,16 +245,18 @@ export class Calls implements Task {
 
   async continueAsNew(payload?: unknown): Promise<never> {
     const door = this.#door;
-    const { cancels, history, host, kind, signalsTaken } = this.#flow;
-    const data = await door.promise(() => {
-      const encoded = encode("the new payload", payload, kind.payload);
+    const { cancels, history, host, kind, signalsTaken, values } = this.#flow;
+    const { data } = await door.promise(() => {
+      const encoded = values.write("the new payload", payload, kind.payload, { admitsMisfit: true });
+      if (encoded instanceof Promise) encoded.catch(ignore); // the refusal has ended the run
       cancels.replay("continueAsNew:");
-      return door.turns.awaitStarted(cancels.isShielded).then(() => encoded);
+      return door.turns.awaitStarted(cancels.isShielded).then(() => ({ data: encoded }));
     });
     return door.promise(() => {
       this.#flow.beginNew("continueAsNew:");
       if (history.has("cancel:")) throw cancels.cancel();
       return door.turns.chore(async () => {
+        await values.finishKeyState();
         const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));
         throw host.leave({ continueAsNew: { ...field("payload", await host.upload("the new payload", data)), taken } });
       });
@@ -235,7 +266,9 @@ export class Calls implements Task {
   publish(state: unknown): void {
     this.#door.call(() => {
       if (state === undefined) throw new InvalidValue("the published state is undefined; publish null for none");
-      this.#flow.history.state = encode("the published state", state, undefined, MAX_STATE_BYTES);
+      // The peers show this state as JSON of their own, without tags.
+      const rules = { ...this.#flow.values.rules, keepsTypes: false, maxBytes: MAX_STATE_BYTES };
+      this.#flow.history.state = encode("the published state", state, undefined, rules);
     });
   }
 
@@ -252,16 +285,12 @@ export class Calls implements Task {
   keyState<T>(schema?: Schema<T>): Promise<T | undefined> {
     return this.#door.promise(() => {
       checkSchemas("keyState", schema);
-      const state = this.#flow.keyState();
-      return this.#door.turns.chore(() => (state.length > 0 ? this.#flow.read("the state of the key", state, schema) : undefined));
+      return this.#door.turns.chore(this.#flow.values.keyState(schema));
     });
   }
 
   setKeyState<T>(state: T | undefined, schema?: Schema<T>): void {
-    this.#door.call(() => {
-      this.#flow.keyState(); // refuses a task without a key
-      this.#flow.nextKeyState = state === undefined ? "" : encode("the state of the key", state, schema, MAX_VALUE_BYTES);
-    });
+    this.#door.call(() => this.#flow.values.setKeyState(state, schema));
   }
 
   emit(chunk: string | Uint8Array): Promise<void> {

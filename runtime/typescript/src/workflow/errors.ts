@@ -1,4 +1,4 @@
-import { inspect } from "node:util";
+import { messageOf } from "../values/errors.js";
 
 /** A request that was refused with an HTTP status, or that no peer has answered (status 0). */
 export class MeshError extends Error {
@@ -47,20 +47,6 @@ export class Cancelled extends Error {
 /** A wait or the try of a step has taken too long. */
 export class TimedOut extends Error {
   override name = "TimedOut";
-}
-
-/** A value cannot be written without a change, or does not fit its schema. */
-export class InvalidValue extends TypeError {
-  override name = "InvalidValue";
-}
-
-export function messageOf(error: unknown): string {
-  try {
-    const message = (error as { message?: unknown } | null | undefined)?.message;
-    return typeof message === "string" ? message : typeof error === "string" ? error : inspect(error);
-  } catch {
-    return "an error without a readable message";
-  }
 }
 
 export function describe(error: unknown): string {

@@ -5,8 +5,13 @@
  * the work of steps in steps.ts, and the reports in outbox.ts.
  */
 
+import { type Data, dataOf, field, sizeOf } from "../values/data.js";
+import { millis } from "../values/durations.js";
+import { encode } from "../values/encoding.js";
+import { messageOf } from "../values/errors.js";
 import { Calls } from "./calls.js";
-import { Cancelled, describe, messageOf, PermanentFailure, withCauses, WrongVersion } from "./errors.js";
+import { PAYLOAD } from "./defaults.js";
+import { Cancelled, describe, PermanentFailure, withCauses, WrongVersion } from "./errors.js";
 import { freeze } from "./failures.js";
 import { Flow } from "./flow.js";
 import { Host, LEFT } from "./host.js";
@@ -15,9 +20,8 @@ import { BY_HANDLER, storing } from "./outbox.js";
 import { Door } from "./pending.js";
 import type { End, Execution, Report, Run } from "./run.js";
 import { scopes, watchRejections } from "./scope.js";
-import type { Handler } from "./task.js";
+import type { ContextHandler } from "./task.js";
 import { nextLoop, Turns } from "./turns.js";
-import { type Data, dataOf, decode, encode, field, millis, sizeOf } from "./values.js";
 
 const MAX_ERROR = 2000;
 const MAX_FAILURE_BYTES = 8 * 1024;
@@ -26,9 +30,9 @@ const POLICY_LINGER_MILLIS = 50;
 const warnedOfLevel1 = new WeakSet<Kind>();
 
 /** Calls a handler once, and turns what it returns or throws into the run's last report. */
-export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: Handler<P, R>): Execution {
+export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: ContextHandler<P, R>): Execution {
   watchRejections();
-  return new HandlerRun(new Host(run), kind, handler as Handler);
+  return new HandlerRun(new Host(run), kind, handler as ContextHandler);
 }
 
 class HandlerRun implements Execution {
@@ -41,7 +45,7 @@ class HandlerRun implements Execution {
   private resting: Promise<unknown> | undefined;
   private hasUndone = false;
 
-  constructor(private readonly host: Host, private readonly kind: Kind, private readonly handler: Handler) {
+  constructor(private readonly host: Host, private readonly kind: Kind, private readonly handler: ContextHandler) {
     this.flow = new Flow(host, kind);
     this.turns = new Turns(this.flow);
     host.onLoss = (reason) => {
@@ -75,6 +79,7 @@ class HandlerRun implements Execution {
     let own: End | undefined;
     try {
       await history.load();
+      this.flow.values.defaults.load();
       const isNews = history.has("note:policy") ? history.text("note:policy") !== this.policy : this.kind.timeout !== undefined;
       if (isNews && host.takesNotes) history.outbox.addAhead(storing("note:policy", this.policy), POLICY_LINGER_MILLIS);
       if (!host.takesNotes) this.warnOfLevel1();
@@ -118,6 +123,7 @@ class HandlerRun implements Execution {
     for (const error of host.unhandled.values()) if (!this.isCancel(error)) throw error;
     host.checkGoesOn();
     flow.checkReplayed("has ended");
+    await flow.values.finishKeyState();
     return field("result", await host.upload("the result", result));
   }
 
@@ -128,7 +134,7 @@ class HandlerRun implements Execution {
   private async callHandler(): Promise<unknown> {
     const { flow, host, handler } = this;
     const data = await host.download("the payload", dataOf(host.run.claimed, "payload"));
-    const payload = await flow.read("the payload", data, this.kind.payload);
+    const payload = await flow.values.read("the payload", PAYLOAD, data, this.kind.payload);
     host.checkGoesOn();
     const door = new Door(flow, this.turns);
     this.resting = new Promise<void>((resolve) => (door.onPark = resolve));
@@ -139,9 +145,7 @@ class HandlerRun implements Execution {
 
   private async encoded(result: unknown): Promise<Data> {
     try {
-      const data = encode("the result", result, this.kind.result);
-      if (this.kind.result) await decode("the result", data, this.kind.result);
-      return data;
+      return await encode("the result", result, this.kind.result, this.flow.values.rules);
     } catch (error) {
       throw new PermanentFailure(messageOf(error));
     }
@@ -186,7 +190,8 @@ class HandlerRun implements Execution {
 
   private addLastRequests(end: End, isOwnEnd: boolean): void {
     const { host } = this;
-    const { history, lapsed, nextKeyState, steps } = this.flow;
+    const { history, lapsed, steps } = this.flow;
+    const { nextKeyState } = this.flow.values;
     const isError = end.error !== undefined;
     // If the last call has timed out, the mesh decides whether a signal has come after all.
     const isWithdrawn =
@@ -207,7 +212,7 @@ class HandlerRun implements Execution {
     const { id, serialKey, token } = this.host.run.claimed;
     outbox.add(storing("note:policy", this.policy));
     if (!isThrown || !(id.includes(":") || serialKey)) return;
-    const note = `${token} ${freeze(this.thrown, this.kind.errors).entry}`;
+    const note = `${token} ${freeze(this.thrown, this.kind, this.host.isAtLevel3).entry}`;
     if (sizeOf(note) <= MAX_FAILURE_BYTES) outbox.add(storing("note:failure", note));
   }
 }

@@ -1,6 +1,9 @@
+import { type Data, field, sizeOf } from "../values/data.js";
+import type { Soon } from "../values/encoding.js";
 import { Cancellation } from "./cancellation.js";
-import { messageOf, NotCompleted, WrongVersion } from "./errors.js";
+import { NotCompleted, WrongVersion } from "./errors.js";
 import { thaw } from "./failures.js";
+import { HandlerValues } from "./handler-values.js";
 import { History, OLD_WAY } from "./history.js";
 import type { Host } from "./host.js";
 import { checkName, type Kind } from "./kinds.js";
@@ -8,7 +11,6 @@ import { unsent } from "./outbox.js";
 import type { StepRequest } from "./run.js";
 import { type Failure, NextSignal, Source, Step } from "./sources.js";
 import { Steps } from "./steps.js";
-import { type Data, decode, field, type Schema, sizeOf } from "./values.js";
 
 /**
  * The law of a history: a handler sees what it has seen before, and does something new only when it has come across
@@ -16,6 +18,7 @@ import { type Data, decode, field, type Schema, sizeOf } from "./values.js";
  */
 export class Flow {
   readonly history: History;
+  readonly values: HandlerValues;
   readonly steps: Steps;
   readonly cancels: Cancellation;
   readonly signalsTaken = new Map<string, number>();
@@ -27,7 +30,6 @@ export class Flow {
   mismatch: WrongVersion | undefined;
   /** The note of the latest wait for signals that has timed out. */
   lapsed: string[] = [];
-  nextKeyState: Data | undefined;
   private readonly caught = new Map<string, Failure>();
   private readonly names = new Set<string>();
   private readonly counts = new Map<string, number>();
@@ -35,7 +37,8 @@ export class Flow {
 
   constructor(readonly host: Host, readonly kind: Kind) {
     this.history = new History(host);
-    this.steps = new Steps(host, this.history, kind);
+    this.values = new HandlerValues(host, this.history, kind);
+    this.steps = new Steps(host, this.history, kind, this.values);
     this.cancels = new Cancellation(host, this.history, this.steps);
   }
 
@@ -78,7 +81,7 @@ export class Flow {
     );
   }
 
-  startChild(name: string, kind: string, fields: Record<string, unknown>, payload: Data, isDetached: boolean): void {
+  startChild(name: string, kind: string, fields: Record<string, unknown>, payload: () => Soon<Data>, isDetached: boolean): void {
     if (!this.isNew(name)) {
       const [id, check] = this.history.text(`start:${name}`).split(" ");
       if (check === kind) return;
@@ -90,7 +93,7 @@ export class Flow {
     if (Object.keys(fields["tags"] ?? {}).length > 0) this.host.requireNotes(`'${name}' has tags`);
     const detached = isDetached || this.cancels.isShielded;
     const request = (it: Data): StepRequest => ({ name, task: { ...fields, kind, ...field("payload", it) }, check: kind, detached });
-    const data = this.host.upload(`the payload of '${name}'`, payload);
+    const data = this.host.upload(`the payload of '${name}'`, payload());
     const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
     this.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
   }
@@ -115,11 +118,6 @@ export class Flow {
     return true;
   }
 
-  keyState(): Data {
-    if (this.history.has("key:")) return this.nextKeyState ?? this.history.value("key:");
-    throw this.host.refuse("the handler uses the state of a key, but its task has no key; submit the task with one");
-  }
-
   version(mark: string): boolean {
     const { history } = this;
     if (!this.versions.has(mark)) {
@@ -134,8 +132,8 @@ export class Flow {
     return this.versions.get(mark) === true;
   }
 
-  /** Returns whether the reply is new, and so has to be sent. */
-  reply(signal: string, data: Data): boolean {
+  /** Returns whether a reply is new, so that the caller has to store it. */
+  beginReply(signal: string): boolean {
     const entry = `reply:${signal}`;
     this.host.requireNotes(`the handler replies to '${signal}'`);
     if (this.names.has(entry)) throw this.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
@@ -145,7 +143,6 @@ export class Flow {
     if (isNew) {
       this.beginNew(entry);
       this.history.addState(); // the caller may read it right after the reply
-      this.history.store(entry, data);
     }
     this.names.add(entry);
     return isNew;
@@ -162,6 +159,7 @@ export class Flow {
     const { history } = this;
     if (!history.isReplayed) throw this.host.wrongVersion(history.leftOut(what));
     history.addTags();
+    this.values.defaults.store();
     for (const [name, failure] of this.caught) {
       history.store(`failed:${name}`, failure.frozen);
       this.stored.set(name, failure.error);
@@ -224,7 +222,7 @@ export class Flow {
     const frozen = this.history.text(`cause:${name}`);
     try {
       if (frozen && this.history.position(`cause:${name}`) === position - 1) {
-        return { position, error: thaw(frozen, this.kind.errors), frozen };
+        return this.steps.failure(name, position, thaw(frozen, this.kind));
       }
     } catch {
       // The child's error has a class that only its own program knows.
@@ -237,14 +235,7 @@ export class Flow {
     const fresh = source instanceof Step ? source.fresh : undefined;
     if (source instanceof Step) source.fresh = undefined;
     const data = fresh ?? (await this.host.download(what, this.history.value(source.entry)));
-    const value = await this.read(what, data, source.schema);
+    const value = await this.values.read(what, source.entry, data, source.schema);
     return source instanceof NextSignal ? source.wrap(value) : value;
-  }
-
-  /** Reads a value. Other code may be able to read what this code cannot, so the handler must not take another branch. */
-  read<T>(what: string, data: Data, schema: Schema<T> | undefined): Promise<T> {
-    return decode(what, data, schema).catch((error: unknown) => {
-      throw this.host.wrongVersion(messageOf(error));
-    });
   }
 }

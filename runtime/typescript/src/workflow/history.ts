@@ -1,7 +1,8 @@
+import { type Data, dataOf, field, textOf } from "../values/data.js";
+import type { Soon } from "../values/encoding.js";
 import type { Host } from "./host.js";
-import { BY_HANDLER, Outbox, showsSteps, storing, type Unsent } from "./outbox.js";
+import { BY_HANDLER, Outbox, showsSteps, storing, type Unsent, unsent } from "./outbox.js";
 import type { HistoryPage } from "./run.js";
-import { type Data, dataOf, textOf } from "./values.js";
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
 export const TIMER = /^(sleep|timer|retry):/;
@@ -174,8 +175,10 @@ export class History {
     return isLate;
   }
 
-  store(name: string, value: Data = ""): void {
-    this.add(storing(name, value), value);
+  /** The copy lacks a value that is still being checked. */
+  store(name: string, value: Soon<Data> = ""): void {
+    if (value instanceof Promise) this.add(unsent(name, value.then((it) => ({ name, ...field("value", it) }))));
+    else this.add(storing(name, value), value);
   }
 
   add(request: Unsent, value: Data = ""): void {

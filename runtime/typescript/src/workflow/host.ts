@@ -1,7 +1,9 @@
-import { Cancelled, MeshError, messageOf } from "./errors.js";
+import { bytesOf, type Data, MAX_VALUE_BYTES, needsReference, referenceIn, referenceTo, sizeOf } from "../values/data.js";
+import type { Soon } from "../values/encoding.js";
+import { messageOf } from "../values/errors.js";
+import { Cancelled, MeshError } from "./errors.js";
 import type { End, Run } from "./run.js";
 import { type Owner, type Scope, scopes } from "./scope.js";
-import { bytesOf, type Data, MAX_VALUE_BYTES, needsReference, referenceIn, referenceTo, sizeOf } from "./values.js";
 
 /** Unwinds the engine when the run is over. A handler never gets it: its promise stays pending instead. */
 export const LEFT = new Error("the run is over");
@@ -11,6 +13,8 @@ export function ignore(): void {}
 /** A run's way to the mesh, and the end that one of its calls has decided. */
 export class Host implements Owner {
   readonly takesNotes: boolean;
+  /** Whether a history may get what release 0.4 has not stored: tags, warnings and generated defaults. */
+  readonly isAtLevel3: boolean;
   readonly unhandled = new Map<object, unknown>();
   end: End | undefined;
   /** Why the run is lost. */
@@ -23,6 +27,7 @@ export class Host implements Owner {
 
   constructor(readonly run: Run) {
     this.takesNotes = run.claimed.notes === true;
+    this.isAtLevel3 = (run.claimed.level ?? 0) >= 3;
   }
 
   get isOver(): boolean {
@@ -73,7 +78,8 @@ export class Host implements Owner {
   }
 
   /** Returns a small value as it is, and without a promise. Stores any other one, and returns its reference. */
-  upload(what: string, data: Data): Data | Promise<Data> {
+  upload(what: string, data: Soon<Data>): Soon<Data> {
+    if (data instanceof Promise) return data.then((it) => this.upload(what, it));
     if (!needsReference(data)) return data;
     if (sizeOf(data) > MAX_VALUE_BYTES) this.requireNotes(`${what} has ${sizeOf(data)} bytes, more than ${MAX_VALUE_BYTES}`);
     if (!this.takesNotes) return data;

@@ -1,8 +1,9 @@
 /** The declarations that clients and handlers share. */
 
 import { inspect } from "node:util";
-import { InvalidValue } from "./errors.js";
-import { type Duration, millis, type Schema } from "./values.js";
+import { type Duration, millis } from "../values/durations.js";
+import { InvalidValue } from "../values/errors.js";
+import type { Schema } from "../values/schema.js";
 
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
@@ -23,6 +24,8 @@ export interface KindOptions<P, R> {
   readonly timeout?: Duration;
   /** Your classes of errors that steps and children throw, so that `instanceof` knows their stored copies. */
   readonly errors?: readonly ErrorClass[];
+  /** Refuses a value that would not arrive as it was. By default, such a value travels with a warning. */
+  readonly strict?: boolean;
 }
 
 /** A kind of task, with the payload P and the result R. */
@@ -42,7 +45,7 @@ export interface Signal<T = unknown, R = unknown> {
 /** Declares a kind: `kind<Order, string>("order")`, or `kind("order", { payload: Order })` with a schema. */
 export function kind<P = unknown, R = unknown>(name: string, options: KindOptions<P, R> = {}): Kind<P, R> {
   const what = `kind '${name}'`;
-  checkOptions(what, options, ["payload", "result", "retries", "backoff", "timeout", "errors"]);
+  checkOptions(what, options, ["payload", "result", "retries", "backoff", "timeout", "errors", "strict"]);
   checkSchemas(what, options.payload, options.result);
   const { retries = 10, backoff = { first: 200, longest: 30_000 }, timeout, errors = [] } = options;
   checkRange(`the retries of ${what}`, retries, 0, 100);

@@ -1,8 +1,8 @@
 /** The fields of a task, for submissions, schedules and children. */
 
-import { InvalidValue } from "./errors.js";
+import { type Duration, durationText, timeText } from "../values/durations.js";
+import { InvalidValue } from "../values/errors.js";
 import { type Backoff, checkOptions } from "./kinds.js";
-import { type Duration, millis } from "./values.js";
 
 export interface Limit {
   readonly key: string;
@@ -39,9 +39,7 @@ export interface TaskOptions {
   readonly notify?: string;
 }
 
-const span = (it: Duration): string => `${millis(it)}ms`;
-const time = (it: Date | Duration): string => (it instanceof Date ? it.toISOString() : span(it));
-const limit = (it: Limit): object => (it.per === undefined ? it : { ...it, per: span(it.per) });
+const limit = (it: Limit): object => (it.per === undefined ? it : { ...it, per: durationText(it.per) });
 const text = (it: unknown): string => {
   if (typeof it === "string") return it;
   throw new InvalidValue(`the key, tenant or tag ${String(it)} is no text; convert it with String()`);
@@ -51,10 +49,10 @@ const text = (it: unknown): string => {
 const FIELDS: Record<keyof TaskOptions, { name?: string; write?: (value: never) => unknown }> = {
   id: {},
   retries: {},
-  backoff: { write: (it: Backoff) => ({ first: span(it.first), longest: span(it.longest) }) },
-  timeout: { write: span },
-  notBefore: { write: time },
-  deadline: { write: time },
+  backoff: { write: (it: Backoff) => ({ first: durationText(it.first), longest: durationText(it.longest) }) },
+  timeout: { write: durationText },
+  notBefore: { write: timeText },
+  deadline: { write: timeText },
   priority: {},
   capabilities: {},
   placement: {},
@@ -64,8 +62,8 @@ const FIELDS: Record<keyof TaskOptions, { name?: string; write?: (value: never) 
   limits: { write: (it: Limit[]) => it.map(limit) },
   key: { name: "serialKey", write: text },
   keyMode: { name: "serialMode" },
-  keyTtl: { name: "serialTtl", write: span },
-  keyWait: { name: "serialWait", write: span },
+  keyTtl: { name: "serialTtl", write: durationText },
+  keyWait: { name: "serialWait", write: durationText },
   tenant: { name: "fairTenant", write: text },
   weight: { name: "fairWeight" },
   group: {},

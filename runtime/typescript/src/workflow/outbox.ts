@@ -1,6 +1,6 @@
+import { type Data, field, sizeOf } from "../values/data.js";
 import { type Host, ignore } from "./host.js";
 import type { End, StepRequest } from "./run.js";
-import { type Data, field, sizeOf } from "./values.js";
 
 const BATCH_BYTES = 128 * 1024;
 /** The most that the mesh adds to the size of a value. */
@@ -13,14 +13,16 @@ export const BY_HANDLER = /^([^:]+$|(failed|unseen|taken|first|version|reply|can
 
 export interface Unsent {
   readonly entry: string;
-  /** A promise while the payload of a child is uploaded. */
+  /** A promise while a value is checked or uploaded. */
   readonly body: StepRequest | Promise<StepRequest>;
-  readonly size: number;
+  /** Grows when a promised body is ready. */
+  size: number;
 }
 
 export function unsent(entry: string, body: Unsent["body"], valueBytes = 0): Unsent {
-  if (body instanceof Promise) body.catch(ignore); // the failed upload has ended the run
-  return { entry, body, size: valueBytes + OVERHEAD_BYTES };
+  const request = { entry, body, size: valueBytes + OVERHEAD_BYTES };
+  if (body instanceof Promise) body.then((it) => (request.size += sizeOf(JSON.stringify(it))), ignore); // a failure has ended the run
+  return request;
 }
 
 export function storing(name: string, value: Data = ""): Unsent {
@@ -30,6 +32,12 @@ export function storing(name: string, value: Data = ""): Unsent {
 /** Returns whether an entry tells the mesh that the handler uses steps. */
 export function showsSteps(entry: string): boolean {
   return entry === "begun:" || BY_HANDLER.test(entry);
+}
+
+/** Resolves when the sizes of all requests are known. */
+function sized(requests: Unsent[]): Promise<unknown> | undefined {
+  const promised = requests.map((it) => it.body).filter((it) => it instanceof Promise);
+  return promised.length > 0 ? Promise.allSettled(promised) : undefined;
 }
 
 async function bodiesOf(requests: Unsent[]): Promise<StepRequest[]> {
@@ -48,6 +56,7 @@ export class Outbox {
   private others: Unsent[] = [];
   /** Says that the very first steps have begun. */
   private start: Unsent[] = [];
+  private riders: Unsent[] = [];
   private sending: Promise<void> | undefined;
   private lingerMillis = Infinity;
   private stopLinger = ignore;
@@ -60,6 +69,11 @@ export class Outbox {
 
   add(request: Unsent): void {
     this.others.push(request);
+  }
+
+  /** Lets a note go with the next report, in place of the last one that has not left. It causes no report. */
+  setRider(note: Unsent): void {
+    this.riders = [note];
   }
 
   addAhead(request: Unsent, lingerMillis = RESULT_LINGER_MILLIS): void {
@@ -116,11 +130,12 @@ export class Outbox {
     this.room = undefined;
     const { host } = this;
     const round = [...this.ahead.splice(0), ...(isFlush ? this.others.splice(0) : [])];
+    await sized(round);
     while (round.length > 0 || (!isFlush && this.start.length > 0)) {
       let size = 0;
       const count = round.findIndex((it, index) => (size += it.size) > BATCH_BYTES && index > 0);
       const own = round.splice(0, count < 0 ? round.length : count);
-      const batch = this.framed(own, isFlush);
+      const batch = [...this.riders.splice(0), ...this.framed(own, isFlush)];
       try {
         const bodies = await bodiesOf(batch);
         await host.ask(() => host.run.store(bodies));
@@ -147,10 +162,11 @@ export class Outbox {
     this.isClosed = true;
     await this.sending;
     const left = [...this.ahead, ...this.others];
+    await sized(left);
     const size = left.reduce((sum, it) => sum + it.size, sizeOf(JSON.stringify(end ?? {})));
     if (size > 2 * BATCH_BYTES) await this.flush()?.catch(ignore);
     this.stopLinger();
-    const rest = [...this.ahead, ...this.others];
+    const rest = [...this.riders, ...this.ahead, ...this.others];
     const bodies: StepRequest[] = [];
     for (const { body } of rest) {
       const ready = body instanceof Promise ? await body.catch(ignore) : body;

@@ -1,6 +1,7 @@
 /** The door between a handler and the engine. */
 
-import { Cancelled, messageOf, PermanentFailure } from "./errors.js";
+import { messageOf } from "../values/errors.js";
+import { Cancelled, PermanentFailure } from "./errors.js";
 import type { Flow } from "./flow.js";
 import { ignore, LEFT } from "./host.js";
 import { NextSignal, Source } from "./sources.js";

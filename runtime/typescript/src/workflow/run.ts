@@ -30,6 +30,8 @@ export interface Claimed extends HistoryPage {
   readonly payload?: string;
   readonly payloadBase64?: string;
   readonly notes?: boolean;
+  /** The feature level of the mesh; peers of 0.3 and 0.4 send none. */
+  readonly level?: number;
   readonly serialKey?: string;
   readonly fairTenant?: string;
   readonly traceparent?: string;
@@ -72,6 +74,8 @@ export interface Run {
   warn(message: string, error?: unknown): void;
   /** Replaces setTimeout for the requests that leave by themselves. Returns what stops the timer. */
   later?(millis: number, action: () => void): () => void;
+  /** Replaces the clock for `task.now`. */
+  now?(): Date;
   /** Calls the work of a step, or a stand-in. */
   work?(step: string, work: () => unknown): unknown;
   /** Whether each step ends before the next one begins. */

@@ -1,7 +1,8 @@
 /** What a handler can wait for. */
 
+import type { Data } from "../values/data.js";
+import type { Schema } from "../values/schema.js";
 import type { StepContext } from "./task.js";
-import type { Data, Schema } from "./values.js";
 
 /** A timer, a child or a predecessor, and the base of steps and signals. */
 export class Source {

@@ -1,5 +1,8 @@
-import { describe, messageOf, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
+import { type Data, sizeOf, textOf } from "../values/data.js";
+import { messageOf } from "../values/errors.js";
+import { describe, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
 import { freeze, thaw } from "./failures.js";
+import type { HandlerValues } from "./handler-values.js";
 import type { Entry, History } from "./history.js";
 import { type Host, ignore, LEFT } from "./host.js";
 import type { Kind } from "./kinds.js";
@@ -7,13 +10,9 @@ import { storing, unsent } from "./outbox.js";
 import { scopes } from "./scope.js";
 import type { Failure, Step } from "./sources.js";
 import type { StepContext } from "./task.js";
-import { type Data, decode, encode, sizeOf, textOf } from "./values.js";
 
 const MAX_PARALLEL = 32;
 const MAX_CHUNK_BYTES = 64 * 1024;
-const MAX_WARNINGS = 100;
-
-const warnings = new WeakMap<Kind, Set<string>>();
 
 type Outcome = { readonly result: Data } | { readonly error: unknown };
 
@@ -53,7 +52,12 @@ export class Steps {
   /** The work that has not returned, also after a time-out. */
   private readonly tries = new Map<Try, Promise<void>>();
 
-  constructor(private readonly host: Host, private readonly history: History, private readonly kind: Kind) {}
+  constructor(
+    private readonly host: Host,
+    private readonly history: History,
+    private readonly kind: Kind,
+    private readonly values: HandlerValues,
+  ) {}
 
   add(step: Step): void {
     const { history } = this;
@@ -75,24 +79,23 @@ export class Steps {
 
   thaw(name: string, frozen: string): Error {
     try {
-      return thaw(frozen, this.kind.errors);
+      return thaw(frozen, this.kind);
     } catch (error) {
       throw this.host.wrongVersion(`this code cannot create the failure of '${name}' again: ${messageOf(error)}`);
     }
   }
 
-  /** Copies an error, and warns once if the copy lacks something. */
+  /** Copies an error, and warns if the copy lacks something. */
   failure(name: string, position: number, thrown: unknown): Failure {
-    const { entry, losses } = freeze(thrown, this.kind.errors);
-    const loss = losses.slice(0, 5).join(", ");
-    const warned = warnings.get(this.kind) ?? new Set();
-    if (loss && !warned.has(loss) && warned.size < MAX_WARNINGS) {
-      warnings.set(this.kind, warned.add(loss));
-      this.host.run.warn(
-        `the handler of '${this.kind.name}' gets a copy of the error of '${name}' that lacks ${loss};` +
-          " list your classes in the 'errors' of the kind, and decide by fields that are JSON",
+    const { entry, losses, hasNamelessClass } = freeze(thrown, this.kind, this.host.isAtLevel3);
+    const { add: warn } = this.values.warnings;
+    if (losses.length > 0) {
+      warn(
+        `the handler of '${this.kind.name}' gets a copy of the error of '${name}' that lacks ${losses.slice(0, 5).join(", ")};` +
+          " list your classes in the 'errors' of the kind, and decide by fields that are plain data",
       );
     }
+    if (hasNamelessClass) warn(`the error of '${name}' has a minified class, which a later build may mistake; give each class a field like name = "Declined"`);
     return { position, error: this.thaw(name, entry), frozen: entry };
   }
 
@@ -198,8 +201,8 @@ export class Steps {
     if (this.host.isOver) return;
     const what = `step '${step.name}' has run, but its result`;
     try {
-      step.fresh = encode(what, value, step.schema);
-      if (step.schema) await decode(what, step.fresh, step.schema);
+      const data = this.values.write(what, value, step.schema);
+      step.fresh = data instanceof Promise ? await data : data;
       const stored = this.host.upload(what, step.fresh);
       const result = stored instanceof Promise ? await stored : stored;
       this.history.outbox.addAhead(storing(step.name, result));

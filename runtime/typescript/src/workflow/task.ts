@@ -1,10 +1,14 @@
 /** What a handler sees. */
 
+import type { Duration } from "../values/durations.js";
+import type { Schema } from "../values/schema.js";
 import type { Backoff, Kind, Signal } from "./kinds.js";
 import type { TaskOptions } from "./options.js";
-import type { Duration, Schema } from "./values.js";
 
 export type Handler<P = unknown, R = unknown> = (payload: P, task: Task) => R | PromiseLike<R>;
+
+/** A handler that takes all calls of its context. Every `Handler` is one. */
+export type ContextHandler<P = unknown, R = unknown> = (payload: P, task: TaskContext) => R | PromiseLike<R>;
 
 /** The outcome of a step, a child, a timer or a signal. Await it, or give it to `all` or `first`. */
 export interface Pending<T> extends Promise<T> {
@@ -131,4 +135,14 @@ export interface Task {
   emit(chunk: string | Uint8Array): Promise<void>;
   /** Shows a note with the task, also inside a step. */
   progress(note: string): void;
+}
+
+/** What a handler gets: its task, and time and chance as steps. `Task` lacks these, so that a test's own `Task` stays valid. */
+export interface TaskContext extends Task {
+  /** Returns the time of the first run that has come here, as the step `mesh.now.N`. */
+  now(): Pending<Date>;
+  /** Returns a random UUID, as the step `mesh.uuid.N`. */
+  uuid(): Pending<string>;
+  /** Returns a random number in [0, 1), as the step `mesh.random.N`. */
+  random(): Pending<number>;
 }

@@ -1,8 +1,8 @@
+import { dataOf, referenceIn, sizeOf } from "../values/data.js";
 import type { Flow } from "./flow.js";
 import { OLD_WAY } from "./history.js";
 import { storing } from "./outbox.js";
 import { NextSignal, type Source, Step } from "./sources.js";
-import { dataOf, referenceIn, sizeOf } from "./values.js";
 import { AllWait, MAX_AWAITED, type Wait } from "./waits.js";
 
 /** A cancelled task keeps no larger payload for a late report of its first step. */

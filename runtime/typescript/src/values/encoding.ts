@@ -1,0 +1,168 @@
+/**
+ * The one path of all values: payloads, results, signals, replies, states and the shared memory.
+ *
+ * writer.ts writes JSON, and tags.ts keeps the types of builtins.ts beside it. differences.ts compares what is read
+ * back, and losses.ts has the words for a change. unknown-fields.ts keeps what only other code knows.
+ */
+
+import { isUtf8 } from "node:buffer";
+import { isObject } from "./builtins.js";
+import { bytesOf, type Data, MAX_LARGE_BYTES, sizeOf, textOf } from "./data.js";
+import { type Difference, differences, isEqual, type Path } from "./differences.js";
+import { InvalidValue, messageOf } from "./errors.js";
+import { describeLosses, isSibling, placeOf } from "./losses.js";
+import { bytes, inputFor, type Issue, type Schema, type Validated } from "./schema.js";
+import { parseTagged } from "./tags.js";
+import { write } from "./writer.js";
+
+/** How a place treats its values. */
+export interface Rules {
+  /** Whether a value that would change is refused. */
+  readonly isStrict: boolean;
+  /** Whether tags may follow the JSON. */
+  readonly keepsTypes: boolean;
+  /** Whether a value that its schema rejects is a mere loss. Its reader may have another schema. */
+  readonly admitsMisfit?: boolean;
+  readonly maxBytes?: number;
+  readonly warn: (warning: string) => void;
+}
+
+/** Only an asynchronous schema leads to a promise. */
+export type Soon<T> = T | Promise<T>;
+
+export function soon<T, U>(value: Soon<T>, next: (it: T) => Soon<U>): Soon<U> {
+  return value instanceof Promise ? value.then(next) : next(value);
+}
+
+/** One way to write a value, and how that reads back. */
+interface Trial {
+  readonly text: string;
+  readonly losses: readonly Difference[];
+  readonly issues?: readonly Issue[];
+}
+
+/** Writes a value in the first form that reads back the same, or else in the closest one. Throws InvalidValue. */
+export function encode(what: string, value: unknown, schema: undefined, rules: Rules): string;
+export function encode(what: string, value: unknown, schema: Schema<unknown> | undefined, rules: Rules): Soon<Data>;
+export function encode(what: string, value: unknown, schema: Schema<unknown> | undefined, rules: Rules): Soon<Data> {
+  if (schema === bytes) {
+    if (!(value instanceof Uint8Array)) throw new InvalidValue(`${what} has the schema 'bytes', but is no Uint8Array; convert it`);
+    return checkSize(what, new Uint8Array(value), rules);
+  }
+  if (schema) return soon(closest(formsOf(what, value, schema, rules), value, schema), (it) => accept(what, it, true, rules));
+  if (value === undefined) return "";
+  const { text, isPlain } = write(what, value, rules.keepsTypes);
+  return accept(what, { text, losses: isPlain ? [] : lossesOf(value, parse(text)) }, false, rules);
+}
+
+/** Yields plain JSON first, which all readers share; then JSON with tags; then both for the input of a codec. */
+function* formsOf(what: string, value: unknown, schema: Schema<unknown>, rules: Rules): Generator<string, void> {
+  const textsOf = (it: unknown): string[] => {
+    if (it === undefined) return [""];
+    const { text, isPlain } = write(what, it, false);
+    const tagged = isPlain || !rules.keepsTypes ? text : write(what, it, true).text;
+    return tagged === text ? [text] : [text, tagged];
+  };
+  try {
+    yield* textsOf(value);
+  } catch (error) {
+    if (!inputFor(schema, value)) throw error;
+  }
+  const input = inputFor(schema, value);
+  if (input) yield* textsOf(input.data);
+}
+
+function closest(forms: Iterator<string, void>, value: unknown, schema: Schema<unknown>, best?: Trial): Soon<Trial> {
+  const { done, value: text } = forms.next();
+  if (done) return best as Trial;
+  return soon(validate(schema, parse(text)), (read) => {
+    const trial: Trial = read.issues ? { text, losses: [], issues: read.issues } : { text, losses: lossesOf(value, read.value) };
+    if (flawsOf(trial) === 0) return trial;
+    return closest(forms, value, schema, best && flawsOf(best) <= flawsOf(trial) ? best : trial);
+  });
+}
+
+function flawsOf({ losses, issues }: Trial): number {
+  return issues ? 2 ** 32 + issues.length : losses.length;
+}
+
+/** A default that fills a missing field is no loss, but null for undefined in a list is one. */
+function lossesOf(value: unknown, copy: unknown): Difference[] {
+  return differences(value, copy).filter((it) => it.before !== undefined || (it.after === null && /^\d+$/.test(String(it.path.at(-1)))));
+}
+
+function accept(what: string, { text, losses, issues }: Trial, hasSchema: boolean, rules: Rules): string {
+  checkSize(what, text, rules);
+  if (issues && (rules.isStrict || !rules.admitsMisfit)) throw misfit(what, issues);
+  if (issues) rules.warn(`${what} does not fit its schema${placeOf(pathOf(issues[0]))}; correct the value or the schema`);
+  if (losses.length === 0) return text;
+  const siblings = losses.filter(isSibling);
+  const lines = describeLosses(what, siblings.length > 0 ? siblings : losses, hasSchema, rules.keepsTypes);
+  if (siblings.length > 0) throw new InvalidValue(lines[0]);
+  reportLosses(lines, rules);
+  return text;
+}
+
+/** Warns of each loss, or refuses the first. */
+export function reportLosses(lines: readonly string[], rules: Rules): void {
+  for (const line of lines) {
+    if (rules.isStrict) throw new InvalidValue(line);
+    rules.warn(line);
+  }
+}
+
+function checkSize<T extends Data>(what: string, data: T, { maxBytes = MAX_LARGE_BYTES }: Rules): T {
+  if (sizeOf(data) <= maxBytes) return data;
+  throw new InvalidValue(`${what} has ${sizeOf(data)} bytes, more than ${maxBytes}; store it elsewhere and pass its name`);
+}
+
+/** Reads JSON, or else text, or else bytes, and applies the schema. Rejects with InvalidValue. */
+export async function decode<T>(what: string, data: Data, schema?: Schema<T>): Promise<T> {
+  const value = schema === bytes ? new Uint8Array(bytesOf(data)) : parse(data);
+  if (!schema) return value as T;
+  const read = await schema["~standard"].validate(value);
+  if (read.issues) throw misfit(what, read.issues);
+  return read.value;
+}
+
+/** Reads data without a schema. */
+export function parse(data: Data): unknown {
+  if (data.length === 0) return undefined;
+  if (typeof data !== "string" && !isUtf8(data)) return new Uint8Array(data);
+  const text = textOf(data);
+  try {
+    return parseTagged(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return text;
+    throw error;
+  }
+}
+
+/** Returns whether stored data means the same value as new data. The stored data may lack the tags. */
+export async function isSameValue(stored: Data, data: Data, schema: Schema<unknown> | undefined): Promise<boolean> {
+  if (schema === bytes) return false;
+  if (isEqual(parse(stored), parse(data)) || isEqual(parse(stored), parse(textOf(data).trimEnd()))) return true;
+  if (!schema) return false;
+  const [one, other] = [await validate(schema, parse(stored)), await validate(schema, parse(data))];
+  return !one.issues && !other.issues && isEqual(one.value, other.value);
+}
+
+/** Applies a schema. An error of its transform counts as an issue. */
+export function validate<T>(schema: Schema<T>, value: unknown): Soon<Validated<T>> {
+  const failed = (error: unknown): Validated<T> => ({ issues: [{ message: messageOf(error) }] });
+  try {
+    const read = schema["~standard"].validate(value);
+    return "then" in read ? Promise.resolve(read).catch(failed) : read;
+  } catch (error) {
+    return failed(error);
+  }
+}
+
+function pathOf(issue: Issue | undefined): Path {
+  return issue?.path?.map((it) => (isObject(it) ? it.key : it)) ?? [];
+}
+
+function misfit(what: string, issues: readonly Issue[]): InvalidValue {
+  const texts = issues.slice(0, 5).map((it) => (it.path?.length ? `${pathOf(it).map(String).join(".")}: ${it.message}` : it.message));
+  return new InvalidValue(`${what} does not fit its schema (${texts.join("; ")})`);
+}

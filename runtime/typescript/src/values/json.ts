@@ -1,0 +1,61 @@
+/** Reads JSON without rounding a number. */
+
+import { InvalidValue } from "./errors.js";
+
+const NUMBER = /^-?(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
+const MAY_BE_INEXACT = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
+
+/** A JSON number that is no integer literal and that a double cannot hold. It is written as it was read. */
+export class ExactNumber {
+  constructor(readonly text: string) {
+    if (!NUMBER.test(text)) throw new InvalidValue(`'${text}' is no JSON number; write it like 0.25`);
+  }
+
+  toString(): string {
+    return this.text;
+  }
+
+  valueOf(): never {
+    throw new InvalidValue(`a double cannot hold ${this.text}; use its text, or round it with Number(it.text)`);
+  }
+}
+
+/** Reads JSON. An unsafe integer becomes a bigint, and any other number that a double would round an ExactNumber. */
+export function parseJson(text: string): unknown {
+  const rounded: unknown = JSON.parse(text);
+  if (!MAY_BE_INEXACT.test(text)) return rounded;
+  // Node 20 shows a reviver no source text. So a second copy has each inexact number in quotes.
+  let isInString = false;
+  const quoted = text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
+    if (token === '"') isInString = !isInString;
+    return isInString || token === '"' || fitsDouble(token) ? token : `"${token}"`;
+  });
+  return quoted.length === text.length ? rounded : restore(rounded, JSON.parse(quoted));
+}
+
+function isInteger(token: string): boolean {
+  return /^-?\d+$/.test(token);
+}
+
+function fitsDouble(token: string): boolean {
+  const value = Number(token);
+  if (isInteger(token)) return Number.isSafeInteger(value);
+  const digits = digitsOf(token);
+  if (!Number.isFinite(value) || digits.length > 100) return false;
+  return digits === digitsOf(String(value)) || digits === digitsOf(value.toPrecision(digits.length));
+}
+
+function digitsOf(token: string): string {
+  return /[1-9](\d*[1-9])?/.exec(token.replace(/\.|[eE].*/g, ""))?.[0] ?? "";
+}
+
+function restore(rounded: unknown, quoted: unknown): unknown {
+  if (typeof rounded === "number" && typeof quoted === "string") {
+    return isInteger(quoted) ? BigInt(quoted) : new ExactNumber(quoted);
+  }
+  if (typeof rounded === "object" && rounded !== null) {
+    const fields = rounded as Record<string, unknown>;
+    for (const [key, it] of Object.entries(quoted as object)) fields[key] = restore(fields[key], it);
+  }
+  return rounded;
+}
