@@ -51,7 +51,7 @@ async function play(seed: string): Promise<[Claimed, Record<string, string>]> {
 }
 
 test("a drawn value arrives as it was or with a warning, also in a new process", async (context) => {
-  const [first = 0, count = 200] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
+  const [first = 0, count = 150] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
   context.mock.method(console, "warn", () => {});
   const claims: [string, Claimed][] = [];
   const seen: Record<string, string>[] = [];

@@ -132,6 +132,19 @@ test("JSON keeps its form, and gets tags only from level 3 on", async () => {
   assert.match(warning, /at 'z'.*feature level 3/);
 });
 
+class Tracked {
+  readonly links = { self: this, describe: () => this.id };
+
+  constructor(readonly id: string) {}
+}
+
+test("a default is kept inside an object that the schema creates, whatever else that has", async () => {
+  const ids: string[] = [];
+  const tracked = kind("tracked", { payload: z.object({ id: z.string().default(() => randomUUID()) }).transform((it) => new Tracked(it.id)) });
+  await kitWith(tracked, async (it, task) => void (ids.push(it.id) && (await task.sleep(1)))).client.run("tracked", {});
+  assert.deepEqual(ids, [ids[0], ids[0]]);
+});
+
 const Generated = z
   .object({
     id: z.string().default(() => randomUUID()),
@@ -239,6 +252,12 @@ test("no part of a duration has more than nine digits", () => {
 
 test("at a peer", atPeer, async (t) => {
   await t.test("an equal payload is a repeated submission", () => repeatsSubmissions(direct));
+
+  await t.test("a submission of 0.4 is repeated after its task has dropped the payload", async (t) => {
+    const [[served], id, text] = [serve(t, () => "done"), unique(), "x".repeat(5000)];
+    await direct.run(served, { text, at: new Date(0).toJSON() }, { id });
+    assert.equal(await direct.run(served, { text, at: new Date(0) }, { id }), "done");
+  });
 
   await t.test("every field takes 30 days", async () => {
     const month = "30d";

@@ -2,11 +2,12 @@ import { randomUUID } from "node:crypto";
 import { type Api, POLL } from "../http/api.js";
 import { query, route } from "../http/routes.js";
 import { hasCode, unless } from "../http/transport.js";
-import { type Data, dataOf, field } from "../values/data.js";
+import { type Data, dataOf, field, needsReference, textOf } from "../values/data.js";
 import { type Duration, timeText } from "../values/durations.js";
 import { decode, encode, isSameValue } from "../values/encoding.js";
 import { InvalidValue } from "../values/errors.js";
-import type { Schema } from "../values/schema.js";
+import { bytes, type Schema } from "../values/schema.js";
+import { withoutTags } from "../values/tags.js";
 import { checkName, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../workflow/options.js";
 import { type Abortable, checked } from "./arguments.js";
@@ -105,12 +106,20 @@ export class Client {
     try {
       return await post(await api.pack(task.id, kind.name, data, signal));
     } catch (error) {
-      // The mesh compares bytes. So an equal payload in another order, or from another release, goes again as it is stored.
-      const known = hasCode(error, "conflict") && (await api.get<TaskView>(route`/v1/tasks/${task.id}`, signal).catch(unless("not-found", "gone")));
-      const stored = known ? dataOf(known, "payload") : "";
-      if (stored.length === 0 || !(await isSameValue(await api.resolve(task.id, stored, signal), data, kind.payload))) throw error;
+      const stored = hasCode(error, "conflict") && (await this.#storedForm(task.id, data, kind, signal));
+      if (!stored) throw error;
       return post(stored);
     }
+  }
+
+  /** Returns the other bytes in which a task may have an equal payload: the mesh compares bytes, and not values. */
+  async #storedForm(id: string, data: Data, kind: Kind, signal?: AbortSignal): Promise<Data | undefined> {
+    if (kind.payload === bytes) return undefined;
+    const known = await this.#api.get<TaskView>(route`/v1/tasks/${id}`, signal).catch(unless("not-found", "gone"));
+    const stored = dataOf(known ?? {}, "payload");
+    if (stored.length > 0) return (await isSameValue(await this.#api.resolve(id, stored, signal), data, kind.payload)) ? stored : undefined;
+    // An ended task may have dropped its payload. Release 0.4 has written that without tags.
+    return withoutTags(textOf(data)) === data || needsReference(data) ? undefined : withoutTags(textOf(data));
   }
 
   /** Gives the task its whole id, so that a repeated request adds no second task, and a peer of 0.3 cannot ignore the key. */

@@ -20,10 +20,14 @@ type Fields = Record<PropertyKey, unknown>;
 export function differences(original: unknown, copy: unknown, isOrdered = true): Difference[] {
   const found: Difference[] = [];
   const path: PropertyKey[] = [];
+  const ancestors: unknown[] = [];
 
   function compareAt(key: PropertyKey, before: unknown, after: unknown): void {
+    if (Object.is(before, after) || ancestors.includes(before)) return; // the output of a schema may have cycles
     path.push(key);
+    ancestors.push(before);
     compare(before, after);
+    ancestors.pop();
     path.pop();
   }
 
@@ -45,6 +49,7 @@ export function differences(original: unknown, copy: unknown, isOrdered = true):
 
   function compare(before: unknown, after: unknown): void {
     if (Object.is(before, after) || (before instanceof ExactNumber && isSameNumber(before, after))) return;
+    if (typeof before === "function" && typeof after === "function") return;
     if (isRecord(before) && isRecord(after)) return compareFields(before, after);
     if (isObject(before) && isObject(after) && isSameClass(before, after) && !(before instanceof ExactNumber)) {
       const [first, second] = [membersOf(before, isOrdered), membersOf(after, isOrdered)];
@@ -70,9 +75,13 @@ export function replaced(value: unknown, [key, ...rest]: Path, member: unknown):
   if (key === undefined) return member;
   if (types.isMap(value)) return new Map(replaced([...value], [key, ...rest], member) as [unknown, unknown][]);
   if (types.isSet(value)) return new Set(replaced([...value], [key, ...rest], member) as unknown[]);
-  const copy = Array.isArray(value) ? value.slice() : isRecord(value) ? { ...value } : value;
+  const copy = Array.isArray(value) ? value.slice() : Object.isFrozen(value) || isRecord(value) ? copyOf(value as object) : value;
   const inner = replaced((value as Fields)[key], rest, member);
   return Object.defineProperty(copy, key, { value: inner, enumerable: true, writable: true, configurable: true });
+}
+
+function copyOf(it: object): object {
+  return Object.setPrototypeOf({ ...it }, Object.getPrototypeOf(it) as object | null) as object;
 }
 
 function keysOf(it: object): PropertyKey[] {

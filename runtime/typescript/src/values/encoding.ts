@@ -12,7 +12,7 @@ import { type Difference, differences, isEqual, type Path } from "./differences.
 import { InvalidValue, messageOf } from "./errors.js";
 import { describeLosses, isSibling, placeOf } from "./losses.js";
 import { bytes, inputFor, type Issue, type Schema, type Validated } from "./schema.js";
-import { parseTagged } from "./tags.js";
+import { parseTagged, withoutTags } from "./tags.js";
 import { write } from "./writer.js";
 
 /** How a place treats its values. */
@@ -140,8 +140,7 @@ export function parse(data: Data): unknown {
 
 /** Returns whether stored data means the same value as new data. The stored data may lack the tags. */
 export async function isSameValue(stored: Data, data: Data, schema: Schema<unknown> | undefined): Promise<boolean> {
-  if (schema === bytes) return false;
-  if (isEqual(parse(stored), parse(data)) || isEqual(parse(stored), parse(textOf(data).trimEnd()))) return true;
+  if (isEqual(parse(stored), parse(data)) || isEqual(parse(stored), parse(withoutTags(textOf(data))))) return true;
   if (!schema) return false;
   const [one, other] = [await validate(schema, parse(stored)), await validate(schema, parse(data))];
   return !one.issues && !other.issues && isEqual(one.value, other.value);

@@ -32,10 +32,14 @@ export function withTags(json: string, tags: Tags): string {
   return text ? json + MARK + toBlanks(text) : json;
 }
 
+export function withoutTags(text: string): string {
+  return text.trimEnd();
+}
+
 /** Reads JSON, and restores its tagged values. Ignores the white space of other libraries. */
 export function parseTagged(text: string): unknown {
   const value = parseJson(text);
-  const blanks = text.slice(text.trimEnd().length);
+  const blanks = text.slice(withoutTags(text).length);
   if (!blanks.startsWith(MARK)) return value;
   const tags: Tags = new Map();
   let number = 0;

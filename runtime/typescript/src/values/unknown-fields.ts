@@ -5,6 +5,7 @@ import { isRecord } from "./builtins.js";
 import type { Data } from "./data.js";
 import { differences, isEqual, type Path } from "./differences.js";
 import { encode, parse, reportLosses, type Rules, validate } from "./encoding.js";
+import { InvalidValue } from "./errors.js";
 import { placeOf } from "./losses.js";
 import { bytes, type Schema } from "./schema.js";
 
@@ -13,9 +14,9 @@ export async function keepUnknownFields(what: string, stored: Data, next: Data, 
   if (schema === bytes || stored.length === 0 || next.length === 0) return next;
   const read = await validate(schema, parse(stored));
   if (read.issues || differences(parse(stored), read.value).length === 0) return next;
-  const quiet: Rules = { isStrict: false, keepsTypes: rules.keepsTypes, admitsMisfit: true, warn: () => undefined };
+  const known = await rewritten(read.value, schema, rules.keepsTypes);
   const merger = new Merger();
-  const merged = merger.merge(parse(stored), parse(await encode(what, read.value, schema, quiet)), parse(next), []);
+  const merged = merger.merge(parse(stored), known, parse(next), []);
   const lost = merger.lost.map(
     (it) => `${what} loses a field${placeOf(it)} that its schema does not know, because that member has changed; give each member an 'id', or let the schema keep unknown fields`,
   );
@@ -25,6 +26,16 @@ export async function keepUnknownFields(what: string, stored: Data, next: Data, 
   // A field that the schema only renames or migrates is not unknown: it would change what this code reads.
   const [plain, full] = [await validate(schema, parse(next)), await validate(schema, parse(data))];
   return plain.issues || (!full.issues && isEqual(plain.value, full.value)) ? data : next;
+}
+
+/** Returns a value as this code would store it; undefined if it cannot. */
+async function rewritten(value: unknown, schema: Schema<unknown>, keepsTypes: boolean): Promise<unknown> {
+  try {
+    return parse(await encode("the state", value, schema, { isStrict: false, keepsTypes, admitsMisfit: true, warn: () => undefined }));
+  } catch (error) {
+    if (error instanceof InvalidValue) return undefined;
+    throw error;
+  }
 }
 
 /** Each method gets one part of the state three times: as it is stored, as this code would write that, and as it is next. */

@@ -1,7 +1,7 @@
-import { isObject } from "../values/builtins.js";
+import { builtinOf, isObject, isRecord } from "../values/builtins.js";
 import { type Data, sizeOf, textOf } from "../values/data.js";
 import { type Difference, differences, type Path, replaced } from "../values/differences.js";
-import { encode, parse, validate } from "../values/encoding.js";
+import { encode, parse, type Soon, validate } from "../values/encoding.js";
 import { InvalidValue } from "../values/errors.js";
 import { placeOf } from "../values/losses.js";
 import type { Schema } from "../values/schema.js";
@@ -55,11 +55,14 @@ export class Defaults {
   }
 
   /** Returns the value that a schema has read, with the defaults of the first run that has read it. */
-  async apply<T>(what: string, of: string, data: Data, schema: Schema<T>, value: T): Promise<T> {
-    const filled = differences(parse(data), value).filter((it) => it.before === undefined || it.before === null);
-    if (filled.length === 0) return value;
+  apply<T>(what: string, of: string, data: Data, schema: Schema<T>, value: T): Soon<T> {
+    const filled = filledIn(parse(data), value);
+    return filled.length === 0 ? value : this.settle(what, of, data, schema, value, filled);
+  }
+
+  private async settle<T>(what: string, of: string, data: Data, schema: Schema<T>, value: T, filled: Difference[]): Promise<T> {
     const kept = new Map(this.kept.get(of)?.flatMap((it) => (parse(it) as Kept).defaults.map(([path, old]) => [keyOf(path), old])));
-    const generated = await generatedAmong(filled.filter((it) => !kept.has(keyOf(it.path))), data, schema, value);
+    const generated = await generatedAmong(filled.filter((it) => !kept.has(keyOf(it.path))), data, schema);
     if (generated.length > 0) await this.keep(what, of, generated);
     return filled.reduce((it, { path }) => (kept.has(keyOf(path)) ? (replaced(it, path, kept.get(keyOf(path))) as T) : it), value);
   }
@@ -86,6 +89,15 @@ export class Defaults {
   }
 }
 
+/** Returns the fields that a schema has filled, also in the objects of classes that it has created. */
+function filledIn(input: unknown, output: unknown): Difference[] {
+  return differences(input, output).flatMap((it) => {
+    if (it.before === undefined || it.before === null) return [it];
+    if (!isRecord(it.before) || !isObject(it.after) || Array.isArray(it.after) || builtinOf(it.after)) return [];
+    return filledIn(it.before, { ...it.after }).map((inner) => ({ ...inner, path: [...it.path, ...inner.path] }));
+  });
+}
+
 function keyOf(path: Path): string {
   return JSON.stringify(path);
 }
@@ -101,17 +113,16 @@ function exactly(value: unknown): string | undefined {
 }
 
 /** Returns the defaults that differ when the data is read again, or that have a time which the data lacks. */
-async function generatedAmong(filled: Difference[], data: Data, schema: Schema<unknown>, value: unknown): Promise<Difference[]> {
-  const unsteady = new Set<string>();
+async function generatedAmong(filled: Difference[], data: Data, schema: Schema<unknown>): Promise<Difference[]> {
+  const unsteady = new Set<Difference>();
   for (let left = filled.length === 0 ? 0 : data.length > MAX_SMALL_BYTES ? 1 : READINGS; left > 0; left--) {
     const reading = validate(schema, parse(data));
     if (reading instanceof Promise) left = 0; // an asynchronous schema may ask a server
     const read = await reading;
-    for (const { path } of read.issues ? [] : differences(value, read.value)) {
-      for (let length = 0; length <= path.length; length++) unsteady.add(keyOf(path.slice(0, length)));
-    }
+    const again = new Map(read.issues ? [] : filledIn(parse(data), read.value).map((it) => [keyOf(it.path), it.after]));
+    for (const it of filled) if (!read.issues && differences(it.after, again.get(keyOf(it.path))).length > 0) unsteady.add(it);
   }
   const text = textOf(data);
   const hasNewTime = (it: unknown): boolean => exactly(it)?.match(/\d{4}-\d\d-\d\d(T[\d:]{8})?|\d{10,}/g)?.some((time) => !text.includes(time)) ?? false;
-  return filled.filter((it) => unsteady.has(keyOf(it.path)) || hasNewTime(it.after));
+  return filled.filter((it) => unsteady.has(it) || hasNewTime(it.after));
 }

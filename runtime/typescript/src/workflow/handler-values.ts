@@ -49,9 +49,12 @@ export class HandlerValues {
    * @param of names the value in the same way in every run
    */
   async read<T>(what: string, of: string, data: Data, schema: Schema<T> | undefined): Promise<T> {
-    const value = await decode(what, data, schema).catch((error: unknown) => {
+    let value: T;
+    try {
+      value = await decode(what, data, schema);
+    } catch (error) {
       throw this.host.wrongVersion(messageOf(error));
-    });
+    }
     return schema && schema !== bytes ? this.defaults.apply(what, of, data, schema, value) : value;
   }
 

@@ -34,10 +34,13 @@ export function showsSteps(entry: string): boolean {
   return entry === "begun:" || BY_HANDLER.test(entry);
 }
 
+function isPromised(request: Unsent): boolean {
+  return request.body instanceof Promise;
+}
+
 /** Resolves when the sizes of all requests are known. */
-function sized(requests: Unsent[]): Promise<unknown> | undefined {
-  const promised = requests.map((it) => it.body).filter((it) => it instanceof Promise);
-  return promised.length > 0 ? Promise.allSettled(promised) : undefined;
+function sized(requests: Unsent[]): Promise<unknown> {
+  return Promise.allSettled(requests.map(async (it) => it.body));
 }
 
 async function bodiesOf(requests: Unsent[]): Promise<StepRequest[]> {
@@ -130,7 +133,7 @@ export class Outbox {
     this.room = undefined;
     const { host } = this;
     const round = [...this.ahead.splice(0), ...(isFlush ? this.others.splice(0) : [])];
-    await sized(round);
+    if (round.some(isPromised)) await sized(round);
     while (round.length > 0 || (!isFlush && this.start.length > 0)) {
       let size = 0;
       const count = round.findIndex((it, index) => (size += it.size) > BATCH_BYTES && index > 0);
@@ -162,7 +165,7 @@ export class Outbox {
     this.isClosed = true;
     await this.sending;
     const left = [...this.ahead, ...this.others];
-    await sized(left);
+    if (left.some(isPromised)) await sized(left);
     const size = left.reduce((sum, it) => sum + it.size, sizeOf(JSON.stringify(end ?? {})));
     if (size > 2 * BATCH_BYTES) await this.flush()?.catch(ignore);
     this.stopLinger();
