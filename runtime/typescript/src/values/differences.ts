@@ -65,6 +65,15 @@ export function differences(original: unknown, copy: unknown, isOrdered = true):
   return found;
 }
 
+/** Returns whether a value equals one that has only the types of JSON. This is the quick way to see that nothing differs. */
+export function isSameJson(json: unknown, other: unknown): boolean {
+  if (!isObject(json)) return Object.is(json, other);
+  if (Array.isArray(json)) return Array.isArray(other) && json.length === other.length && json.every((it, at) => isSameJson(it, other[at]));
+  if (!isRecord(json) || !isRecord(other)) return false;
+  const keys = Object.keys(json);
+  return keys.length === Object.keys(other).length && keys.every((it) => Object.hasOwn(other, it) && isSameJson(json[it], other[it]));
+}
+
 /** Returns whether two values are equal, in whatever order their sets and maps are. */
 export function isEqual(one: unknown, other: unknown): boolean {
   return differences(one, other, false).length === 0;

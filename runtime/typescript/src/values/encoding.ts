@@ -8,12 +8,12 @@
 import { isUtf8 } from "node:buffer";
 import { isObject } from "./builtins.js";
 import { bytesOf, type Data, MAX_LARGE_BYTES, sizeOf, textOf } from "./data.js";
-import { type Difference, differences, isEqual, type Path } from "./differences.js";
+import { type Difference, differences, isEqual, isSameJson, type Path } from "./differences.js";
 import { InvalidValue, messageOf } from "./errors.js";
 import { describeLosses, isSibling, placeOf } from "./losses.js";
 import { bytes, inputFor, type Issue, type Schema, type Validated } from "./schema.js";
 import { parseTagged, withoutTags } from "./tags.js";
-import { write } from "./writer.js";
+import { write, type Written } from "./writer.js";
 
 /** How a place treats its values. */
 export interface Rules {
@@ -56,12 +56,12 @@ export function encode(what: string, value: unknown, schema: Schema<unknown> | u
 }
 
 /** Yields plain JSON first, which all readers share; then JSON with tags; then both for the input of a codec. */
-function* formsOf(what: string, value: unknown, schema: Schema<unknown>, rules: Rules): Generator<string, void> {
-  const textsOf = (it: unknown): string[] => {
-    if (it === undefined) return [""];
-    const { text, isPlain } = write(what, it, false);
-    const tagged = isPlain || !rules.keepsTypes ? text : write(what, it, true).text;
-    return tagged === text ? [text] : [text, tagged];
+function* formsOf(what: string, value: unknown, schema: Schema<unknown>, rules: Rules): Generator<Written, void> {
+  const textsOf = (it: unknown): Written[] => {
+    if (it === undefined) return [{ text: "", isPlain: true }];
+    const plain = write(what, it, false);
+    const tagged = plain.isPlain || !rules.keepsTypes ? plain : write(what, it, true);
+    return tagged.text === plain.text ? [plain] : [plain, tagged];
   };
   try {
     yield* textsOf(value);
@@ -69,13 +69,15 @@ function* formsOf(what: string, value: unknown, schema: Schema<unknown>, rules: 
     if (!inputFor(schema, value)) throw error;
   }
   const input = inputFor(schema, value);
-  if (input) yield* textsOf(input.data);
+  if (input) yield* textsOf(input.data).map(({ text }) => ({ text, isPlain: false }));
 }
 
-function closest(forms: Iterator<string, void>, value: unknown, schema: Schema<unknown>, best?: Trial): Soon<Trial> {
-  const { done, value: text } = forms.next();
-  if (done) return best as Trial;
+function closest(forms: Iterator<Written, void>, value: unknown, schema: Schema<unknown>, best?: Trial): Soon<Trial> {
+  const form = forms.next();
+  if (form.done) return best as Trial;
+  const { text, isPlain } = form.value;
   return soon(validate(schema, parse(text)), (read) => {
+    if (isPlain && !read.issues && isSameJson(value, read.value)) return { text, losses: [] };
     const trial: Trial = read.issues ? { text, losses: [], issues: read.issues } : { text, losses: lossesOf(value, read.value) };
     if (flawsOf(trial) === 0) return trial;
     return closest(forms, value, schema, best && flawsOf(best) <= flawsOf(trial) ? best : trial);

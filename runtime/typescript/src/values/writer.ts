@@ -45,7 +45,9 @@ class Writer {
     if (it instanceof ExactNumber) return it.text;
     if (Array.isArray(it)) {
       this.isPlain &&= classNameOf(it) === "Array" && Object.keys(it).length === it.length;
-      return `[${Array.from(it, (item, index) => this.member(index, item)).join(",")}]`;
+      let text = "";
+      for (let index = 0; index < it.length; index++) text += (index > 0 ? "," : "") + this.member(index, it[index]);
+      return `[${text}]`;
     }
     if (isRecord(it)) return this.fields(it);
     this.isPlain = false;
@@ -62,8 +64,12 @@ class Writer {
 
   private fields(it: object): string {
     this.isPlain &&= Object.getOwnPropertySymbols(it).length === 0;
-    const fields = Object.entries(it).filter(([, field]) => field !== undefined);
-    return `{${fields.map(([key, field]) => `${JSON.stringify(key)}:${this.member(key, field)}`).join(",")}}`;
+    let text = "";
+    for (const key of Object.keys(it)) {
+      const field = (it as Record<string, unknown>)[key];
+      if (field !== undefined) text += `${text ? "," : ""}${JSON.stringify(key)}:${this.member(key, field)}`;
+    }
+    return `{${text}}`;
   }
 
   private other(it: unknown): string {

@@ -1,6 +1,6 @@
 import { builtinOf, isObject, isRecord } from "../values/builtins.js";
 import { type Data, sizeOf, textOf } from "../values/data.js";
-import { type Difference, differences, type Path, replaced } from "../values/differences.js";
+import { type Difference, differences, isSameJson, type Path, replaced } from "../values/differences.js";
 import { encode, parse, type Soon, validate } from "../values/encoding.js";
 import { InvalidValue } from "../values/errors.js";
 import { placeOf } from "../values/losses.js";
@@ -91,6 +91,7 @@ export class Defaults {
 
 /** Returns the fields that a schema has filled, also in the objects of classes that it has created. */
 function filledIn(input: unknown, output: unknown): Difference[] {
+  if (isSameJson(input, output)) return [];
   return differences(input, output).flatMap((it) => {
     if (it.before === undefined || it.before === null) return [it];
     if (!isRecord(it.before) || !isObject(it.after) || Array.isArray(it.after) || builtinOf(it.after)) return [];

@@ -76,6 +76,7 @@ export class HandlerValues {
   }
 
   async finishKeyState(): Promise<void> {
+    if (this.writtenKeyState === undefined) return;
     const next = await this.writtenKeyState;
     const rules = { ...this.rules, maxBytes: MAX_VALUE_BYTES };
     this.nextKeyState =
