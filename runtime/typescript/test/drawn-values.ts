@@ -27,7 +27,7 @@ class Row {
   constructor(readonly id: number) {}
 }
 
-const TEXTS = ["", "a", "7", " \t\n", "2020-01-01T00:00:00.000Z", "\ud800", '"12345678901234567890\\', "__proto__", "toJSON", "ü"];
+const TEXTS = ["", "a", "7", "10", "0", " \t\n", "2020-01-01T00:00:00.000Z", "\ud800", '"12345678901234567890\\', "__proto__", "toJSON", "ü"];
 const cents = z.codec(z.number(), z.int(), { decode: (it) => it * 100, encode: (it) => it / 100 });
 
 function leaf(chance: Chance): Type {
