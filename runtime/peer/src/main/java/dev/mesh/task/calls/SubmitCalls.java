@@ -204,7 +204,7 @@ final class SubmitCalls {
         .thenCompose(
             answer ->
                 answer instanceof Refused it && it.reason() == Answer.Reason.CONFLICT
-                    ? OldPayloads.find(ledgers, task)
+                    ? RepeatedPayloads.find(ledgers, task)
                         .thenCompose(
                             old ->
                                 old.map(same -> send(task.id(), same, untilEnd, limit))

@@ -51,6 +51,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -186,6 +187,27 @@ class MeshTasksTest {
     assertEquals(Code.CONFLICT, outcomes.get(1).refusal().orElseThrow().code());
     assertEquals(Code.TOO_LARGE, outcomes.get(2).refusal().orElseThrow().code());
     assertFalse(outcomes.get(3).submitted().orElseThrow().existing());
+  }
+
+  @Test
+  void takesEqualJsonForARepeatedPayload() throws Exception {
+    String types = " \t \t";
+    get(tasks.submit(Task.of("echo").id("json").payload("{\"a\":1,\"b\":[1,2]}" + types)));
+    List<Tasks.Outcome> outcomes =
+        get(
+            tasks.enqueueAll(
+                Stream.of(
+                        "{\"b\":[1,2], \"a\":1}",
+                        "{\"b\":[1,2],\"a\":1}" + types,
+                        "{\"a\":1,\"b\":[1,2]}\t\t",
+                        "{\"a\":1,\"b\":[2,1]}",
+                        "{\"a\":1}")
+                    .map(it -> Task.of("echo").id("json").payload(it))
+                    .toList()));
+
+    assertEquals(
+        List.of(true, true, false, false, false),
+        outcomes.stream().map(it -> it.submitted().isPresent()).toList());
   }
 
   @Test
