@@ -3,6 +3,7 @@ package dev.mesh;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
@@ -31,6 +32,11 @@ record PeerDoor(Tasks tasks, Runnable closing, BooleanSupplier hasEnded) impleme
   @Override
   public CompletionStage<?> enqueue(Task task) {
     return tasks.enqueue(task);
+  }
+
+  @Override
+  public CompletionStage<Optional<Bytes>> payloadOf(String id) {
+    return tasks.describe(id, Duration.ZERO).thenApply(TaskDetails::payload);
   }
 
   @Override

@@ -47,6 +47,17 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   }
 
   @Override
+  public CompletionStage<Optional<Bytes>> payloadOf(String id) {
+    return now(
+        () -> {
+          Answer.Found found = (Answer.Found) kit.call(number -> new Call.Get(number, id, 0, true));
+          return Optional.of(found.task().record().content())
+              .filter(TaskContent::hasPayload)
+              .map(it -> ledger.unpack(it.payload()));
+        });
+  }
+
+  @Override
   public CompletionStage<TaskView> await(String id, Duration wait) {
     return now(() -> kit.viewAfter(id, wait));
   }

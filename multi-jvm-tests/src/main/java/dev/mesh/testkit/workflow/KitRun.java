@@ -21,6 +21,7 @@ import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.service.StepCommands;
 import dev.mesh.task.service.TaskContents;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -170,6 +171,11 @@ final class KitRun implements RunHost {
   @Override
   public void later(long millis, Runnable action) {
     lingering.add(action);
+  }
+
+  @Override
+  public Instant now() {
+    return Instant.ofEpochMilli(ledger.nowMillis());
   }
 
   @Override

@@ -91,6 +91,8 @@ public enum Behaviour {
 
   /** A task shows what its handler's library has warned of. Before, only the worker logs it. */
   WARNINGS(LEVEL_3),
+  /** A library stores what a value needs beside its JSON. Before, it warns of the loss. */
+  VALUE_ADDITIONS(LEVEL_3),
   /** A cancel can spare a failed workflow. Before, there is no such call. */
   CANCEL_IF_OPEN(LEVEL_3),
   /** A task with a key names its caller's previous call. Before, it names only that task. */

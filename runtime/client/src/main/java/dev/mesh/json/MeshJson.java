@@ -49,22 +49,31 @@ public final class MeshJson {
 
   /**
    * Makes a mapper like the default one, for an application that wants to add to it. It has the
-   * Jackson modules on the class path, skips unknown fields, keeps zones and offsets, and refuses a
-   * value that its type cannot hold.
+   * Jackson modules on the class path, skips unknown fields, keeps zones and offsets, gives sets
+   * and maps the same order in every process, and refuses a value that its type cannot hold.
    */
   public static ObjectMapper newMapper() {
+    // A later module comes before the earlier ones, so any other reader of keys is preferred.
+    return asInRelease04(JsonMapper.builder().addModule(new MapKeys()))
+        .addModule(new FixedOrder())
+        .addModule(new Jackson3Trees())
+        .addModule(new FluentAccessors.Setup())
+        .build();
+  }
+
+  /** Adds the modules and settings that release 0.4 had. */
+  static JsonMapper.Builder asInRelease04(JsonMapper.Builder builder) {
     JsonFormat.Value text = JsonFormat.Value.forShape(JsonFormat.Shape.STRING);
-    return JsonMapper.builder()
+    return builder
         .findAndAddModules()
-        .addModule(new PlainValues()) // the last module comes before the others
+        .addModule(new PlainValues())
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
         // Other times stay numbers: workers in other languages and stored tasks rely on that form.
         .withConfigOverride(ZonedDateTime.class, it -> it.setFormat(text))
         .withConfigOverride(OffsetDateTime.class, it -> it.setFormat(text))
         .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
-        .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
-        .build();
+        .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
   }
 
   /**
@@ -76,9 +85,26 @@ public final class MeshJson {
     try {
       return mapper.write(value);
     } catch (Exception e) {
-      String type = value == null ? "null" : value.getClass().getSimpleName();
-      throw new IllegalArgumentException("cannot write %s as JSON: %s".formatted(type, why(e)), e);
+      throw unwritable(value, e);
     }
+  }
+
+  static byte[] write(Object value, Type type) {
+    try {
+      return mapper.write(value, type);
+    } catch (Exception e) {
+      throw unwritable(value, e);
+    }
+  }
+
+  private static IllegalArgumentException unwritable(Object value, Exception e) {
+    String type = value == null ? "null" : value.getClass().getSimpleName();
+    return new IllegalArgumentException("cannot write %s as JSON: %s".formatted(type, why(e)), e);
+  }
+
+  /** Reads JSON that was written from this type just now. */
+  static Object readUnchecked(byte[] json, Type type) throws Exception {
+    return mapper.read(json, type);
   }
 
   /**
@@ -99,7 +125,7 @@ public final class MeshJson {
   public static <T> T read(byte[] json, Type type) {
     try {
       Object value = mapper.read(json, type);
-      UnknownFields.checkSomeAreKnown(json, value);
+      UnknownFields.checkSomeAreKnown(json, value, type);
       return (T) value;
     } catch (Exception e) {
       String name = TypeFactory.rawClass(type).getSimpleName();

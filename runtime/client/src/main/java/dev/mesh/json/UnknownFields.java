@@ -1,59 +1,54 @@
 package dev.mesh.json;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.protocols.Bytes;
 import java.io.IOException;
+import java.lang.reflect.Type;
 import java.util.ArrayDeque;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apiguardian.api.API;
 
 /**
- * Finds the cases in which skipping an unknown field would lose data. It works with any mapper: it
- * writes a value again, and compares that JSON with the JSON that the value was read from.
+ * Keeps the stored fields that a type does not know, when old code writes the next value over that
+ * of newer code. An element of a list keeps such fields only while it is unchanged.
  */
 @API(status = API.Status.INTERNAL)
 public final class UnknownFields {
-  private static final ObjectMapper TREES =
-      JsonMapper.builder()
-          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
-          .build();
+  /** An unknown field, and the object of the next value that it belongs to. */
+  private record Field(ObjectNode owner, String name, JsonNode value, String path) {}
 
-  /** The JSON as it is stored, and as the type sees it. */
-  private record Views(JsonNode stored, JsonNode seen) {
-    Views at(String field) {
-      return new Views(stored.path(field), seen.path(field));
-    }
+  private final List<Field> fields = new ArrayList<>();
 
-    Views at(int index) {
-      return new Views(stored.path(index), seen.path(index));
-    }
+  /** The path of a list in which a changed element loses its unknown fields. */
+  private Optional<String> changedElement = Optional.empty();
 
-    List<String> unknown() {
-      return fieldsOf(stored).stream().filter(it -> !seen.has(it)).toList();
-    }
+  private byte[] merged;
 
-    List<String> missing() {
-      return fieldsOf(seen).stream()
-          .filter(it -> !stored.has(it) && isUnset(seen.get(it)))
-          .toList();
+  private UnknownFields(byte[] stored, Type readAs, Object next, Type type, byte[] plain) {
+    merged = plain;
+    try {
+      Object old = MeshJson.read(stored, readAs);
+      Optional<Views> views = Views.of(stored, old, readAs);
+      if (views.isPresent() && !(readAs.equals(type) && isOtherSubtype(old, next))) {
+        JsonNode tree = Trees.MAPPER.readTree(plain);
+        find(views.get(), tree, "");
+        merge(tree, plain, type);
+      }
+    } catch (IOException | IllegalArgumentException isOtherType) {
+      fields.clear();
     }
   }
-
-  private UnknownFields() {}
 
   /** Returns whether a value is what a field gets that the JSON does not have. */
   public static boolean isUnset(JsonNode value) {
@@ -64,9 +59,14 @@ public final class UnknownFields {
   }
 
   /** Refuses an object that has nothing in common with the type that it was read as. */
-  static void checkSomeAreKnown(byte[] json, Object value) {
-    boolean hasFields = json.length > 0 && json[0] == '{' && !(value instanceof Map);
-    Views views = hasFields && isChecked(value) ? views(json, value).orElse(null) : null;
+  static void checkSomeAreKnown(byte[] json, Object value, Type type) {
+    boolean isChecked =
+        json.length > 0
+            && json[0] == '{'
+            && value != null
+            && !(value instanceof Map)
+            && !value.getClass().isAnnotationPresent(JsonIgnoreProperties.class);
+    Views views = isChecked ? Views.of(json, value, type).orElse(null) : null;
     if (views != null
         && !views.stored().isEmpty()
         && !views.seen().isEmpty()
@@ -77,95 +77,148 @@ public final class UnknownFields {
     }
   }
 
-  /** Refuses a value that has lost one field and lacks another, as it does after a rename. */
-  public static void checkNoneIsRenamed(byte[] json, Object value) {
-    Optional<String> mismatch = mismatch(json, value);
-    if (mismatch.isPresent()) {
-      throw new IllegalArgumentException(
-          mismatch.get() + "; keep the old fields, or give their names to @JsonAlias");
-    }
-  }
-
-  /** Names the fields if a value has lost one and lacks another, as after a rename or a typo. */
-  public static Optional<String> mismatch(byte[] json, Object value) {
-    return isChecked(value)
-        ? views(json, value).flatMap(UnknownFields::mismatch)
-        : Optional.empty();
-  }
-
-  private static Optional<String> mismatch(Views views) {
-    List<String> lost =
-        views.unknown().stream().filter(it -> !isUnset(views.stored().get(it))).toList();
-    if (!lost.isEmpty() && !views.missing().isEmpty()) {
-      return Optional.of(
-          "it has the fields %s, but the type has %s".formatted(lost, views.missing()));
-    }
-    Stream<Views> parts =
-        views.seen().isArray()
-            ? IntStream.range(0, views.seen().size()).mapToObj(views::at)
-            : fieldsOf(views.seen()).stream().map(views::at);
-    return parts.flatMap(it -> mismatch(it).stream()).findFirst();
-  }
-
-  private static boolean isChecked(Object value) {
-    return value != null && !value.getClass().isAnnotationPresent(JsonIgnoreProperties.class);
+  /** Writes the next value of an entry of the shared memory. */
+  public static <T> byte[] writeOver(byte[] stored, Class<T> type, T next) {
+    return new UnknownFields(stored, type, next, type, MeshJson.write(next)).merged;
   }
 
   /**
-   * Writes the next value of a stored one, with the stored fields that its type does not know. An
-   * element of a list keeps such fields only while it is unchanged.
+   * Writes the next state of a key.
+   *
+   * @param readAs the type as which the handler has read the stored state, if it has
+   * @param declared the type of the next state, if that is known
+   * @param mayKeep false if the mesh's level allows no additions, so that the fields are a loss
    */
-  public static <T> byte[] writeOver(byte[] stored, Class<T> type, T next) {
-    byte[] plain = MeshJson.write(next);
-    try {
-      Optional<Views> views = views(stored, MeshJson.read(stored, type));
-      if (views.isEmpty()) {
-        return plain;
-      }
-      byte[] merged = TREES.writeValueAsBytes(merge(views.get(), TREES.readTree(plain)));
-      // A field that seems unknown may be an alias, whose old value must not come back.
-      return Arrays.equals(rewritten(merged, type), rewritten(plain, type)) ? merged : plain;
-    } catch (IOException | IllegalArgumentException doesNotFit) {
+  public static WrittenValue writeOver(
+      byte[] stored, Optional<Type> readAs, Object next, Optional<Type> declared, boolean mayKeep) {
+    WrittenValue plain = WrittenValue.of(next, declared, mayKeep);
+    if (stored.length == 0) {
       return plain;
+    }
+    Type type = declared.or(() -> InferredTypes.of(next, true)).orElse(next.getClass());
+    byte[] json = plain.bytes().toArray();
+    UnknownFields unknown = new UnknownFields(stored, readAs.orElse(type), next, type, json);
+    Optional<Loss> loss =
+        plain
+            .loss()
+            .filter(it -> it.weight() != Loss.Weight.ORDER)
+            .or(() -> unknown.loss(mayKeep))
+            .or(plain::loss);
+    return new WrittenValue(
+        mayKeep && !unknown.fields.isEmpty()
+            ? Bytes.wrap(unknown.withTrailer(stored, json, type))
+            : plain.bytes(),
+        loss);
+  }
+
+  private Optional<Loss> loss(boolean mayKeep) {
+    return fields.stream()
+        .filter(it -> !mayKeep && !isUnset(it.value()))
+        .map(it -> lossAt(it.path(), "the field", "upgrade all peers to 0.5"))
+        .findFirst()
+        .or(() -> changedElement.map(it -> lossAt(it, "a field of an element", "use a map")));
+  }
+
+  private static Loss lossAt(String path, String what, String remedy) {
+    return new Loss(
+        path,
+        "%s would be erased, because this code does not know it; deploy the newer code, or %s"
+            .formatted(what, remedy),
+        Loss.Weight.CHANGE);
+  }
+
+  /** Names the kept fields. They also keep their classes, unless that changes a known field. */
+  private byte[] withTrailer(byte[] stored, byte[] plain, Type type) {
+    Set<String> names = fields.stream().map(Field::name).collect(Collectors.toSet());
+    Map<String, String> own = Trailer.after(plain).classes();
+    Map<String, String> all = new HashMap<>(Trailer.after(stored).classes());
+    all.putAll(own);
+    byte[] whole = new Trailer(all, names).appendTo(merged);
+    return all.equals(own) || ReadValue.isSame(whole, plain, type)
+        ? whole
+        : new Trailer(own, names).appendTo(merged);
+  }
+
+  private static boolean isOtherSubtype(Object old, Object next) {
+    return old != null
+        && next != null
+        && old.getClass() != next.getClass()
+        && !(next instanceof Collection || next instanceof Map);
+  }
+
+  private void find(Views old, JsonNode next, String path) {
+    if (next instanceof ObjectNode object && old.seen().isObject()) {
+      Trees.fieldsOf(object).forEach(it -> find(old.at(it), object.get(it), Loss.entry(path, it)));
+      old.unknown().stream()
+          .filter(it -> !object.has(it))
+          .forEach(
+              it -> fields.add(new Field(object, it, old.stored().get(it), Loss.entry(path, it))));
+    } else if (next instanceof ArrayNode array && old.stored().size() == old.seen().size()) {
+      findInElements(old, array, path + "[]");
     }
   }
 
-  private static byte[] rewritten(byte[] json, Class<?> type) {
-    return MeshJson.write(MeshJson.read(json, type));
+  private void findInElements(Views old, ArrayNode next, String path) {
+    Map<JsonNode, Deque<Views>> elements = new HashMap<>();
+    for (int i = 0; i < old.seen().size(); i++) {
+      Views element = new Views(storedFormOf(old, i), old.seen().path(i));
+      elements.computeIfAbsent(element.seen(), any -> new ArrayDeque<>()).add(element);
+    }
+    boolean hasNewElement = false;
+    for (JsonNode element : next) {
+      Deque<Views> same = elements.get(element);
+      if (same == null || same.isEmpty()) {
+        hasNewElement = true;
+      } else {
+        find(same.remove(), element, path);
+      }
+    }
+    if (hasNewElement && elements.values().stream().flatMap(Deque::stream).anyMatch(this::loses)) {
+      changedElement = Optional.of(path);
+    }
   }
 
-  private static JsonNode merge(Views old, JsonNode next) {
-    if (next instanceof ObjectNode object && old.seen().isObject()) {
-      fieldsOf(object).forEach(it -> object.set(it, merge(old.at(it), object.get(it))));
-      old.unknown().forEach(it -> object.putIfAbsent(it, old.stored().get(it)));
-    } else if (next instanceof ArrayNode array && old.stored().size() == old.seen().size()) {
-      Map<JsonNode, Deque<Views>> elements = new HashMap<>();
-      for (int i = 0; i < old.seen().size(); i++) {
-        elements.computeIfAbsent(old.seen().path(i), any -> new ArrayDeque<>()).add(old.at(i));
-      }
-      for (int i = 0; i < array.size(); i++) {
-        Deque<Views> same = elements.get(array.get(i));
-        if (same != null && !same.isEmpty()) {
-          array.set(i, merge(same.remove(), array.get(i)));
+  /** Finds the stored element behind a seen one. A set has them in another order. */
+  private static JsonNode storedFormOf(Views array, int index) {
+    JsonNode seen = array.seen().path(index);
+    JsonNode inPlace = array.stored().path(index);
+    return !seen.isObject() || agrees(inPlace, seen)
+        ? inPlace
+        : array.stored().valueStream().filter(it -> agrees(it, seen)).findFirst().orElse(inPlace);
+  }
+
+  private static boolean agrees(JsonNode stored, JsonNode seen) {
+    return seen.propertyStream()
+        .filter(it -> it.getValue().isValueNode() && stored.has(it.getKey()))
+        .allMatch(it -> it.getValue().equals(stored.get(it.getKey())));
+  }
+
+  private boolean loses(Views views) {
+    return !views.lost().isEmpty() || views.parts().anyMatch(this::loses);
+  }
+
+  /** Adds the fields. One that only seems unknown is an alias, whose old value must not return. */
+  private void merge(JsonNode tree, byte[] plain, Type type) throws IOException {
+    if (fields.isEmpty()) {
+      return;
+    }
+    byte[] without = Trees.MAPPER.writeValueAsBytes(tree);
+    fields.forEach(it -> it.owner().set(it.name(), it.value()));
+    if (!readsAs(tree, without, type)) {
+      fields.forEach(it -> it.owner().remove(it.name()));
+      for (String name : fields.stream().map(Field::name).distinct().toList()) {
+        List<Field> named = fields.stream().filter(it -> it.name().equals(name)).toList();
+        named.forEach(it -> it.owner().set(name, it.value()));
+        if (!readsAs(tree, without, type)) {
+          named.forEach(it -> it.owner().remove(name));
+          fields.removeIf(it -> it.name().equals(name));
         }
       }
     }
-    return next;
+    merged = fields.isEmpty() ? plain : Trees.MAPPER.writeValueAsBytes(tree);
   }
 
-  /** Returns both views; empty if they are the same, or if the type can only be read. */
-  private static Optional<Views> views(byte[] stored, Object value) {
-    try {
-      byte[] seen = MeshJson.write(value);
-      return Arrays.equals(stored, seen)
-          ? Optional.empty()
-          : Optional.of(new Views(TREES.readTree(stored), TREES.readTree(seen)));
-    } catch (IOException | IllegalArgumentException notWritable) {
-      return Optional.empty();
-    }
-  }
-
-  private static List<String> fieldsOf(JsonNode node) {
-    return node.properties().stream().map(Map.Entry::getKey).toList();
+  private static boolean readsAs(JsonNode tree, byte[] json, Type type) throws IOException {
+    return ReadValue.isSame(Trees.MAPPER.writeValueAsBytes(tree), json, type);
   }
 }

@@ -1,5 +1,7 @@
 package dev.mesh.json;
 
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.lang.reflect.Type;
 import java.util.Objects;
@@ -11,6 +13,14 @@ import java.util.Objects;
 public interface ValueMapper {
   /** Writes an object, which may be null. */
   byte[] write(Object value) throws Exception;
+
+  /**
+   * Writes an object that will be read as a type, which may be generic. A list needs that type to
+   * name the subtypes of its elements.
+   */
+  default byte[] write(Object value, Type type) throws Exception {
+    return write(value);
+  }
 
   /** Reads an object of a type, which may be generic. */
   Object read(byte[] json, Type type) throws Exception;
@@ -25,8 +35,29 @@ public interface ValueMapper {
       }
 
       @Override
+      public byte[] write(Object value, Type type) throws Exception {
+        if (value == null || type instanceof Class) {
+          return write(value);
+        }
+        try {
+          // The declared type alone would leave out the fields of a subclass.
+          JavaType own =
+              mapper
+                  .getTypeFactory()
+                  .constructSpecializedType(mapper.constructType(type), value.getClass());
+          return mapper.writer().forType(own).writeValueAsBytes(value);
+        } catch (IllegalArgumentException | ClassCastException | JsonMappingException isOtherType) {
+          return write(value);
+        }
+      }
+
+      @Override
       public Object read(byte[] json, Type type) throws Exception {
-        return mapper.readValue(json, mapper.constructType(type));
+        Trailer trailer = Trailer.after(json);
+        JavaType own = mapper.constructType(type);
+        return trailer.classes().isEmpty()
+            ? mapper.readValue(json, own)
+            : mapper.readerFor(own).withAttribute(Trailer.class, trailer).readValue(json);
       }
     };
   }

@@ -9,8 +9,10 @@ import dev.mesh.task.steps.Vote;
 import dev.mesh.task.steps.WrongVersion;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 
@@ -120,6 +122,26 @@ public interface DurableSteps {
    * @throws TasksException if the child ends without a result
    */
   byte[] run(Task task) throws InterruptedException;
+
+  // ---- values that differ between runs
+
+  /**
+   * Returns the present time, and the same in every later run. It is stored as the step {@code
+   * mesh.now.N}, so the order of these calls must be the same in every run.
+   */
+  default Instant now() {
+    throw unsupported();
+  }
+
+  /** Returns a random UUID, which is stored like {@link #now}. */
+  default UUID uuid() {
+    throw unsupported();
+  }
+
+  /** Returns a random number of at least 0 and less than 1, which is stored like {@link #now}. */
+  default double random() {
+    throw unsupported();
+  }
 
   // ---- in parallel
 

@@ -1,9 +1,9 @@
 package dev.mesh.task;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.json.MeshJson;
 import dev.mesh.task.steps.WrongVersion;
 import java.lang.reflect.Type;
+import java.util.Optional;
 
 /** A place where handlers run: a peer, a worker outside the mesh, or a test. */
 public interface HandlerRegistry {
@@ -44,7 +44,9 @@ public interface HandlerRegistry {
   private static <T> TaskHandler untyped(Type type, TypedHandler<T> handler) {
     return context -> {
       T payload = context.payloadAs(type);
-      return handler.handle(new TypedHandler.Input<>(payload, context)).thenApply(MeshJson::write);
+      return handler
+          .handle(new TypedHandler.Input<>(payload, context))
+          .thenApply(it -> ResultWriter.write(context, it, Optional.empty()));
     };
   }
 }

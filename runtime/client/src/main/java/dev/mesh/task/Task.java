@@ -2,6 +2,7 @@ package dev.mesh.task;
 
 import dev.mesh.json.EncodedBytes;
 import dev.mesh.json.MeshJson;
+import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.wire.Wire;
 import java.net.URI;
@@ -255,7 +256,10 @@ public record Task(
    */
   public static Task of(String kind, Object payload) {
     EncodedBytes.warnOnce(payload, "Task.of(kind, payload)", "use Task.of(kind).payload(bytes)");
-    return of(kind).payload(Bytes.wrap(MeshJson.write(payload)));
+    return of(kind)
+        .payload(
+            WrittenValue.of(payload, Optional.empty(), false)
+                .accept("the payload of kind '%s'".formatted(kind), false, WrittenValue::log));
   }
 
   public Task id(String value) {

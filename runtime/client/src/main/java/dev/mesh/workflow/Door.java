@@ -24,6 +24,9 @@ public interface Door {
 
   CompletionStage<?> enqueue(Task task);
 
+  /** Returns the payload of a task; empty if the mesh has dropped it. */
+  CompletionStage<Optional<Bytes>> payloadOf(String id);
+
   /** Returns a task when it has ended, or when the wait is over. */
   CompletionStage<TaskView> await(String id, Duration wait);
 

@@ -19,14 +19,15 @@ record DoorWorkflows(Door door) implements Workflows {
 
   @Override
   public <R> TaskHandle<R> start(TypedTask<R> task) {
-    TaskHandle.join(door.blocking().enqueue(task.untyped()));
+    TaskHandle.join(RepeatedSubmission.enqueue(door.blocking(), task));
     return task(task.kind, task.untyped().id());
   }
 
   @Override
   public <R> CompletionStage<TaskHandle<R>> startAsync(TypedTask<R> task) {
     TransactionWarning.check(task.kind.name());
-    return door.enqueue(task.untyped()).thenApply(stored -> task(task.kind, task.untyped().id()));
+    return RepeatedSubmission.enqueue(door, task)
+        .thenApply(stored -> task(task.kind, task.untyped().id()));
   }
 
   @Override
@@ -52,7 +53,10 @@ record DoorWorkflows(Door door) implements Workflows {
     TransactionWarning.check(task.kind.name());
     return through
         .signalOrStart(
-            task.untyped(), signal.name(), TaskHandle.checked(signalId), signal.write(value))
+            task.untyped(),
+            signal.name(),
+            TaskHandle.checked(signalId),
+            signal.write(value, task.kind))
         .thenApply(stored -> task(task.kind, task.untyped().id()));
   }
 

@@ -1,12 +1,17 @@
 package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.json.WrittenValue;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * A kind of tasks: its name, the types of its payloads and results, and its policy.
@@ -38,13 +43,16 @@ public final class Kind<P, R> {
 
   private final int concurrency;
   private final Optional<Duration> retention;
+  private final boolean isStrict;
 
   private Kind(
       TypeReference<P> payloadType,
       TypeReference<R> resultType,
       Task policy,
       int concurrency,
-      Optional<Duration> retention) {
+      Optional<Duration> retention,
+      boolean isStrict) {
+    this.isStrict = isStrict;
     this.payloadType = Objects.requireNonNull(payloadType);
     this.resultType = Objects.requireNonNull(resultType);
     this.policy = policy;
@@ -69,7 +77,7 @@ public final class Kind<P, R> {
         Task.of(Objects.requireNonNull(name, "the kind's name is null"))
             .retries(RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE);
-    return new Kind<>(payload, result, policy, CONCURRENCY, Optional.empty());
+    return new Kind<>(payload, result, policy, CONCURRENCY, Optional.empty(), false);
   }
 
   /** Sets the retries of a task, and of each step that names none: 0 to 100. */
@@ -94,7 +102,7 @@ public final class Kind<P, R> {
           "the concurrency %d of kind '%s' is not in 1 to %d"
               .formatted(count, name(), MAX_CONCURRENCY));
     }
-    return new Kind<>(payloadType, resultType, policy, count, retention);
+    return new Kind<>(payloadType, resultType, policy, count, retention, isStrict);
   }
 
   /**
@@ -107,17 +115,41 @@ public final class Kind<P, R> {
       throw new InvalidTaskException(
           "the retention %s of kind '%s' is not in 1 s to 3,650 days".formatted(time, name()));
     }
-    return new Kind<>(payloadType, resultType, policy, concurrency, Optional.of(time));
+    return new Kind<>(payloadType, resultType, policy, concurrency, Optional.of(time), isStrict);
+  }
+
+  /**
+   * Refuses each value that would not arrive as it was, in place of a warning. A payload or a
+   * signal then throws {@link InvalidTaskException}, and a value of the handler fails its task for
+   * good.
+   */
+  public Kind<P, R> strict() {
+    return new Kind<>(payloadType, resultType, policy, concurrency, retention, true);
   }
 
   private Kind<P, R> with(Task next) {
-    return new Kind<>(payloadType, resultType, next, concurrency, retention);
+    return new Kind<>(payloadType, resultType, next, concurrency, retention, isStrict);
   }
 
   /** Returns a task of this kind with a random id. */
   public TypedTask<R> task(P payload) {
-    return new TypedTask<>(
-        this, Task.of(name()).payload(Values.write(payload, payloadType.getType())), false);
+    List<String> warnings = new ArrayList<>();
+    Bytes bytes =
+        accept(
+            "the payload of kind '%s'".formatted(name()),
+            Values.write(payload, payloadType.getType()),
+            warnings::add);
+    warnings.forEach(WrittenValue::log);
+    return new TypedTask<>(this, Task.of(name()).payload(bytes), false, warnings);
+  }
+
+  /** Returns the bytes of a value for a task of this kind, or refuses it because of its loss. */
+  Bytes accept(String place, WrittenValue value, Consumer<String> warn) {
+    try {
+      return value.accept(place, isStrict, warn);
+    } catch (IllegalArgumentException e) {
+      throw new InvalidTaskException("the mesh " + e.getMessage());
+    }
   }
 
   public String name() {
@@ -142,6 +174,10 @@ public final class Kind<P, R> {
 
   public int concurrency() {
     return concurrency;
+  }
+
+  public boolean isStrict() {
+    return isStrict;
   }
 
   @Override

@@ -1,10 +1,11 @@
 package dev.mesh.workflow;
 
-import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.ResultWriter;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import java.lang.reflect.Type;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apiguardian.api.API;
@@ -13,9 +14,12 @@ import org.apiguardian.api.API;
 @API(status = API.Status.INTERNAL)
 public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implements TaskHandler {
   /** A run that can follow the rules of a typed kind. */
-  public interface Run extends Steps {
+  public interface Run extends Steps, ResultWriter {
     /** Switches to these rules. Call this before the first step. */
     void follow(Kind<?, ?> kind);
+
+    /** Shows a warning on the task, and logs it. */
+    void warn(String warning);
   }
 
   public KindHandler {
@@ -34,10 +38,7 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
             ? run.payloadAs(type)
             : Values.read(bytes, type);
     R result = handler.run(payload, run);
-    try {
-      return CompletableFuture.completedStage(Values.write(result, kind.resultType.getType()));
-    } catch (IllegalArgumentException e) {
-      throw new PermanentFailure("the handler has returned, but the mesh " + e.getMessage());
-    }
+    return CompletableFuture.completedStage(
+        run.resultAs(result, Optional.of(kind.resultType.getType())));
   }
 }

@@ -1,6 +1,7 @@
 package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.json.WrittenValue;
 import dev.mesh.task.Task;
 import java.util.Objects;
 
@@ -28,13 +29,18 @@ public final class Signal<T> {
     return new Signal<>(name, type);
   }
 
-  byte[] write(T value) {
+  byte[] write(T value, Kind<?, ?> receiver) {
     if (value == null && type.getType() != Void.class) {
       throw new IllegalArgumentException(
           "the value of signal '%s' is null; send a value, or give the signal the type Void"
               .formatted(name));
     }
-    return Values.write(value, type.getType());
+    return receiver
+        .accept(
+            "the signal '%s'".formatted(name),
+            Values.write(value, type.getType()),
+            WrittenValue::log)
+        .toArray();
   }
 
   public String name() {

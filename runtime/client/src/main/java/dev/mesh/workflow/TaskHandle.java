@@ -110,7 +110,7 @@ public final class TaskHandle<R> {
    * @param signalId 1 to 100 characters of {@code [A-Za-z0-9._-]}
    */
   public <T> void signal(Signal<T> signal, T value, String signalId) {
-    join(door.blocking().signal(id, signal.name(), checked(signalId), signal.write(value)));
+    join(door.blocking().signal(id, signal.name(), checked(signalId), signal.write(value, kind)));
   }
 
   public <T> CompletionStage<Void> signalAsync(Signal<T> signal, T value) {
@@ -118,7 +118,8 @@ public final class TaskHandle<R> {
   }
 
   public <T> CompletionStage<Void> signalAsync(Signal<T> signal, T value, String signalId) {
-    return door.signal(id, signal.name(), checked(signalId), signal.write(value)).thenRun(() -> {});
+    return door.signal(id, signal.name(), checked(signalId), signal.write(value, kind))
+        .thenRun(() -> {});
   }
 
   /**
@@ -143,7 +144,11 @@ public final class TaskHandle<R> {
         join(
             door.blocking()
                 .request(
-                    id, signal.name(), checked(requestId), signal.write(value), bounded(timeout)));
+                    id,
+                    signal.name(),
+                    checked(requestId),
+                    signal.write(value, kind),
+                    bounded(timeout)));
     if (reply.isEmpty()) {
       throw new TimeoutException(
           "task '%s' has not replied to '%s' within %s; ask again with the id '%s'"
@@ -159,7 +164,8 @@ public final class TaskHandle<R> {
   private <Q, A> CompletionStage<A> awaitReply(
       Door through, Request<Q, A> request, Q value, String requestId) {
     return through
-        .awaitReply(id, request.signal().name(), checked(requestId), request.signal().write(value))
+        .awaitReply(
+            id, request.signal().name(), checked(requestId), request.signal().write(value, kind))
         .thenApply(reply -> read("reply", reply, request.replyType().getType()));
   }
 

@@ -3,6 +3,7 @@ package dev.mesh.workflow;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 
@@ -16,7 +17,11 @@ public final class TypedTask<R> {
 
   private final boolean hasOwnId;
 
-  TypedTask(Kind<?, R> kind, Task task, boolean hasOwnId) {
+  /** What the payload has lost. */
+  private final List<String> warnings;
+
+  TypedTask(Kind<?, R> kind, Task task, boolean hasOwnId, List<String> warnings) {
+    this.warnings = List.copyOf(warnings);
     this.hasOwnId = hasOwnId;
     this.kind = kind;
     this.task = task;
@@ -64,18 +69,21 @@ public final class TypedTask<R> {
   /** Sets any other field, as in {@code with(it -> it.priority(5).group("night"))}. */
   public TypedTask<R> with(UnaryOperator<Task> change) {
     Task changed = change.apply(task);
-    return new TypedTask<>(kind, changed, hasOwnId || !ownId(changed).equals(ownId(task)));
+    return new TypedTask<>(
+        kind, changed, hasOwnId || !ownId(changed).equals(ownId(task)), warnings);
   }
 
   private static String ownId(Task task) {
     return task.metadata().turns().idWithoutKey(task.id());
   }
 
-  Task asChild() {
+  Task asChildOf(Steps parent) {
     if (hasOwnId) {
       throw new PermanentFailure(
           "a child cannot have the id '%s', because its id is PARENT:NAME; leave the id out, and ask steps.childId(name)"
               .formatted(task.id()));
+    } else if (parent instanceof KindHandler.Run run) {
+      warnings.forEach(run::warn);
     }
     return task;
   }

@@ -2,10 +2,12 @@ package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.MeshJson;
+import dev.mesh.json.WrittenValue;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.Optional;
 import org.apiguardian.api.API;
 
 /** Converts typed values to bytes and back: a {@code byte[]} as it is, and all else as JSON. */
@@ -14,15 +16,17 @@ public final class Values {
   private Values() {}
 
   /**
-   * Writes a value.
+   * Writes a value that any program may read, and so has nothing but its JSON.
    *
-   * @throws IllegalArgumentException if it could not be read again
+   * @throws IllegalArgumentException if it cannot be written
    */
-  public static byte[] write(Object value, Type type) {
+  public static WrittenValue write(Object value, Type type) {
     if (value == null && type == byte[].class) {
       throw new IllegalArgumentException("cannot store null as a byte[]; use an empty array");
     }
-    return value instanceof byte[] bytes ? bytes.clone() : MeshJson.write(value);
+    return value instanceof byte[] bytes
+        ? WrittenValue.raw(bytes)
+        : WrittenValue.of(value, Optional.of(type).filter(Values::isJson), false);
   }
 
   /**

@@ -3,9 +3,9 @@ package dev.mesh.spring;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.springframework.core.annotation.AnnotatedElementUtils.findMergedAnnotation;
 
-import dev.mesh.json.MeshJson;
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.ResultWriter;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
@@ -15,9 +15,11 @@ import dev.mesh.wire.JsonFields;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.Values;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
+import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -38,6 +40,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.MethodIntrospector.MetadataLookup;
+import org.springframework.core.ResolvableType;
 import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
 
@@ -115,6 +118,7 @@ record HandlerMethod(
     kind = policy.concurrency() == -1 ? kind : kind.concurrency(policy.concurrency());
     kind = policy.timeout().isEmpty() ? kind : kind.timeout(duration.apply(policy.timeout()));
     kind = policy.retention().isEmpty() ? kind : kind.retention(duration.apply(policy.retention()));
+    kind = policy.strict() ? kind.strict() : kind;
     if (policy.backoff().length > 0) {
       Assert.state(
           policy.backoff().length == 2,
@@ -162,7 +166,9 @@ record HandlerMethod(
       Object result = method.invoke(bean, arguments);
       CompletionStage<?> stage =
           result instanceof CompletionStage<?> it ? it : completedStage(result);
-      return stage.thenApply(value -> value instanceof byte[] raw ? raw : MeshJson.write(value));
+      return stage.thenApply(
+          value ->
+              value instanceof byte[] raw ? raw : ResultWriter.write(task, value, resultType()));
     } catch (InvocationTargetException e) {
       ReflectionUtils.rethrowException(e.getCause()); // also the Error with which a step waits
       throw e;
@@ -171,6 +177,20 @@ record HandlerMethod(
 
   private Object read(TaskContext task, Parameter parameter) {
     Type type = GenericTypeResolver.resolveType(parameter.getParameterizedType(), bean.getClass());
-    return type == byte[].class ? task.payload() : task.<Object>payloadAs(type);
+    return type == byte[].class
+            || (type == String.class && Values.isPlainText(task.payload(), type))
+        ? Values.<Object>read(task.payload(), type)
+        : task.<Object>payloadAs(type);
+  }
+
+  /** Returns the type of the result, or of its stage; empty if the method leaves it open. */
+  private Optional<Type> resultType() {
+    ResolvableType type = ResolvableType.forMethodReturnType(method, bean.getClass());
+    ResolvableType stage = type.as(CompletionStage.class);
+    ResolvableType result = stage.equals(ResolvableType.NONE) ? type : stage.getGeneric();
+    return Optional.of(result)
+        .filter(it -> !List.of(Object.class, byte[].class).contains(it.toClass()))
+        .map(it -> GenericTypeResolver.resolveType(it.getType(), bean.getClass()))
+        .filter(it -> it instanceof Class || it instanceof ParameterizedType);
   }
 }

@@ -54,4 +54,7 @@ public @interface MeshHandler {
 
   /** How long the mesh keeps a task that has ended without failing, like {@code 7d}. */
   String retention() default "";
+
+  /** Whether a value of the handler that would not arrive as it was fails the task. */
+  boolean strict() default false;
 }

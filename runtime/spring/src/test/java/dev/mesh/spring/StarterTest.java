@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import dev.mesh.Mesh;
 import dev.mesh.json.MeshJson;
@@ -21,6 +24,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.Workflows;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
@@ -66,6 +70,14 @@ class StarterTest {
   private static Mesh mesh;
 
   record Line(int unitPrice) {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME)
+  @JsonSubTypes({@JsonSubTypes.Type(Debit.class), @JsonSubTypes.Type(Credit.class)})
+  sealed interface Entry {}
+
+  record Debit(int cents) implements Entry {}
+
+  record Credit(int cents) implements Entry {}
 
   static class Advised {
     @MeshHandler("advised")
@@ -134,6 +146,21 @@ class StarterTest {
           new Line(lines.stream().mapToInt(Line::unitPrice).sum()));
     }
 
+    @MeshHandler("invoice")
+    String invoice(String id, Steps steps) {
+      return "booked " + id;
+    }
+
+    @MeshHandler("entries")
+    CompletionStage<List<Entry>> entries() {
+      return CompletableFuture.completedStage(List.of(new Debit(5), new Credit(7)));
+    }
+
+    @MeshHandler(value = "loose", strict = true)
+    Map<String, Object> loose() {
+      return Map.of("line", new Line(1));
+    }
+
     @MeshHandler("bytes")
     byte[] append(TaskContext task, byte[] payload) {
       return new byte[] {payload[0], (byte) task.id().length()};
@@ -173,6 +200,26 @@ class StarterTest {
   void convertsGenericPayloadsWithTheApplicationsMapper() {
     TaskResult result = run(Task.of("sum").payload("[{\"unit_price\":2},{\"unit_price\":3}]"));
     assertEquals(Map.of("unit_price", 5), result.as(Map.class));
+  }
+
+  @Test
+  void readsATextWithOrWithoutQuotes() {
+    assertEquals("booked inv-17", run(Task.of("invoice").payload("inv-17")).as(String.class));
+    assertEquals("booked inv-17", run(Task.of("invoice", "inv-17")).as(String.class));
+  }
+
+  @Test
+  void writesAResultByTheMethodsType() {
+    assertEquals(
+        List.of(new Debit(5), new Credit(7)),
+        run(Task.of("entries")).as(new TypeReference<List<Entry>>() {}));
+  }
+
+  @Test
+  void aStrictHandlerRefusesAResultThatWouldChange() {
+    String error =
+        assertThrows(CompletionException.class, () -> run(Task.of("loose"))).getMessage();
+    assertTrue(error.contains("at 'line', the class Line would arrive as"), error);
   }
 
   @Test

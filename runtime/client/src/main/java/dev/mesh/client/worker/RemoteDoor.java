@@ -146,6 +146,11 @@ record RemoteDoor(
   }
 
   @Override
+  public CompletionStage<Optional<Bytes>> payloadOf(String id) {
+    return call(calls, () -> mesh.describe(id).payload());
+  }
+
+  @Override
   public CompletionStage<TaskView> await(String id, Duration wait) {
     return waitAt(id, wait, () -> mesh.await(id, wait));
   }

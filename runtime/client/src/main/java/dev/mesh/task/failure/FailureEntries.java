@@ -10,6 +10,7 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -57,9 +58,21 @@ public final class FailureEntries {
    * @param isAtLevel1 whether a worker of 0.3 must be able to go on from the entry
    */
   public static Bytes write(Throwable failure, UnaryOperator<String> shorten, boolean isAtLevel1) {
+    return write(failure, shorten, isAtLevel1, any -> {});
+  }
+
+  /** Does the same, and each time names the class of an incomplete entry to its caller. */
+  public static Bytes write(
+      Throwable failure,
+      UnaryOperator<String> shorten,
+      boolean isAtLevel1,
+      Consumer<String> incomplete) {
     String message = failure.getMessage();
     Copy copy = copy(failure, message == null ? null : shorten.apply(message), isAtLevel1);
     warnOnce(failure.getClass(), copy.lacks());
+    if (!copy.lacks().isEmpty()) {
+      incomplete.accept(failure.getClass().getSimpleName());
+    }
     return copy.entry();
   }
 

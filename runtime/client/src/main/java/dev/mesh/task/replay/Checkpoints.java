@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.MeshJson;
+import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.PermanentFailure;
@@ -24,13 +25,15 @@ final class Checkpoints {
   private final RunHistory history;
   private final UnsentRequests unsent;
   private final RunHost host;
+  private final Calls calls;
 
   /** The JSON of each value as a text, so that no number is changed; null until {@link #load}. */
   private ObjectNode byStep;
 
   private boolean hasWarned;
 
-  Checkpoints(RunHistory history, UnsentRequests unsent, RunHost host) {
+  Checkpoints(RunHistory history, UnsentRequests unsent, RunHost host, Calls calls) {
+    this.calls = calls;
     this.history = history;
     this.unsent = unsent;
     this.host = host;
@@ -52,10 +55,15 @@ final class Checkpoints {
 
       @Override
       public void save(Object value) throws InterruptedException {
-        put(step, Bytes.wrap(MeshJson.write(value)).asUtf8());
+        put(step, jsonOf(step, value));
         unsent.sendResults();
       }
     };
+  }
+
+  private String jsonOf(String step, Object value) {
+    WrittenValue written = WrittenValue.of(value, Optional.empty(), calls.values().hasAdditions());
+    return calls.accept("the checkpoint of step '%s'".formatted(step), written).asUtf8();
   }
 
   /** Also drops the checkpoints of the steps that have ended. */

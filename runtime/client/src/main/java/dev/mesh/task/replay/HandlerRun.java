@@ -1,10 +1,7 @@
 package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.json.MeshJson;
-import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -27,9 +24,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -42,6 +41,8 @@ import java.util.function.Supplier;
  * <ul>
  *   <li>which entries each call has: {@link StepCalls}, {@link WaitCalls}, {@link ChildCalls},
  *       {@link OutputCalls}; the state of a key: {@link KeyState};
+ *   <li>typed values: {@link RunValues}, with {@link PayloadCalls}, {@link StoredDefaults} and
+ *       {@link RunWarnings};
  *   <li>what typed kinds do differently: {@link HandlerRules};
  *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
  *   <li>waits and notes: {@link Waits}; cancels: {@link Cancellation};
@@ -62,7 +63,9 @@ public final class HandlerRun implements KindHandler.Run {
   private final StoredFailures failures;
   private final StepRunner steps;
   private final Cancellation cancels;
-  private final ReadTypes types;
+  private final RunWarnings warnings;
+  private final StoredDefaults defaults;
+  private final PayloadCalls payloads;
   private final Flow flow;
   private final CallGate gate;
   private final CallChecks checks;
@@ -92,20 +95,25 @@ public final class HandlerRun implements KindHandler.Run {
     unsent = new UnsentRequests(host);
     history = new RunHistory(task.history(), host, unsent);
     values = new ValueTransfers(host, end::workerFailed);
-    failures = new StoredFailures(end, host, present);
+    warnings = new RunWarnings(task.kind(), host, unsent);
+    failures = new StoredFailures(end, host, present, warnings);
     steps = new StepRunner(history, unsent, host, failures, end, values, present);
     cancels = new Cancellation(history, steps, end, present);
-    types = new ReadTypes(history);
-    keyState = new KeyState(history, end);
+    ReadTypes types = new ReadTypes(history);
     Waits waits = new Waits(task, host, history, unsent, steps, end, cancels, types);
     flow = new Flow(history, steps, end, failures, cancels, waits, host);
 
     gate = new CallGate(end, history, steps, failures);
     checks = new CallChecks(task, host, values, end);
-    Handles handles = new Handles(gate, flow, types, values, end, present);
-    Calls calls = new Calls(gate, new CallNames(end, present), checks, handles, flow, end);
+    defaults = new StoredDefaults(history, host, gate, values, warnings, this::isOnHandlerThread);
+    RunValues typed = new RunValues(host, warnings, defaults, present);
+    keyState = new KeyState(history, gate, typed, end);
+    Handles handles = new Handles(gate, flow, types, values, typed, end, present);
+    Calls calls = new Calls(gate, new CallNames(end, present), checks, handles, typed, flow, end);
+    payloads = new PayloadCalls(task, host, calls, types, values, present);
     stepCalls =
-        new StepCalls(calls, steps, new Checkpoints(history, unsent, host), cancels, present);
+        new StepCalls(
+            calls, steps, new Checkpoints(history, unsent, host, calls), cancels, present);
     waitCalls = new WaitCalls(calls, history);
     childCalls =
         new ChildCalls(calls, history, cancels, values, new ChildChecks(history, host, end));
@@ -137,6 +145,11 @@ public final class HandlerRun implements KindHandler.Run {
       Optional<RunHistory.Entry> cancel = gate.call(() -> history.find(EntryKind.CANCEL));
       id = cancel.map(it -> it.value().asUtf8()).orElse(id);
       isCleanup = cancel.isPresent();
+      gate.quietRun(
+          () -> {
+            warnings.load(history);
+            defaults.load();
+          });
     }
     end.checkGoesOn();
     byte[] value = await(handler.handle(this));
@@ -272,30 +285,27 @@ public final class HandlerRun implements KindHandler.Run {
   @Override
   @SuppressWarnings("TypeParameterUnusedInFormals")
   public <T> T payloadAs(Type type) {
-    T payload = KindHandler.Run.super.payloadAs(type);
-    if (types.hasChanged(types.use(type))) {
-      try {
-        UnknownFields.checkNoneIsRenamed(payload(), payload);
-      } catch (IllegalArgumentException e) {
-        throw end.wrongVersion("the handler cannot use its payload: " + e.getMessage());
-      }
-    } else if (rules.warnsOfSpelling()
-        && task.attempt() == 1
-        && LargeValue.lengthBehind(task.payload()) == 0) {
-      UnknownFields.mismatch(payload(), payload)
-          .ifPresent(it -> host.warn("check the spelling in its payload: " + it));
-    }
-    return payload;
+    return payloads.read(type);
+  }
+
+  @Override
+  public byte[] resultAs(Object result, Optional<Type> type) {
+    return payloads.writeResult(result, type).toArray();
+  }
+
+  @Override
+  public void warn(String warning) {
+    warnings.add(warning);
   }
 
   @Override
   public <T> Optional<T> keyState(TypeReference<T> type) {
-    return gate.quietCall(() -> keyState.read(type.getType()));
+    return keyState.read(type.getType());
   }
 
   @Override
   public void setKeyState(Object value) {
-    gate.quietRun(() -> keyState.write(value));
+    keyState.write(value);
   }
 
   @Override
@@ -365,6 +375,21 @@ public final class HandlerRun implements KindHandler.Run {
   @Override
   public void giveUp(Pending<?> pending) {
     stepCalls.giveUp(pending);
+  }
+
+  @Override
+  public Instant now() {
+    return Instant.parse(stepCalls.draw("now", () -> host.now().toString()).asText());
+  }
+
+  @Override
+  public UUID uuid() {
+    return UUID.fromString(stepCalls.draw("uuid", UUID::randomUUID).asText());
+  }
+
+  @Override
+  public double random() {
+    return stepCalls.draw("random", () -> ThreadLocalRandom.current().nextDouble()).asDouble();
   }
 
   // ---- waits
@@ -502,8 +527,7 @@ public final class HandlerRun implements KindHandler.Run {
   @Override
   @SuppressWarnings("TypeParameterUnusedInFormals")
   public <T> T continueAsNew(Object payload) throws Exception {
-    Bytes next =
-        Bytes.wrap(payload instanceof byte[] bytes ? bytes.clone() : MeshJson.write(payload));
+    Bytes next = payloads.writeNext(payload);
     checks.checkSize("the new payload", next, checks.maxResult());
     return gate.call(
         () -> {

@@ -1,8 +1,6 @@
 package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.json.MeshJson;
-import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.WrongVersion;
@@ -65,6 +63,7 @@ final class Handles {
   private final Flow flow;
   private final ReadTypes types;
   private final ValueTransfers values;
+  private final RunValues typedValues;
   private final RunEnd end;
   private final Supplier<HandlerRules> rules;
 
@@ -73,12 +72,14 @@ final class Handles {
       Flow flow,
       ReadTypes types,
       ValueTransfers values,
+      RunValues typedValues,
       RunEnd end,
       Supplier<HandlerRules> rules) {
     this.gate = gate;
     this.flow = flow;
     this.types = types;
     this.values = values;
+    this.typedValues = typedValues;
     this.end = end;
     this.rules = rules;
   }
@@ -92,7 +93,7 @@ final class Handles {
       return of(awaitable, bytes -> Values.read(bytes.toArray(), type));
     }
     // A step's result was written from its own type, so any difference is a change of the code.
-    Optional<String> shape =
+    Optional<TypeShape> shape =
         awaitable instanceof StepWork ? Optional.empty() : Optional.of(types.use(type));
     return of(
         awaitable,
@@ -106,11 +107,15 @@ final class Handles {
                 && Values.isPlainText(json.toArray(), type)) {
               return Values.read(json.toArray(), type);
             }
-            T value = MeshJson.read(json.toArray(), type);
-            if (shape.map(types::hasChanged).orElse(true)) {
-              UnknownFields.checkNoneIsRenamed(json.toArray(), value);
-            }
-            return value;
+            return typedValues.read(
+                awaitable.entry(),
+                json.toArray(),
+                type,
+                read -> {
+                  if (shape.map(types::mayHaveLostField).orElse(true)) {
+                    read.checkNoneIsRenamed();
+                  }
+                });
           } catch (IllegalArgumentException e) {
             throw unreadable(awaitable, e.getMessage());
           }

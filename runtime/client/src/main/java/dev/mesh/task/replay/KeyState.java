@@ -1,6 +1,8 @@
 package dev.mesh.task.replay;
 
+import com.fasterxml.jackson.databind.type.TypeFactory;
 import dev.mesh.json.MeshJson;
+import dev.mesh.json.ReadValue;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -9,15 +11,25 @@ import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.Optional;
 
-/** A run's copy of its key's state. A new value leaves only with the end of the run. */
+/**
+ * A run's copy of its key's state. A new value leaves only with the end of the run, and keeps the
+ * stored fields that this code does not know.
+ */
 final class KeyState {
 
   private final RunHistory history;
+  private final CallGate gate;
+  private final RunValues values;
   private final RunEnd end;
-  private Optional<Bytes> next = Optional.empty();
+  private volatile Optional<Bytes> next = Optional.empty();
 
-  KeyState(RunHistory history, RunEnd end) {
+  /** The type of the latest reading. It is also that of a next state which fits it. */
+  private volatile Optional<Type> readAs = Optional.empty();
+
+  KeyState(RunHistory history, CallGate gate, RunValues values, RunEnd end) {
     this.history = history;
+    this.gate = gate;
+    this.values = values;
     this.end = end;
   }
 
@@ -32,16 +44,20 @@ final class KeyState {
   }
 
   <T> Optional<T> read(Type type) {
-    byte[] bytes = next.orElse(stored()).toArray();
+    byte[] bytes = gate.quietCall(() -> next.orElse(stored())).toArray();
+    readAs = Optional.of(type).filter(Values::isJson);
     if (bytes.length == 0) {
       return Optional.empty();
     }
     try {
-      T value = Values.isJson(type) ? MeshJson.read(bytes, type) : Values.read(bytes, type);
-      if (Values.isJson(type)) {
-        UnknownFields.checkNoneIsRenamed(bytes, value);
+      if (!Values.isJson(type)) {
+        return Optional.ofNullable(Values.read(bytes, type));
+      } else if (next.isPresent()) {
+        ReadValue.of(bytes, type).checkNoneIsRenamed();
+        return Optional.ofNullable(MeshJson.read(bytes, type));
       }
-      return Optional.ofNullable(value);
+      return Optional.ofNullable(
+          values.read(EntryKind.KEY.entry(), bytes, type, ReadValue::checkNoneIsRenamed));
     } catch (IllegalArgumentException e) {
       throw end.wrongVersion("the handler cannot use the state of its key: " + e.getMessage());
     }
@@ -49,19 +65,32 @@ final class KeyState {
 
   /** Sets the next state; null removes it. */
   void write(Object value) {
-    Bytes unused = stored(); // refuses a task without a key
+    gate.quietRun(() -> next = Optional.of(bytesOf(value, next.orElse(stored()))));
+  }
+
+  private Bytes bytesOf(Object value, Bytes present) {
+    Bytes bytes;
     try {
-      next =
-          Optional.of(
-              value == null ? Bytes.EMPTY : Bytes.wrap(Values.write(value, value.getClass())));
+      bytes =
+          value == null
+              ? Bytes.EMPTY
+              : value instanceof byte[] raw ? Bytes.wrap(raw.clone()) : jsonOf(value, present);
     } catch (IllegalArgumentException e) {
       throw end.refuse("the handler sets the state of its key, but the mesh " + e.getMessage());
     }
-    if (next.get().length() > History.MAX_VALUE_BYTES) {
+    if (bytes.length() > History.MAX_VALUE_BYTES) {
       throw end.refuse(
           "the state of the key has %d bytes, more than %d; store it elsewhere and keep its name"
-              .formatted(next.get().length(), History.MAX_VALUE_BYTES));
+              .formatted(bytes.length(), History.MAX_VALUE_BYTES));
     }
+    return bytes;
+  }
+
+  private Bytes jsonOf(Object value, Bytes present) {
+    Optional<Type> declared = readAs.filter(it -> TypeFactory.rawClass(it).isInstance(value));
+    return values.accept(
+        "the state of the key",
+        UnknownFields.writeOver(present.toArray(), readAs, value, declared, values.hasAdditions()));
   }
 
   /** Returns the request that must go with a result, if the state has changed. */

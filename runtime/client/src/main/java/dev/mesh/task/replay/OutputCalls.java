@@ -1,7 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.json.EncodedBytes;
-import dev.mesh.json.MeshJson;
+import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.history.History;
@@ -35,7 +35,8 @@ final class OutputCalls {
 
   void publish(Object state) {
     EncodedBytes.warnOnce(state, "publish(state)", "publish the object or the text itself");
-    Bytes json = Bytes.wrap(MeshJson.write(state));
+    Bytes json =
+        calls.accept("the published state", WrittenValue.of(state, Optional.empty(), false));
     calls.checks().checkSize("the published state", json, History.MAX_STATE_BYTES);
     calls.gate().quietRun(() -> history.publish(json));
   }

@@ -2,37 +2,27 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
-import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
-import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /**
  * Tells a renamed field from untidy input. Both look the same: a value has a field that the type
  * lacks, and lacks one that the type has. So a run notes the shapes of the types that it reads. A
  * type has changed if its shape is new, while a noted shape has not come again. Thread-safe.
+ *
+ * <p>The note has the hash of each shape as a word. If there is room, a last word has {@code +} and
+ * the hashes of the fields for each shape, which show whether a type has only gained fields.
  */
 final class ReadTypes {
   private static final int MAX_NOTED = 100;
-
-  private static final ClassValue<String> SHAPES =
-      new ClassValue<>() {
-        @Override
-        protected String computeValue(Class<?> type) {
-          return hashOf(type);
-        }
-      };
+  private static final String FIELDS = "+";
 
   private final RunHistory history;
-  private final Set<String> used = new LinkedHashSet<>();
+  private final Map<String, TypeShape> used = new LinkedHashMap<>();
   private int noted;
 
   ReadTypes(RunHistory history) {
@@ -40,54 +30,70 @@ final class ReadTypes {
   }
 
   /** Notes that the handler will read a value as this type, and returns the type's shape. */
-  synchronized String use(Type type) {
-    String shape = type instanceof Class<?> it ? SHAPES.get(it) : hashOf(type);
+  synchronized TypeShape use(Type type) {
+    TypeShape shape = TypeShape.of(type);
     if (used.size() < MAX_NOTED) {
-      used.add(shape);
+      used.putIfAbsent(shape.hash(), shape);
     }
     return shape;
   }
 
-  synchronized boolean hasChanged(String shape) {
+  /** Returns whether a type has changed in another way than by gaining fields. */
+  synchronized boolean mayHaveLostField(TypeShape shape) {
     List<String> earlier = earlier();
-    return !earlier.contains(shape) && !used.containsAll(earlier);
+    if (earlier.contains(shape.hash()) || used.keySet().containsAll(earlier)) {
+      return false;
+    }
+    // Runs use their types in the same order, so the Nth new shape replaces the Nth that is gone.
+    List<String> gone = earlier.stream().filter(it -> !used.containsKey(it)).toList();
+    int place =
+        used.keySet().stream().filter(it -> !earlier.contains(it)).toList().indexOf(shape.hash());
+    if (place < 0 || place >= gone.size()) {
+      return true;
+    }
+    String before = gone.get(place);
+    return !fieldsOf(earlier.indexOf(before))
+        .map(shape::hasAll)
+        .orElseGet(() -> shape.isExtensionOf(before));
   }
 
-  private List<String> earlier() {
+  private List<String> words() {
     return history
         .find(EntryKind.TYPES)
         .map(it -> List.of(it.value().asUtf8().split(" ")))
         .orElse(List.of());
   }
 
-  /** Returns the value of a new note, if the run has used other types than the last note has. */
-  synchronized Optional<Bytes> takeNote() {
-    boolean isNew = used.size() > noted && !List.copyOf(used).equals(earlier());
+  private List<String> earlier() {
+    return words().stream().filter(it -> !it.startsWith(FIELDS)).toList();
+  }
+
+  private Optional<String> fieldsOf(int shape) {
+    return words().stream()
+        .filter(it -> it.startsWith(FIELDS))
+        .flatMap(it -> List.of(it.split("\\" + FIELDS, -1)).stream())
+        .skip(shape + 1L)
+        .findFirst();
+  }
+
+  /**
+   * Returns the value of a new note, if the run has used other types than the last note has.
+   *
+   * @param withFields whether the mesh's level allows the last word
+   */
+  synchronized Optional<Bytes> takeNote(boolean withFields) {
+    boolean isNew = used.size() > noted && !List.copyOf(used.keySet()).equals(earlier());
     noted = used.size();
-    return isNew ? Optional.of(Bytes.utf8(String.join(" ", used))) : Optional.empty();
-  }
-
-  private static String hashOf(Type type) {
-    List<String> words = new ArrayList<>();
-    describe(type, new HashSet<>(), words);
-    return Integer.toHexString(words.hashCode());
-  }
-
-  /** Lists the fields at any depth, with their annotations, which may give them other names. */
-  private static void describe(Type type, Set<Type> seen, List<String> words) {
-    if (type instanceof ParameterizedType it) {
-      describe(it.getRawType(), seen, words);
-      Stream.of(it.getActualTypeArguments()).forEach(argument -> describe(argument, seen, words));
-    } else if (type instanceof Class<?> it && it.isArray()) {
-      describe(it.getComponentType(), seen, words);
-    } else if (type instanceof Class<?> it && it.getClassLoader() != null && seen.add(it)) {
-      for (Field field : it.getDeclaredFields()) {
-        if (!Modifier.isStatic(field.getModifiers())) {
-          words.add(field.getName() + Arrays.toString(field.getAnnotations()));
-          describe(field.getGenericType(), seen, words);
-        }
-      }
-      describe(it.getGenericSuperclass(), seen, words);
+    if (!isNew) {
+      return Optional.empty();
     }
+    String hashes = String.join(" ", used.keySet());
+    String fields =
+        used.values().stream().map(it -> FIELDS + it.fieldHashes()).collect(Collectors.joining());
+    boolean addsFields =
+        withFields
+            && fields.length() > used.size()
+            && hashes.length() + 1 + fields.length() <= EntryKind.TYPES.maxNoteBytes();
+    return Optional.of(Bytes.utf8(addsFields ? hashes + " " + fields : hashes));
   }
 }

@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.transfer.ValueTransfers;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -40,6 +41,11 @@ public interface RunHost extends ValueTransfers.Store {
   /** Runs a short action after a time. */
   default void later(long millis, Runnable action) {
     CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run).execute(action);
+  }
+
+  /** Returns the time for {@link dev.mesh.task.DurableSteps#now}. */
+  default Instant now() {
+    return Instant.now();
   }
 
   /** Calls the work of a step, on whichever thread it runs. */

@@ -1,7 +1,9 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.json.MeshJson;
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Backoff;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Pending;
@@ -11,7 +13,6 @@ import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The calls of a handler that start and give up steps. {@link StepRunner} runs these steps. */
@@ -20,6 +21,11 @@ final class StepCalls {
 
   /** Says where the step of a typed kind must not be, for all runs in this JVM. */
   static volatile Supplier<Optional<String>> guard = Optional::empty;
+
+  /** The work of a step, which learns the name of its entry only when the step is added. */
+  private interface Body {
+    byte[] run(String entry, Checkpoint checkpoint) throws Exception;
+  }
 
   private final Calls calls;
   private final StepRunner steps;
@@ -44,38 +50,58 @@ final class StepCalls {
     if (rules.get().policy().isPresent()) {
       return start(Step.of(name, byte[].class, work)).get();
     }
-    return calls.gate().call(() -> calls.valueOf(add(name, any -> work, 0, NO_PAUSE)));
+    return calls
+        .gate()
+        .call(() -> calls.valueOf(add(name, (entry, checkpoint) -> work.call(), 0, NO_PAUSE)));
   }
 
   <T> Pending<T> start(Step<T> given) {
     Step<T> step = rules.get().policy().map(it -> it.withRetries(given)).orElse(given);
-    Function<Checkpoint, Callable<byte[]>> work =
-        checkpoint -> () -> bytesOf(StepWork.valueOf(step.run(checkpoint)), step.type());
+    Body work =
+        (entry, checkpoint) -> bytesOf(entry, StepWork.valueOf(step.run(checkpoint)), step.type());
     Backoff backoff = new Backoff(step.firstPause(), step.longestPause());
     StepWork added = calls.gate().quietCall(() -> add(step.name(), work, step.retries(), backoff));
     added.timeout = step.timeout();
     return calls.handles().typed(added, step.type());
   }
 
-  private byte[] bytesOf(Object result, Type type) {
+  private byte[] bytesOf(String step, Object result, Type type) {
     try {
+      String place = "the result of step '%s'".formatted(step);
       return rules.get().keepsBytesAndTexts() && type == byte[].class
-          ? Values.write(result, type)
-          : MeshJson.write(result);
+          ? Values.write(result, type).bytes().toArray()
+          : calls.values().writeOwn(place, result, Optional.of(type)).toArray();
     } catch (IllegalArgumentException e) {
       throw new StepRunner.UnusableResult("the mesh " + e.getMessage());
     }
   }
 
-  private StepWork add(
-      String name, Function<Checkpoint, Callable<byte[]>> body, int retries, Backoff backoff) {
+  /**
+   * Runs a step of the library's own, whose result no mapper of the application touches.
+   *
+   * @param call the name of the handler's call, like {@code now}
+   */
+  JsonNode draw(String call, Supplier<Object> value) {
+    Body work = (entry, checkpoint) -> JsonValues.write(value.get()).toArray();
+    byte[] json =
+        calls
+            .gate()
+            .quietCall(
+                () ->
+                    calls.valueOf(
+                        add(calls.names().next("mesh." + call + "."), work, 0, NO_PAUSE)));
+    return JsonValues.read(Bytes.wrap(json), JsonNode.class);
+  }
+
+  private StepWork add(String name, Body body, int retries, Backoff backoff) {
     cancels.checkMayStart();
     Optional<String> obstacle = rules.get().guardsSteps() ? guard.get() : Optional.empty();
     if (obstacle.isPresent()) {
       throw calls.end().refuse("the step '%s' is %s".formatted(name, obstacle.get()));
     }
     String entry = calls.names().unique(EntryKind.STEP, name);
-    StepWork step = new StepWork(entry, body.apply(checkpoints.of(entry)), retries, backoff);
+    Checkpoint checkpoint = checkpoints.of(entry);
+    StepWork step = new StepWork(entry, () -> body.run(entry, checkpoint), retries, backoff);
     step.isShielded = cancels.isShielded();
     steps.add(step);
     return step;

@@ -32,10 +32,12 @@ final class StoredFailures {
 
   private final RunEnd end;
   private final RunHost host;
+  private final RunWarnings warnings;
   private final Supplier<HandlerRules> rules;
   private ClassLoader loader = StoredFailures.class.getClassLoader();
 
-  StoredFailures(RunEnd end, RunHost host, Supplier<HandlerRules> rules) {
+  StoredFailures(RunEnd end, RunHost host, Supplier<HandlerRules> rules, RunWarnings warnings) {
+    this.warnings = warnings;
     this.rules = rules;
     this.end = end;
     this.host = host;
@@ -74,7 +76,14 @@ final class StoredFailures {
   }
 
   Bytes toJson(Throwable failure) {
-    return FailureEntries.write(failure, RunTexts::shortenError, !host.takesNotes());
+    return FailureEntries.write(
+        failure,
+        RunTexts::shortenError,
+        !host.takesNotes(),
+        type ->
+            warnings.add(
+                "the mesh cannot keep a %s as it is: later runs lack parts of it, which the worker's log names; do not branch on these"
+                    .formatted(type)));
   }
 
   /** Returns the failure that an earlier run has acted on. */

@@ -7,7 +7,9 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.RejectedExecutionException;
@@ -48,8 +50,8 @@ final class UnsentRequests {
   /** The requests that say that the first step has begun. The step does not wait for them. */
   private List<StepRequest> start = List.of();
 
-  /** A request that goes with the next batch, and is not worth one of its own. */
-  private Optional<StepRequest> rider = Optional.empty();
+  /** The notes that go with the next batch, and are not worth one of their own, by their names. */
+  private final Map<String, StepRequest> riders = new LinkedHashMap<>();
 
   private long batches;
   private boolean isSending;
@@ -144,7 +146,7 @@ final class UnsentRequests {
   }
 
   synchronized void addRider(StepRequest request) {
-    rider = Optional.of(request);
+    riders.put(request.entry(), request);
   }
 
   /** Takes a request back, and returns false if it has left already. */
@@ -257,7 +259,7 @@ final class UnsentRequests {
       return batch;
     }
     batches++;
-    rider.ifPresent(batch::add);
+    batch.addAll(riders.values());
     // Without a note, a refused report would pass for the last one, and let a clean-up begin.
     if (!hasNote && start.isEmpty() && host.takesNotes()) {
       batch.add(store(EntryKind.WORKING.entry(), Bytes.EMPTY));
@@ -281,7 +283,7 @@ final class UnsentRequests {
       if (results.peek() == it || others.peek() == it) {
         bytes -= (results.peek() == it ? results : others).remove().bytes();
       }
-      rider = rider.filter(request -> request != it);
+      riders.values().removeIf(request -> request == it);
     }
   }
 
@@ -300,8 +302,12 @@ final class UnsentRequests {
 
   // ---- the end
 
-  /** Returns the requests that go with an output of this size, and sends those that do not fit. */
-  List<StepRequest> takeRest(int outputBytes, boolean withRider) throws InterruptedException {
+  /**
+   * Returns the requests that go with an output of this size, and sends those that do not fit.
+   *
+   * @param mayRunAgain false drops the notes that only later runs would read
+   */
+  List<StepRequest> takeRest(int outputBytes, boolean mayRunAgain) throws InterruptedException {
     synchronized (this) {
       awaitSent();
       isClosed = true;
@@ -312,7 +318,9 @@ final class UnsentRequests {
     }
     synchronized (this) {
       List<StepRequest> rest = queued();
-      rider.filter(any -> withRider).ifPresent(rest::add);
+      riders.values().stream()
+          .filter(it -> mayRunAgain || EntryKind.WARNINGS.matches(it.entry()))
+          .forEach(rest::add);
       return rest;
     }
   }

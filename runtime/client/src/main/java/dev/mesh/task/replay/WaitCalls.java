@@ -1,5 +1,6 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
@@ -154,7 +155,8 @@ final class WaitCalls {
 
   private <Q, A> void reply(Request<Q, A> request, Pending<Q> signal, A answer) {
     try {
-      reply(signal, Values.write(answer, request.replyType().getType()));
+      WrittenValue written = Values.write(answer, request.replyType().getType());
+      reply(signal, calls.accept("the reply to '%s'".formatted(request), written).toArray());
     } catch (IllegalArgumentException e) {
       throw end.refuse(
           "the handler replies to '%s', but the mesh %s".formatted(request, e.getMessage()));

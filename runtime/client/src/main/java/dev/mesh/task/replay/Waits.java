@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History.Wait;
@@ -65,7 +66,7 @@ final class Waits {
   void noteTypes() {
     if (host.takesNotes()) {
       types
-          .takeNote()
+          .takeNote(Behaviour.VALUE_ADDITIONS.isAt(host.level()))
           .ifPresent(it -> unsent.addRider(UnsentRequests.store(EntryKind.TYPES.entry(), it)));
     }
   }

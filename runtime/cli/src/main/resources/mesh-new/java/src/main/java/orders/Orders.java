@@ -6,7 +6,7 @@ import dev.mesh.workflow.Steps;
 class Orders {
   record Order(String customer, int parcels) {}
 
-  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class);
+  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class).strict();
 
   String fulfil(Order order, Steps steps) throws Exception {
     String receipt = steps.step("charge", String.class, () -> charge(order.customer()));

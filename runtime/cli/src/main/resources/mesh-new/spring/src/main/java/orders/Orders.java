@@ -9,9 +9,9 @@ import org.springframework.stereotype.Component;
 class Orders {
   record Order(String customer, int parcels) {}
 
-  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class);
+  static final Kind<Order, String> ORDER = Kind.of("order", Order.class, String.class).strict();
 
-  @MeshHandler("order")
+  @MeshHandler(value = "order", strict = true)
   String fulfil(Order order, Steps steps) throws Exception {
     String receipt = steps.step("charge", String.class, () -> charge(order.customer()));
     for (int i = 1; i <= order.parcels(); i++) {

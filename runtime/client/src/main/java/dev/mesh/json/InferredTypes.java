@@ -1,0 +1,66 @@
+package dev.mesh.json;
+
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.databind.type.TypeFactory;
+import java.lang.reflect.Type;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Finds the type of a value for the calls that declare none. That is the value's class, or for a
+ * collection or map the class that its elements share.
+ */
+final class InferredTypes {
+  private static final TypeFactory TYPES = TypeFactory.defaultInstance();
+
+  private InferredTypes() {}
+
+  /**
+   * Returns the type; empty if the value does not show it.
+   *
+   * @param allowsObject whether mixed elements count as {@code Object}
+   */
+  static Optional<Type> of(Object value, boolean allowsObject) {
+    if (value instanceof Map<?, ?> map) {
+      return shared(map.keySet(), allowsObject)
+          .flatMap(
+              key ->
+                  shared(map.values(), allowsObject)
+                      .map(it -> TYPES.constructMapType(Map.class, key, it)));
+    } else if (value instanceof Collection<?> all) {
+      return shared(all, allowsObject)
+          .map(
+              it -> TYPES.constructCollectionType(all instanceof Set ? Set.class : List.class, it));
+    }
+    return Optional.ofNullable(value).map(Object::getClass).filter(it -> isWhole(it)).map(it -> it);
+  }
+
+  private static Optional<Class<?>> shared(Collection<?> values, boolean allowsObject) {
+    List<?> all = values.stream().filter(Objects::nonNull).toList();
+    return all.stream()
+        .limit(1)
+        .flatMap(
+            first ->
+                Comparison.supertypesOf(first.getClass())
+                    .filter(it -> it == first.getClass() || hasKnownSubtypes(it)))
+        .filter(it -> isWhole(it) && all.stream().allMatch(it::isInstance))
+        .findFirst()
+        .or(() -> allowsObject ? Optional.of(Object.class) : Optional.empty());
+  }
+
+  private static boolean hasKnownSubtypes(Class<?> type) {
+    return !Members.isOfJdk(type)
+        && (type.isSealed() || type.isAnnotationPresent(JsonTypeInfo.class));
+  }
+
+  /** Returns whether a class says all about its values, which a generic one does not. */
+  private static boolean isWhole(Class<?> type) {
+    return type.getTypeParameters().length == 0
+        && !Collection.class.isAssignableFrom(type)
+        && !Map.class.isAssignableFrom(type);
+  }
+}

@@ -1,0 +1,59 @@
+package dev.mesh.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The JSON of a value as it is stored, and as its type sees it. The second comes from writing the
+ * value again, so this works with any mapper.
+ */
+record Views(JsonNode stored, JsonNode seen) {
+  /** Returns both views; empty if they are the same, or if the type can only be read. */
+  static Optional<Views> of(byte[] stored, Object value, Type type) {
+    try {
+      byte[] seen = MeshJson.write(value, type);
+      return Arrays.equals(stored, seen)
+          ? Optional.empty()
+          : Optional.of(new Views(Trees.MAPPER.readTree(stored), Trees.MAPPER.readTree(seen)));
+    } catch (IOException | IllegalArgumentException notWritable) {
+      return Optional.empty();
+    }
+  }
+
+  Views at(String field) {
+    return new Views(stored.path(field), seen.path(field));
+  }
+
+  Views at(int index) {
+    return new Views(stored.path(index), seen.path(index));
+  }
+
+  Stream<Views> parts() {
+    return seen.isArray()
+        ? IntStream.range(0, seen.size()).mapToObj(this::at)
+        : Trees.fieldsOf(seen).stream().map(this::at);
+  }
+
+  /** Returns the stored fields that the type does not have. */
+  List<String> unknown() {
+    return Trees.fieldsOf(stored).stream().filter(it -> !seen.has(it)).toList();
+  }
+
+  /** Returns those of the unknown fields that have a value. */
+  List<String> lost() {
+    return unknown().stream().filter(it -> !UnknownFields.isUnset(stored.get(it))).toList();
+  }
+
+  /** Returns the fields of the type that are not stored, and have no value. */
+  List<String> missing() {
+    return Trees.fieldsOf(seen).stream()
+        .filter(it -> !stored.has(it) && UnknownFields.isUnset(seen.get(it)))
+        .toList();
+  }
+}

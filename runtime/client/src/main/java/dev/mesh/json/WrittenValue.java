@@ -1,0 +1,120 @@
+package dev.mesh.json;
+
+import com.fasterxml.jackson.databind.JsonMappingException;
+import dev.mesh.protocols.Bytes;
+import java.lang.System.Logger.Level;
+import java.lang.reflect.Type;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.apiguardian.api.API;
+
+/**
+ * The bytes of a value that is about to be stored, and what it would lose on its way. Every
+ * payload, result, signal, reply, checkpoint and state takes this path: it is written by its type,
+ * read back, and compared with the original.
+ */
+@API(status = API.Status.INTERNAL)
+public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
+  private static final System.Logger LOG = System.getLogger(MeshJson.class.getName());
+  private static final int MAX_LOGGED = 1_000;
+  private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
+
+  /** These need no check as their own type. */
+  private static final Set<Type> EXACT =
+      Set.of(String.class, Integer.class, Long.class, Boolean.class);
+
+  /** Returns bytes that travel as they are. */
+  public static WrittenValue raw(byte[] bytes) {
+    return new WrittenValue(Bytes.wrap(bytes.clone()), Optional.empty());
+  }
+
+  /**
+   * Writes a value as JSON.
+   *
+   * @param declared the type that readers use; if it is empty, see {@link InferredTypes}
+   * @param mayHaveTrailer whether white space may follow the JSON, see {@link Trailer}
+   * @throws IllegalArgumentException if the mapper cannot write the value
+   */
+  public static WrittenValue of(Object value, Optional<Type> declared, boolean mayHaveTrailer) {
+    Optional<Type> known = declared.or(() -> InferredTypes.of(value, mayHaveTrailer));
+    if (value == null || known.isEmpty()) {
+      return new WrittenValue(Bytes.wrap(MeshJson.write(value)), Optional.empty());
+    }
+    Type type = known.get();
+    byte[] json = MeshJson.write(value, type);
+    if (type == value.getClass() && EXACT.contains(type)) {
+      return new WrittenValue(Bytes.wrap(json), Optional.empty());
+    }
+    Comparison plain;
+    try {
+      plain = Comparison.of(value, MeshJson.readUnchecked(json, type));
+    } catch (Exception | LinkageError e) {
+      // Without a declared type, the readers may have a better one.
+      return new WrittenValue(Bytes.wrap(json), declared.map(any -> unreadable(e)));
+    }
+    WrittenValue written = new WrittenValue(Bytes.wrap(json), plain.loss());
+    return mayHaveTrailer && !plain.lostClasses().isEmpty()
+        ? written.with(new Trailer(plain.lostClasses(), Set.of()), value, type)
+        : written;
+  }
+
+  /** Adds a trailer if the value then arrives as it was. */
+  private WrittenValue with(Trailer trailer, Object value, Type type) {
+    byte[] json = trailer.appendTo(bytes.toArray());
+    try {
+      Optional<Loss> rest = Comparison.of(value, MeshJson.readUnchecked(json, type)).loss();
+      boolean isWhole = rest.filter(it -> it.weight() != Loss.Weight.ORDER).isEmpty();
+      return new WrittenValue(isWhole ? Bytes.wrap(json) : bytes, rest);
+    } catch (Exception slotHasTwoClasses) {
+      return this;
+    }
+  }
+
+  /** Leaves out the mapper's message, which may quote the value. */
+  private static Loss unreadable(Throwable failure) {
+    String path = "";
+    if (failure instanceof JsonMappingException mapping) {
+      for (JsonMappingException.Reference part : mapping.getPath()) {
+        path = Loss.entry(path, part.getFieldName());
+      }
+    }
+    return new Loss(
+        path,
+        "its JSON cannot be read as its type; use a record, or add @JsonCreator or @JsonTypeInfo",
+        Loss.Weight.CHANGE);
+  }
+
+  /**
+   * Returns the bytes, after a warning if the value has a loss.
+   *
+   * @param place what the value is, like "the result of step 'quote'"
+   * @throws IllegalArgumentException if the loss is too heavy. Its message follows "the mesh"
+   */
+  public Bytes accept(String place, boolean isStrict, Consumer<String> warn) {
+    if (loss.isPresent()) {
+      Loss.Weight weight = loss.get().weight();
+      if (weight == Loss.Weight.OTHER_SUBTYPE || (isStrict && weight == Loss.Weight.CHANGE)) {
+        throw new IllegalArgumentException(loss.get().describe(place));
+      }
+      warn.accept("the mesh " + loss.get().describe(place));
+    }
+    return bytes;
+  }
+
+  /** Logs a warning of a client, unless it is a repetition. */
+  public static void log(String warning) {
+    if (isNew(warning)) {
+      LOG.log(Level.WARNING, warning);
+    }
+  }
+
+  /** Keeps a warning from being logged twice. Forgets all after 1,000 different ones. */
+  public static boolean isNew(String warning) {
+    if (LOGGED.size() >= MAX_LOGGED) {
+      LOGGED.clear();
+    }
+    return LOGGED.add(warning);
+  }
+}

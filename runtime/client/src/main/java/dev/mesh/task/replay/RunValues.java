@@ -1,0 +1,63 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.json.ReadValue;
+import dev.mesh.json.WrittenValue;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import java.lang.reflect.Type;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The one path of the typed values that a run reads and writes. Each method throws {@link
+ * IllegalArgumentException} for a value that cannot take it, and its caller decides how the run
+ * ends. Thread-safe.
+ */
+final class RunValues {
+  private final RunHost host;
+  private final RunWarnings warnings;
+  private final StoredDefaults defaults;
+  private final Supplier<HandlerRules> rules;
+
+  RunValues(
+      RunHost host, RunWarnings warnings, StoredDefaults defaults, Supplier<HandlerRules> rules) {
+    this.host = host;
+    this.warnings = warnings;
+    this.defaults = defaults;
+    this.rules = rules;
+  }
+
+  /** Returns whether the mesh's level lets a run store more than release 0.4 did. */
+  boolean hasAdditions() {
+    return Behaviour.VALUE_ADDITIONS.isAt(host.level());
+  }
+
+  /**
+   * Returns the bytes of a value, unless the kind refuses its loss.
+   *
+   * @param place what the value is, like "the result"
+   */
+  Bytes accept(String place, WrittenValue value) {
+    boolean isStrict = rules.get().policy().filter(it -> it.kind().isStrict()).isPresent();
+    return value.accept(place, isStrict, warnings::add);
+  }
+
+  /** Writes a value that only this library reads again, such as the result of a step. */
+  Bytes writeOwn(String place, Object value, Optional<Type> type) {
+    return accept(place, WrittenValue.of(value, type, hasAdditions()));
+  }
+
+  /**
+   * Reads JSON, with the same generated defaults in every run.
+   *
+   * @param source the name of its entry; empty for the payload
+   * @param check may refuse the value, before anything is stored for it
+   */
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
+  <T> T read(String source, byte[] json, Type type, Consumer<ReadValue> check) {
+    ReadValue read = defaults.read(source, json, type);
+    check.accept(read);
+    return (T) (defaults.keep(source, read) ? defaults.read(source, json, type) : read).value();
+  }
+}

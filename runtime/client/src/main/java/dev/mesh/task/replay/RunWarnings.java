@@ -1,0 +1,53 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.json.WrittenValue;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The warnings that users see on a task. Their note goes with the next report. Thread-safe. */
+final class RunWarnings {
+  private static final String MORE = "further warnings do not fit here; see the worker's log";
+
+  private final String kind;
+  private final RunHost host;
+  private final UnsentRequests unsent;
+  private final List<String> lines = new ArrayList<>();
+
+  RunWarnings(String kind, RunHost host, UnsentRequests unsent) {
+    this.kind = kind;
+    this.host = host;
+    this.unsent = unsent;
+  }
+
+  /** Takes over the warnings of earlier runs. */
+  synchronized void load(RunHistory history) {
+    history
+        .find(EntryKind.WARNINGS)
+        .ifPresent(it -> it.value().asUtf8().lines().forEach(lines::add));
+  }
+
+  /** Adds a warning, and logs it unless another task of this kind has had it. */
+  synchronized void add(String warning) {
+    String line = warning.replaceAll("\\R", " ");
+    // The steps of a loop differ only in their numbers.
+    if (WrittenValue.isNew(kind + " " + line.replaceAll("\\d+", ""))) {
+      host.warn(line);
+    }
+    if (!Behaviour.WARNINGS.isAt(host.level()) || lines.contains(line) || lines.contains(MORE)) {
+      return;
+    }
+    int bytes = note().length() + Bytes.utf8("\n" + line + "\n" + MORE).length();
+    lines.add(bytes <= EntryKind.WARNINGS.maxNoteBytes() ? line : MORE);
+    if (note().length()
+        <= EntryKind.WARNINGS.maxNoteBytes()) { // another library may have filled it
+      unsent.addRider(UnsentRequests.store(EntryKind.WARNINGS.entry(), note()));
+    }
+  }
+
+  private Bytes note() {
+    return Bytes.utf8(String.join("\n", lines));
+  }
+}
