@@ -152,7 +152,7 @@ final class DrawnValue {
       case 12 -> of(Double.class, random::nextGaussian);
       default -> {
         mayBeLossy = true;
-        yield of(Object.class, leaf(random.nextInt(13)).values()::get);
+        yield of(Object.class, leaf(random.nextInt(13)).values());
       }
     };
   }

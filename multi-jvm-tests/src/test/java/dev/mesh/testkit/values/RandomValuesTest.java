@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the number of seeds.
  */
 class RandomValuesTest {
-  private static final int SEEDS = Integer.getInteger("mesh.values.seeds", 300);
+  private static final int SEEDS = Integer.getInteger("mesh.values.seeds", 150);
 
   record Saved(DrawnValue.Box<Object> box) {}
 

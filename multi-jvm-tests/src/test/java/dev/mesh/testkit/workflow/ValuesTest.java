@@ -16,6 +16,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.math.BigDecimal;
@@ -160,13 +161,18 @@ class ValuesTest extends KitFixture {
 
   record Renamed(int id, int price, Line line) {}
 
+  private static String awaitGo(Steps steps) throws Exception {
+    steps.signal(GO);
+    return "done";
+  }
+
   private <T> TaskHandle<String> deployWhileWaiting(Class<T> next) {
     Kind<Hook, String> before = Kind.of("hook", Hook.class, String.class);
-    flows.handle(before, (hook, steps) -> "" + steps.signal(GO));
+    flows.handle(before, (hook, steps) -> awaitGo(steps));
     String json = "{'id':17,'cents':4200,'shop':'north','line':{'count':2,'sku':'a'}}";
     kit.submit(Task.of("hook").id("h").payload(json.replace('\'', '"')));
     kit.runUntilIdle();
-    flows.handle(Kind.of("hook", next, String.class), (hook, steps) -> steps.signal(GO) + "");
+    flows.handle(Kind.of("hook", next, String.class), (hook, steps) -> awaitGo(steps));
     TaskHandle<String> task = flows.task(before, "h");
     task.signal(GO, null);
     return task;
@@ -174,7 +180,7 @@ class ValuesTest extends KitFixture {
 
   @Test
   void addedFieldsStopNoWorkflow() {
-    assertEquals("null", deployWhileWaiting(Wider.class).result());
+    assertEquals("done", deployWhileWaiting(Wider.class).result());
   }
 
   @Test

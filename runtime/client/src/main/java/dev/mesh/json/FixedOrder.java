@@ -115,6 +115,7 @@ final class FixedOrder extends SimpleModule {
       return copy.size() == map.size() ? copy : map; // an identity map may have equal keys
     }
 
+    @SuppressWarnings("EnumOrdinal") // the order of an EnumSet, which may be behind a wrapper
     private static Comparator<Object> orderOf(List<Object> keys, SerializerProvider provider)
         throws IOException {
       if (keys.stream().allMatch(Enum.class::isInstance)) {

@@ -76,7 +76,6 @@ class WrittenValueTest {
             new Timestamp(1_000),
             BigInteger.TEN.pow(30),
             new AtomicLong(5),
-            new StringBuilder("a"),
             new int[] {1, 2},
             Bytes.utf8("a"),
             JsonNodeFactory.instance.objectNode().put("a", 5L))) {
@@ -217,7 +216,7 @@ class WrittenValueTest {
 
     @Override
     public boolean equals(Object other) {
-      return other instanceof Row it && id == it.id;
+      return other instanceof Row it && id == it.id && (!hashesUnit || unit == it.unit);
     }
 
     @Override

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -136,7 +137,9 @@ class MeshJsonTest {
         new Numbers(new BigDecimal("1.10"), BigInteger.TEN.pow(30), -0.0, 19.99f, (byte) -1, ' '),
         new Numbers(new BigDecimal("1E+3"), null, Double.NaN, Float.MAX_VALUE, (byte) 0, 'x'),
         new NewOrder("a", Long.MAX_VALUE, 0, true, Optional.of("x")),
-        new Webhook(Map.of("user", Map.of("name", "Ada"), "tags", List.of(1, List.of(19.99)))),
+        new Webhook(
+            new TreeMap<>(
+                Map.of("user", Map.of("name", "Ada"), "tags", List.of(1, List.of(19.99))))),
         new Webhook(Map.of("exact", new BigDecimal("1.123456789012345678"), "id", 1L << 60)),
         new Basket(List.of("a")),
         new Switch(true),
@@ -275,9 +278,9 @@ class MeshJsonTest {
     byte[] stored = json("[{'id':'a','cents':5}]");
     assertThrows(
         IllegalArgumentException.class,
-        () -> UnknownFields.checkNoneIsRenamed(stored, MeshJson.read(stored, Renamed[].class)));
+        () -> ReadValue.of(stored, Renamed[].class).checkNoneIsRenamed());
     for (Class<?> type : List.of(Aliased[].class, NewOrder[].class)) {
-      UnknownFields.checkNoneIsRenamed(stored, MeshJson.read(stored, type));
+      ReadValue.of(stored, type).checkNoneIsRenamed();
     }
   }
 
