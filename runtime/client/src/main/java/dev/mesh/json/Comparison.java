@@ -84,9 +84,14 @@ final class Comparison {
 
   /** Returns whether two values are the same, whatever the order of their sets and maps. */
   static boolean isSame(Object one, Object other) {
+    return findDifference(one, other).isEmpty();
+  }
+
+  /** Returns the path at which two values are not the same. */
+  static Optional<String> findDifference(Object one, Object other) {
     Comparison comparison = new Comparison(false);
     comparison.compare(one, other, At.ROOT);
-    return comparison.loss.isEmpty();
+    return comparison.loss.map(Loss::path);
   }
 
   /** Returns the first of the heaviest losses. */

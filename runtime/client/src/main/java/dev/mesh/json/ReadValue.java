@@ -79,23 +79,39 @@ public final class ReadValue {
   // ---- generated defaults
 
   /**
-   * Returns the fields that the JSON lacks and that the type has filled with something new, such as
-   * a random id or the time. Each key is a JSON pointer. A second reading tells these fields from
-   * constants.
+   * What a type has generated for the fields that the JSON lacks, such as a random id or the time.
+   *
+   * @param fields the values, by their JSON pointers
+   * @param unkept the path of a field that differs in each reading, even with these values
    */
-  public Map<String, JsonNode> generatedDefaults() {
+  public record Defaults(Map<String, JsonNode> fields, Optional<String> unkept) {}
+
+  /** Finds the generated defaults. A second reading tells them from constants. */
+  public Defaults generatedDefaults() {
     Map<String, JsonNode> filled = new LinkedHashMap<>();
     views.ifPresent(it -> findFilled(it, JsonPointer.empty(), filled));
-    if (!filled.isEmpty()) {
-      Optional<JsonNode> again = new ReadValue(json, type).views.map(Views::seen);
-      filled
-          .entrySet()
-          .removeIf(
-              it ->
-                  again.map(tree -> tree.at(it.getKey()).equals(it.getValue())).orElse(true)
-                      && !hasPresentTime(it.getValue()));
+    if (filled.isEmpty()) {
+      return new Defaults(filled, Optional.empty());
     }
-    return filled;
+    JsonNode again = new ReadValue(json, type).views.orElse(views.get()).seen();
+    filled
+        .entrySet()
+        .removeIf(
+            it -> again.at(it.getKey()).equals(it.getValue()) && !hasPresentTime(it.getValue()));
+    try {
+      if (!Comparison.isSame(value, readWith(filled))) {
+        // A set has another order than its JSON, so an index may point to the wrong element.
+        filled.keySet().removeIf(it -> pathOf(it).contains("[]"));
+        return new Defaults(filled, Comparison.findDifference(readWith(filled), readWith(filled)));
+      }
+      return new Defaults(filled, Optional.empty());
+    } catch (IllegalArgumentException cannotBeSet) {
+      return new Defaults(Map.of(), Comparison.findDifference(value, readWith(Map.of())));
+    }
+  }
+
+  private Object readWith(Map<String, JsonNode> defaults) {
+    return MeshJson.read(withDefaults(json, defaults), type);
   }
 
   private static void findFilled(Views views, JsonPointer path, Map<String, JsonNode> filled) {

@@ -1,6 +1,7 @@
 package dev.mesh.task;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.json.ResultWriter;
 import dev.mesh.task.steps.WrongVersion;
 import java.lang.reflect.Type;
 import java.util.Optional;

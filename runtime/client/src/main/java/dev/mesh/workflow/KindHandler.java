@@ -1,6 +1,6 @@
 package dev.mesh.workflow;
 
-import dev.mesh.task.ResultWriter;
+import dev.mesh.json.ResultWriter;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import java.lang.reflect.Type;

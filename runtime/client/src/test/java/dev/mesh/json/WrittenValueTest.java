@@ -244,6 +244,21 @@ class WrittenValueTest {
     assertEquals(List.copyOf(all), List.copyOf(read));
   }
 
+  record Visit(int id, Instant left) {}
+
+  @Test
+  void takesNoFieldOfAnotherElementForADefault() {
+    long now = Instant.now().getEpochSecond();
+    String waiting = "{'id':1,'left':null}";
+    String gone = "{'id':2,'left':%d}".formatted(now);
+    Type type = new TypeReference<Set<Visit>>() {}.getType();
+    for (List<String> order : List.of(List.of(waiting, gone), List.of(gone, waiting))) {
+      assertEquals(
+          new ReadValue.Defaults(Map.of(), Optional.empty()),
+          ReadValue.of(json("" + order), type).generatedDefaults());
+    }
+  }
+
   record Old(long cents) {}
 
   @Test

@@ -140,7 +140,8 @@ class MeshJsonTest {
         new Webhook(
             new TreeMap<>(
                 Map.of("user", Map.of("name", "Ada"), "tags", List.of(1, List.of(19.99))))),
-        new Webhook(Map.of("exact", new BigDecimal("1.123456789012345678"), "id", 1L << 60)),
+        new Webhook(
+            new TreeMap<>(Map.of("exact", new BigDecimal("1.123456789012345678"), "id", 1L << 60))),
         new Basket(List.of("a")),
         new Switch(true),
         new Paid(

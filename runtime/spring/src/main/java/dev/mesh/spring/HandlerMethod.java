@@ -3,9 +3,9 @@ package dev.mesh.spring;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.springframework.core.annotation.AnnotatedElementUtils.findMergedAnnotation;
 
+import dev.mesh.json.ResultWriter;
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.HandlerRegistry;
-import dev.mesh.task.ResultWriter;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;

@@ -84,7 +84,9 @@ final class StoredDefaults {
 
   /** Stores the defaults that a reading has generated, and returns whether there were any. */
   boolean keep(String source, ReadValue read) {
-    Map<String, JsonNode> fields = read.generatedDefaults();
+    ReadValue.Defaults generated = read.generatedDefaults();
+    generated.unkept().ifPresent(it -> warn(source, it));
+    Map<String, JsonNode> fields = generated.fields();
     if (fields.isEmpty()) {
       return false;
     }
@@ -94,13 +96,15 @@ final class StoredDefaults {
             && isOnHandlerThread.getAsBoolean()
             && gate.isBetweenCalls();
     if (!mayStore || !gate.quietCall(() -> store(source, fields))) {
-      warnings.add(
-          "the mesh cannot keep %s as it is: at '%s', its type generates a default, which differs in each run; send that field, or let a step return it"
-              .formatted(
-                  source.isEmpty() ? "the payload" : "'%s'".formatted(source),
-                  ReadValue.pathOf(fields.keySet().iterator().next())));
+      warn(source, ReadValue.pathOf(fields.keySet().iterator().next()));
     }
     return true;
+  }
+
+  private void warn(String source, String path) {
+    warnings.add(
+        "the mesh cannot keep %s as it is: at '%s', its type generates a default, which differs in each run; send that field, or let a step return it"
+            .formatted(source.isEmpty() ? "the payload" : "'%s'".formatted(source), path));
   }
 
   /** Stores nothing if an earlier run has gone on with other defaults. */

@@ -1,11 +1,10 @@
-package dev.mesh.task;
+package dev.mesh.json;
 
-import dev.mesh.json.MeshJson;
 import java.lang.reflect.Type;
 import java.util.Optional;
 import org.apiguardian.api.API;
 
-/** A context that checks the result of its handler, and shows a loss on its task. */
+/** A handler's context that checks the result, and shows a loss on its task. */
 @API(status = API.Status.INTERNAL)
 public interface ResultWriter {
   /**
@@ -16,7 +15,7 @@ public interface ResultWriter {
   byte[] resultAs(Object result, Optional<Type> type);
 
   /** Writes a result in any context, also in one that an application's test has made. */
-  static byte[] write(TaskContext task, Object result, Optional<Type> type) {
-    return task instanceof ResultWriter it ? it.resultAs(result, type) : MeshJson.write(result);
+  static byte[] write(Object context, Object result, Optional<Type> type) {
+    return context instanceof ResultWriter it ? it.resultAs(result, type) : MeshJson.write(result);
   }
 }
