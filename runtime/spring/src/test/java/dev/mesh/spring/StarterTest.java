@@ -258,7 +258,10 @@ class StarterTest {
   void registersTheHandlersOfBeansElsewhere() {
     Set<String> kinds = new HashSet<>();
     MeshHandlers.register((kind, handler) -> kinds.add(kind), new Advised(), new Application());
-    assertEquals(Set.of("advised", "flaky", "sticky", "sum", "bytes", "refuse"), kinds);
+    assertEquals(
+        Set.of(
+            "advised", "flaky", "invoice", "entries", "loose", "sticky", "sum", "bytes", "refuse"),
+        kinds);
   }
 
   @Test
