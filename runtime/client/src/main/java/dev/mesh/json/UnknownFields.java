@@ -160,8 +160,7 @@ public final class UnknownFields {
 
   private void findInElements(Views old, ArrayNode next, String path) {
     Map<JsonNode, Deque<Views>> elements = new HashMap<>();
-    for (int i = 0; i < old.seen().size(); i++) {
-      Views element = new Views(storedFormOf(old, i), old.seen().path(i));
+    for (Views element : Elements.of(old)) {
       elements.computeIfAbsent(element.seen(), any -> new ArrayDeque<>()).add(element);
     }
     boolean hasNewElement = false;
@@ -176,21 +175,6 @@ public final class UnknownFields {
     if (hasNewElement && elements.values().stream().flatMap(Deque::stream).anyMatch(this::loses)) {
       changedElement = Optional.of(path);
     }
-  }
-
-  /** Finds the stored element behind a seen one. A set has them in another order. */
-  private static JsonNode storedFormOf(Views array, int index) {
-    JsonNode seen = array.seen().path(index);
-    JsonNode inPlace = array.stored().path(index);
-    return !seen.isObject() || agrees(inPlace, seen)
-        ? inPlace
-        : array.stored().valueStream().filter(it -> agrees(it, seen)).findFirst().orElse(inPlace);
-  }
-
-  private static boolean agrees(JsonNode stored, JsonNode seen) {
-    return seen.propertyStream()
-        .filter(it -> it.getValue().isValueNode() && stored.has(it.getKey()))
-        .allMatch(it -> it.getValue().equals(stored.get(it.getKey())));
   }
 
   private boolean loses(Views views) {

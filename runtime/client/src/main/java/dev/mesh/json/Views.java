@@ -6,7 +6,6 @@ import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -36,7 +35,7 @@ record Views(JsonNode stored, JsonNode seen) {
 
   Stream<Views> parts() {
     return seen.isArray()
-        ? IntStream.range(0, seen.size()).mapToObj(this::at)
+        ? Elements.of(this).stream()
         : Trees.fieldsOf(seen).stream().map(this::at);
   }
 

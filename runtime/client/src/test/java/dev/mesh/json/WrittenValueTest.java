@@ -259,6 +259,14 @@ class WrittenValueTest {
     }
   }
 
+  @Test
+  void takesNoOtherOrderOfASetForARename() {
+    Type type = new TypeReference<Set<Map<String, Integer>>>() {}.getType();
+    for (String set : List.of("[{'a':1},{'b':0}]", "[{'b':0},{'a':1}]", "[{'c':0},{'a':1}]")) {
+      assertEquals(Optional.empty(), ReadValue.of(json(set), type).mismatch());
+    }
+  }
+
   record Old(long cents) {}
 
   @Test
