@@ -5,7 +5,7 @@
       <!-- In the order of the floors, which __init__.py shows. -->
       <filelist dir="mesh" files="__init__.py
           _errors.py _values.py _hints.py _classes.py _json_forms.py _additions.py _losses.py _defaults.py _simple.py
-          _typed.py _tagger.py _packing.py _unknown_fields.py _kinds.py
+          _typed.py _tagger.py _packing.py _state_parts.py _unknown_fields.py _kinds.py
           _entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py _failures.py
           _routes.py _modes.py _connections.py _transport.py
           _large.py _streams.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py _locks.py

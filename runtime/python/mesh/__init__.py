@@ -15,7 +15,7 @@ Whatever a handler has seen and acted on is stored with its task, and every late
 The modules stand in floors, from the ground up. A module imports only those that are listed before it.
 
     values    _errors _values _hints _classes _json_forms _additions _losses _defaults _simple _typed
-    packing   _tagger _packing _unknown_fields _kinds
+    packing   _tagger _packing _state_parts _unknown_fields _kinds
     stored    _entries _library_objects _freezer _thawer _old_releases _failures
     http      _routes _modes _connections _transport
     client    _large _streams _task_calls _schedules _handles _watches _memory _locks _client

@@ -60,6 +60,17 @@ def _split_additions(data: bytes) -> tuple[bytes, Json]:
     return data, {}
 
 
+def _has_foreign_additions(data: bytes) -> bool:
+    """Returns whether JSON ends in white space, beyond a line break, that this library has not written."""
+    text = _split_additions(data)[0]
+    if text[len(text.rstrip(b" \t\r\n")):] in (b"", b"\n", b"\r\n"):
+        return False
+    with contextlib.suppress(ValueError):
+        json.loads(text)
+        return True
+    return False
+
+
 def _tags_of_parts(tag: Json, count: int, field: str = "in") -> list[Json]:
     parts: list[Json] = tag.get(field, [])
     return parts if len(parts) == count else [{}] * count

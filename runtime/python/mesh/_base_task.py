@@ -121,8 +121,7 @@ class _BaseTask:
         with self._flow.call() as flow:
             state = flow.key_state()
             flow.key_state_type = flow.key_state_type if hint is Any else hint
-            place = flow.values.KEY_STATE if flow.next_key_state is None else "the next state of the key"
-            return flow.values.read(place, state, hint, is_own=True) if state else default
+            return flow.values.read_key_state(state, hint) if state else default
 
     def set_key_state(self, state: Any) -> None:
         """Sets the state of the task's key, of at most 256 KiB; None removes it.

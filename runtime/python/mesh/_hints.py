@@ -92,6 +92,22 @@ def _is_model(hint: Any) -> bool:
     return hasattr(hint, "model_validate_json")
 
 
+@functools.lru_cache(maxsize=1024)
+def _has_hooks(model: Any) -> bool:
+    """Returns whether code of the user takes part in the validation of a model."""
+    kinds = ("model_validators", "field_validators", "root_validators", "validators")
+    return bool(model.__pydantic_post_init__ or model.__pydantic_custom_init__
+                or any(getattr(model.__pydantic_decorators__, it, None) for it in kinds)
+                or any(hasattr(it, "func") for field in model.model_fields.values() for it in field.metadata))
+
+
+def _keys_of_field(model: Any, name: str) -> list[str]:
+    """Returns the keys in the JSON that a model reads a field from, or writes it to."""
+    field = model.model_fields[name]
+    aliases = [*getattr(field.validation_alias, "choices", [field.validation_alias]), field.serialization_alias or name]
+    return [it for it in aliases if isinstance(it, str)]
+
+
 def _is_record(kind: Any) -> bool:
     """Returns whether a class is a dataclass, a model or a named tuple."""
     return dataclasses.is_dataclass(kind) or _is_model(kind) or hasattr(kind, "_fields")

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import collections.abc
 import contextlib
+import dataclasses
 import enum
 import itertools
 from typing import Any, Callable, Container, Iterable, NamedTuple
 
 from ._additions import _STANDARD, _split_additions, _with_additions
-from ._hints import _is_record, _options_of
-from ._json_forms import _class_of, _write, _write_json
-from ._losses import _LOSES_UNSET, _differences, _log_once, _Loss, _masked
+from ._hints import _is_model, _is_record, _options_of
+from ._json_forms import _class_of, _fields_in, _write, _write_json
+from ._losses import _LOSES_UNSET, _differences, _log_once, _Loss, _masked, _path_to
 from ._simple import _is_simple
 from ._tagger import _Tagger
 from ._typed import _Converter, _is_raw
@@ -48,7 +49,12 @@ class _Packed(NamedTuple):
 
 def _pack(value: Any, place: _Place) -> _Packed:
     """Raises TypeError or ValueError if the value has no JSON. Leaves the check of the size to the caller."""
-    data, hint, is_own = place.write(value), place.hint, place.is_own
+    try:
+        data, hint, is_own = place.write(value), place.hint, place.is_own
+    except (TypeError, ValueError) as error:
+        if (path := _unwritable_part(value)) == "value":
+            raise
+        raise (TypeError if isinstance(error, TypeError) else ValueError)(f"{path}: {error}") from error
     if hint is Any and place.is_open:
         hint, is_own = _own_type(value), True
     if _is_simple(value, hint) or not (losses := _losses_of(value, data, hint, is_own, limit=1)):
@@ -68,6 +74,26 @@ def _pack(value: Any, place: _Place) -> _Packed:
             return _Packed(richer, remaining)
     losses = _losses_of(value, data, hint, is_own, tagger.in_unions)
     return _Packed(data, [it._replace(remedy=obstacle) for it in losses] if remaining == [] else losses)
+
+
+def _unwritable_part(value: Any, path: str = "value", depth: int = 20) -> str:
+    """Returns the path of the innermost part that has no JSON."""
+    parts: list[tuple[Any, Any]]
+    if _is_model(type(value)):
+        parts = [(name, it) for name, it in _fields_in(value).items() if not _has_json(value, name)]
+    else:
+        fields = _fields_in(value) if dataclasses.is_dataclass(type(value)) else value
+        items = enumerate(value) if isinstance(value, (list, tuple, collections.deque, set, frozenset)) else ()
+        pairs = fields.items() if isinstance(fields, collections.abc.Mapping) else items
+        parts = list(itertools.islice((it for it in pairs if not _has_json(it[1])), 1))
+    return _unwritable_part(parts[0][1], _path_to(path, parts[0][0]), depth - 1) if parts and depth else path
+
+
+def _has_json(value: Any, field_of_model: str = "") -> bool:
+    with contextlib.suppress(TypeError, ValueError):
+        _write_json(value.model_dump(mode="json", include={field_of_model}) if field_of_model else value)
+        return True
+    return False
 
 
 def _own_type(value: Any) -> Any:

@@ -5,12 +5,12 @@ from __future__ import annotations
 import contextlib
 from typing import Any
 
-from ._additions import _split_additions
+from ._additions import _has_foreign_additions, _split_additions, _tags_of_parts
 from ._errors import PermanentFailure
 from ._failures import _freeze
 from ._history import _History
 from ._json_forms import _write_json
-from ._losses import _Loss, _masked
+from ._losses import _differences, _Loss, _masked
 from ._notes import _Choices, _Warnings
 from ._old_releases import _Feature
 from ._packing import _first_losses, _own_type, _pack, _Packed, _Place
@@ -19,6 +19,8 @@ from ._unknown_fields import _UnknownFields
 from ._values import _MAX_VALUE_BYTES, Json, _check_size, _explaining_json
 
 _UPGRADE = "finish the upgrade of the mesh to feature level 3"
+_FOREIGN_TYPES = _Loss("value", "loses the types that another language's library has added",
+                       "change the state only in the language that has written it")
 
 
 class _RunValues:
@@ -35,6 +37,8 @@ class _RunValues:
         self._run = history.run
         self._is_strict = is_strict
         self._obstacle = "" if history.run.has(_Feature.ADDITIONS) else _UPGRADE
+        self._unknown_fields = _UnknownFields()
+        self._states_set = 0
 
     def write(self, value: Any, place: _Place, is_strict: bool = False) -> bytes:
         """Returns the bytes to store, or fails the task for good. is_strict: whether the receiver's kind is strict."""
@@ -59,21 +63,37 @@ class _RunValues:
         except ValueError as error:
             raise PermanentFailure(str(error)) from None
 
+    def _place_of_key_state(self) -> str:
+        """Names each state of a run differently, because generated defaults are kept by their place."""
+        return f"next state {self._states_set} of the key" if self._states_set else self.KEY_STATE
+
+    def read_key_state(self, stored: bytes, hint: Any) -> Any:
+        state = self.read(self._place_of_key_state(), stored, hint, is_own=True)
+        if hint is not Any:
+            self._unknown_fields.remember(state, stored)
+        return state
+
     def write_key_state(self, state: Any, hint: Any, stored: bytes) -> bytes:
         """Writes a key's next state, with the fields of the stored one that its type does not know."""
         place = _Place(self.KEY_STATE, hint, _MAX_VALUE_BYTES, is_own=True)
-        data = self.write(state, place)
+        data, hint = self.write(state, place), _own_type(state) if hint is Any else hint
+        defaults, old = self.choices.defaults_of(self._place_of_key_state()), None
+        self._states_set += 1
+        with contextlib.suppress(TypeError, ValueError):  # the next state may replace one of another type
+            old = _Converter(True, defaults).read(stored, hint)
+        merged, losses = self._unknown_fields.merge(old, stored, state, data, hint), []
+        if merged.doubts and self._is_strict:
+            raise self._run.wrong_version(". And ".join(it.describe(place.name) for it in _first_losses(merged.doubts)))
+        if not isinstance(state, bytes) and _has_foreign_additions(stored):
+            if not (defaults or any(_differences(state, old))) and (
+                    merged.data == _UnknownFields().merge(old, stored, old, data, hint).data):
+                return stored
+            losses.append(_FOREIGN_TYPES)
+        obstacle = self._obstacle or ("make the state smaller" if len(merged.data) > place.max_bytes else "")
+        losses += [_Loss(it, "is unknown to this code, and is dropped", obstacle) for it in merged.kept if obstacle]
+        losses += [it for it in merged.doubts if not (obstacle and it.path in merged.kept)]
         try:
-            old = _Converter(True, self.choices.defaults_of(place.name)).read(
-                stored, _own_type(state) if hint is Any else hint)
-            unknown = _UnknownFields(old, stored, state, data)
-        except (TypeError, ValueError):  # the next state replaces one of another type
-            return data
-        obstacle = self._obstacle or ("make the state smaller" if len(unknown.data) > place.max_bytes else "")
-        dropped = [_Loss(it, "is unknown to this code, and is dropped", obstacle) for it in unknown.kept if obstacle]
-        try:
-            return self._accept(_Packed(data if obstacle else unknown.data, _first_losses(unknown.losses + dropped)),
-                                place)
+            return self._accept(_Packed(data if obstacle else merged.data, _first_losses(losses)), place)
         except PermanentFailure as error:
             raise self._run.refuse(str(error)) from None
 
@@ -107,10 +127,14 @@ class _RunValues:
         defaults = {}
         for path, (value, hint) in generated.items():
             with contextlib.suppress(TypeError, ValueError):
-                packed = _pack(value, _Place(path, hint, write=_write_json, is_own=True))
+                if hint is Any:  # only a part of a value can name its class
+                    packed = _pack([value], _Place(path, list[Any], is_own=True))
+                else:
+                    packed = _pack(value, _Place(path, hint, write=_write_json, is_own=True))
                 if not (packed.losses or self._obstacle):
                     text, tags = _split_additions(packed.data)
-                    defaults[path] = [text.decode(), tags]
+                    defaults[path] = ([text[1:-1].decode(), _tags_of_parts(tags, 1)[0]] if hint is Any
+                                      else [text.decode(), tags])
                     continue
             remedy = self._obstacle or "let the sender give it"
             self.warn(_Loss(_masked(path), "is a default that each run generates again", remedy).describe(place))

@@ -14,7 +14,7 @@ import re
 import typing
 import uuid
 import zoneinfo
-from datetime import date, datetime, time as time_of_day, timedelta
+from datetime import date, datetime, time as time_of_day, timedelta, timezone
 from decimal import Decimal
 from typing import Any, Callable, Literal
 
@@ -31,7 +31,7 @@ from ._hints import (
     _narrowed,
 )
 from ._json_forms import _SCALARS, _ordered, _plain, _with_ordered_sets, _write_json
-from ._losses import _log_once, _Loss, _masked
+from ._losses import _is_equal, _log_once, _Loss, _masked
 from ._simple import _fields_of_simple_class
 from ._values import Json, _decode, _iso_span
 
@@ -100,6 +100,19 @@ def _in_zone(moment: Any, key: str) -> Any:
     """Gives a time its zone back. In a repeated hour, the offset tells which one is meant."""
     first = moment.replace(tzinfo=zoneinfo.ZoneInfo(key))
     return first if first.utcoffset() == moment.utcoffset() else first.replace(fold=1)
+
+
+def _java_time(value: Any, kind: Any) -> Any:
+    """Reads a time as Jackson writes it: seconds for an Instant or a Duration, and a list for a local date or time."""
+    if isinstance(value, list):
+        least, most = {date: (3, 3), time_of_day: (2, 4), datetime: (5, 7)}.get(kind, (1, 0))
+        if least <= len(value) <= most and all(type(it) is int for it in value):
+            has_nanos = kind is not date and len(value) == most
+            return kind(*value[:-1], value[-1] // 1000 if has_nanos else value[-1])
+    elif kind in (datetime, timedelta):
+        span = timedelta(microseconds=int(Decimal(_json_text(value)) * 10 ** 6))
+        return span if kind is timedelta else datetime(1970, 1, 1, tzinfo=timezone.utc) + span
+    raise ValueError()
 
 
 _FROM_TEXT: dict[Any, Callable[[str], Any]] = {
@@ -203,6 +216,8 @@ class _Converter:
         if base in _FROM_TEXT and (isinstance(value, str) or (base is Decimal and is_number)):
             made = _FROM_TEXT[base](_json_text(value) if is_number else value)
             return _in_zone(made, tag["zone"]) if "zone" in tag and base in (datetime, time_of_day) else made
+        if base in (datetime, date, time_of_day, timedelta) and (is_number or isinstance(value, list)):
+            return _java_time(value, base)
         if base in _COLLECTIONS and isinstance(value, list):
             made = _COLLECTIONS[base](self._items(value, hint, path, tag))
             return _ordered(made, self._may_order) if isinstance(made, (set, frozenset)) else made
@@ -229,6 +244,8 @@ class _Converter:
             items = self._mapping(value, typing.get_args(hint), path, tag)
             factory = _STANDARD.get(tag.get("factory", ""))
             return collections.defaultdict(factory, items) if base is collections.defaultdict else base(items)
+        if isinstance(base, type) and issubclass(base, str) and isinstance(value, str):
+            return base(value)
         raise TypeError("JSON cannot be read as that type; use a dataclass or a Pydantic model")
 
     def _items(self, values: list[Any], hint: Any, path: str, tag: Json) -> list[Any]:
@@ -287,17 +304,25 @@ class _Converter:
 
     def _model(self, value: Any, model: Any, path: str, tag: Json) -> Any:
         made = model.model_validate_json(_json_text(value))
-        for owner, name, hint, at in _generated_in_model(made, value, path):
-            if at in self._defaults:
-                object.__setattr__(owner, name, self._default(at, hint))
-            else:
-                self.generated[at] = getattr(owner, name), hint
+        self._settle_defaults(made, value, path)
         made = _with_ordered_sets(made, functools.partial(_ordered, may_order=self._may_order))
         for name, field in tag.get("fields", {}).items():
             if name in model.model_fields:
                 self._restore_field(made, name, field, f"{path}.{name}")
         made.model_fields_set.difference_update(tag.get("unset", ()))
         return made
+
+    def _settle_defaults(self, model: Any, value: Any, path: str) -> None:
+        """Restores or notes what a model has generated. A hidden value counts only if a second reading has another."""
+        generated, second = list(_generated_in_model(model, value, path)), {}
+        if any(it.is_hidden and it.path not in self._defaults for it in generated):
+            again = type(model).model_validate_json(_json_text(value))
+            second = {it.path: it.get() for it in _generated_in_model(again, value, path)}
+        for it in generated:
+            if it.path in self._defaults:
+                it.set(self._default(it.path, it.hint))
+            elif not (it.is_hidden and _is_equal(it.get(), second.get(it.path))):
+                self.generated[it.path] = it.get(), it.hint
 
     def _restore_field(self, model: Any, name: str, field: Json, path: str) -> None:
         """Replaces a validated field. A sender's additions must not change what the validation has seen."""
@@ -320,6 +345,8 @@ class _Converter:
                 fitting.append((trial.convert(value, option, path, tag), trial))
         if not fitting:
             raise _Misfit(value, hint, path)
+        if not isinstance(value, str):  # a number or a list is a time only if it can be nothing else
+            fitting.sort(key=lambda it: isinstance(it[0], (date, time_of_day, timedelta)))
         known = {name: it for name, it in value.items() if name not in tag["kept"]} if "kept" in tag else value
         exact = [it for it in fitting if _plain(it[0]) == known]
         if len({type(it) for it, _ in exact if dataclasses.is_dataclass(it) or _is_model(it)}) > 1:

@@ -1,108 +1,196 @@
-"""Keeps the fields of a key's state that the code does not know."""
+"""Keeps the fields of a key's state that the code does not know.
+
+They follow a record where that is certain: it is the object that the handler has read, or the top of the state, or
+the value under the same key of a map, or it is unchanged and all stored records like it have the same unknown fields.
+A record that is removed, or replaced by one of another class, takes them with it. Any other record is uncertain:
+it keeps them in a field, and loses them in a list.
+"""
 
 from __future__ import annotations
 
 import collections
-import dataclasses
-from typing import Any
+import contextlib
+from typing import Any, Container, Iterator, NamedTuple
 
-from ._additions import _split_additions, _tags_of_parts, _with_additions
-from ._hints import _is_model
-from ._json_forms import _fields_in, _in_order, _plain, _write_json
-from ._losses import _Loss, _path_to
-from ._typed import _json_text, _parsed
+from ._additions import _split_additions, _with_additions
+from ._json_forms import _write_json
+from ._losses import _differences, _Loss, _path_to
+from ._state_parts import _StatePart
+from ._typed import _Converter, _json_text
 from ._values import Json
 
+_CHANGE_IN_PLACE = "deploy the newer code, or change the object that key_state() has returned in place"
 
-@dataclasses.dataclass
-class _StatePart:
-    """A part of a state as a value, as parsed JSON, and with its tag."""
 
-    value: Any
-    json: Any
-    tag: Json
-
-    @staticmethod
-    def of(value: Any, data: bytes) -> _StatePart:
-        text, tag = _split_additions(data)
-        return _StatePart(value, _parsed(text), tag)
-
-    def parts(self) -> dict[Any, _StatePart]:
-        """Returns the parts by their keys or indexes in the JSON. The value of an unknown field is None."""
-        value, keys = self.value, list(self.json if isinstance(self.json, dict) else range(len(self.json)))
-        if _is_model(type(value)):
-            fields = type(value).model_fields
-            values = {fields[name].serialization_alias or name: it for name, it in _fields_in(value).items()}
-        elif dataclasses.is_dataclass(value):
-            values = _fields_in(value)
-        else:
-            items = value.values() if isinstance(value, dict) else value
-            values = dict(zip(keys, _in_order(items) if isinstance(value, (set, frozenset)) else items))
-        self.tag["in"] = [dict(it) for it in _tags_of_parts(self.tag, len(keys))]
-        return {key: _StatePart(values.get(key), self.json[key], tag) for key, tag in zip(keys, self.tag["in"])}
+class _Merged(NamedTuple):
+    data: bytes
+    kept: list[str]  # paths
+    doubts: list[_Loss]
 
 
 class _UnknownFields:
-    """Copies the unknown fields of each record from a stored state into the next state.
+    """Remembers the records that one run has read, and copies their unknown fields into its next states."""
 
-    A record keeps them if it has the same class and the same place. An item of a list keeps them only
-    while it is unchanged, because nothing else tells which new item it has become.
-    """
+    def __init__(self) -> None:
+        self._read: dict[int, _StatePart] = {}  # by the id of the record, which the part keeps alive
 
-    def __init__(self, old: Any, stored: bytes, new: Any, data: bytes) -> None:
-        self.kept: list[str] = []  # paths
-        self.losses: list[_Loss] = []
-        self.data = data
-        if _write_json(old) == _split_additions(stored)[0]:  # the type knows every field
-            return
-        state = _StatePart.of(new, data)
-        self._copy(_StatePart.of(old, stored), state, "value")
-        if self.kept:
-            self.data = _with_additions(_json_text(state.json).encode(), _without_empty_tags(state.tag))
+    def remember(self, value: Any, stored: bytes) -> None:
+        if state := _with_unknown_fields(value, stored):
+            self._read.update({id(it.value): it for it in state.walk() if it.is_record})
 
-    def _copy(self, old: _StatePart, new: _StatePart, path: str) -> None:
-        is_record = dataclasses.is_dataclass(old.value) or _is_model(type(old.value))
-        if type(old.json) is not type(new.json) or not isinstance(old.json, (dict, list)):
-            return
-        if is_record and type(old.value) is not type(new.value):
-            return
-        if is_record and getattr(old.value, "__pydantic_root_model__", False):
-            self._copy(_StatePart(old.value.root, old.json, {}), _StatePart(new.value.root, new.json, {}), path)
-        elif isinstance(old.json, dict) and (is_record or isinstance(old.value, dict) and isinstance(new.value, dict)):
-            self._copy_fields(old, new, path, is_record)
-        elif all(isinstance(it.value, (list, tuple, collections.deque, set, frozenset)) for it in (old, new)):
-            self._copy_items(old, new, path + "[*]")
+    def merge(self, old: Any, stored: bytes, new: Any, data: bytes, hint: Any) -> _Merged:
+        """Adds the unknown fields to the data of a new state. old: a fresh reading of the stored state"""
+        before = _with_unknown_fields(old, stored)
+        if not (before or self._read):
+            return _Merged(data, [], [])
+        try:
+            origins = _Origins(before, _StatePart.of(new, data, False), self._read)
+            losses = _losses_in(new, data, hint)
+        except (TypeError, ValueError):  # the state is no JSON, or does not fit the type that was read
+            return _Merged(data, [], [])
 
-    def _copy_fields(self, old: _StatePart, new: _StatePart, path: str, is_record: bool) -> None:
-        parts, known = new.parts(), {*_plain(old.value), *_fields_in(old.value)} if is_record else old.json
-        for key, part in old.parts().items():
-            if key in parts:
-                self._copy(part, parts[key], _path_to(path, key))
-            elif key not in known:
-                new.json[key] = part.json
-                new.tag["in"].append(part.tag)
-                new.tag.setdefault("kept", []).append(key)
-                if key in old.tag.get("unset", ()):
-                    new.tag.setdefault("unset", []).append(key)
-                if key in old.tag.get("fields", ()):
-                    new.tag.setdefault("fields", {})[key] = old.tag["fields"][key]
-                self.kept.append(_path_to(path, key))
+        def is_harmless(paths: Container[str]) -> bool:
+            with contextlib.suppress(ValueError):
+                return _losses_in(new, origins.written(new, data, paths), hint) <= losses
+            return False
 
-    def _copy_items(self, old: _StatePart, new: _StatePart, path: str) -> None:
-        items, changed = collections.defaultdict(list), []
-        for item in reversed(new.parts().values()):
-            items[_write_json(item.value)].append(item)
-        for item in old.parts().values():
-            if same := items.get(_write_json(item.value)):
-                self._copy(item, same.pop(), path)
-            else:
-                changed.append(item)
-        for item in changed if any(items.values()) else ():  # without a new item, the old ones were removed
-            known = len(self.kept)
-            self._copy(item, _StatePart.of(item.value, _write_json(item.value)), path)
-            self.losses += [_Loss(it, "is unknown to this code, and is dropped with its changed item",
-                                  "deploy the newer code, or keep such items in a dict") for it in self.kept[known:]]
-            del self.kept[known:]
+        kept = paths = origins.paths()
+        if paths and not is_harmless(set(paths)):  # the type consumes some, so they would change what was set
+            kept = []
+            for path in paths:
+                kept += [path] * is_harmless({*kept, path})
+        consumed = {*paths} - {*kept}
+        return _Merged(origins.written(new, data, set(kept)) if kept else data, kept,
+                       [it for it in origins.doubts if it.path not in consumed])
+
+
+def _with_unknown_fields(value: Any, stored: bytes) -> _StatePart | None:
+    """Returns the parts of a state that was read; None if its type knows every field."""
+    with contextlib.suppress(TypeError, ValueError):
+        if _write_json(value) != _split_additions(stored)[0]:
+            state = _StatePart.of(value, stored, True)
+            return state if any(it.unknown for it in state.walk()) else None
+    return None
+
+
+def _losses_in(value: Any, data: bytes, hint: Any) -> set[_Loss]:
+    return set(_differences(value, _Converter(True).read(data, hint)))
+
+
+class _Origins:
+    """Finds the stored record that each record of a new state comes from."""
+
+    def __init__(self, old: _StatePart | None, new: _StatePart, read: dict[int, _StatePart]) -> None:
+        self.doubts: list[_Loss] = []
+        self._new, self._read = new, read
+        self._origins: dict[_StatePart, _StatePart] = {}
+        self._alike = collections.defaultdict[Any, list[_StatePart]](list)
+        for part in old.walk() if old else ():
+            if part.is_record:
+                self._alike[type(part.value), part.content].append(part)
+        self._distinct = {key: (len({_json_text(_unknown_json(it)) for it in parts}),
+                                len({it.text for it in parts})) for key, parts in self._alike.items()}
+        # A stored record may have been read several times, so records are counted by their JSON.
+        self._unused = collections.Counter(_stored_form(it) for parts in self._alike.values() for it in parts)
+        self._present = {_stored_form(read[id(it.value)]) for it in new.walk() if id(it.value) in read}
+        self._unused.subtract(_stored_form(read[id(it.value)]) for it in new.walk() if id(it.value) in read)
+        self._strangers: set[type] = set()  # the classes of new records that may be changed copies
+        self._left: list[_StatePart] = []  # stored parts that have lost their place
+        self._match(new, old, is_same_place=True)
+        for record in (it for part in self._left for it in _outer_records(part)):
+            if type(record.value) in self._strangers and self._unused[_stored_form(record)] > 0:
+                for part in record.walk():
+                    if part.unknown and self._unused[_stored_form(part)] > 0:
+                        self._doubt(part, part, "is dropped with an object that may only have been changed")
+
+    def paths(self) -> list[str]:
+        return list(dict.fromkeys(_path_to(new.path, key) for new, old in self._origins.items() for key in old.unknown))
+
+    def written(self, value: Any, data: bytes, paths: Container[str]) -> bytes:
+        """Returns the data of the new state with the unknown fields at some paths."""
+        state = _StatePart.of(value, data, False)
+        for part, matched in zip(state.walk(), self._new.walk()):
+            if old := self._origins.get(matched):
+                for key in old.unknown:
+                    if key not in part.json and _path_to(part.path, key) in paths:
+                        _copy_field(old, part, key)
+        return _with_additions(_json_text(state.json).encode(errors="backslashreplace"), _without_empty_tags(state.tag))
+
+    def _match(self, new: _StatePart, old: _StatePart | None, is_same_place: bool, is_added: bool = False) -> None:
+        """old: the stored part in the same place. is_same_place: whether that place is the top or a key of a map."""
+        source = old if old and old.is_like(new) else None
+        if new.is_record:
+            source = self._match_record(new, source, is_same_place, is_added)
+        if old and source is not old:
+            self._left.append(old)
+        parts = source.parts if source else {}
+        if source and new.is_list and (
+                new.content != source.content or any(id(it.value) in self._read for it in new.walk())):
+            self._left += parts.values()
+            parts = {}
+        for key, part in new.parts.items():
+            is_new_key = bool(source) and new.is_map and key not in parts
+            self._match(part, parts.get(key), new.is_map, is_new_key or (is_added and not source))
+
+    def _match_record(self, new: _StatePart, old: _StatePart | None, is_same_place: bool,
+                      is_added: bool) -> _StatePart | None:
+        """Notes the origin of a record, and returns the stored record whose parts belong to its parts."""
+        if read := self._read.get(id(new.value)):
+            self._origins[new] = read
+            return read
+        if old and not is_same_place and _stored_form(old) in self._present and self._unused[_stored_form(old)] <= 0:
+            old = None  # the handler has moved it
+        if old and (is_same_place or old.content == new.content):
+            return self._use(new, old)
+        own_forms, whole_forms = self._distinct.get(key := (type(new.value), new.content), (0, 0))
+        unused = (it for it in self._alike[key] if self._unused[_stored_form(it)] > 0)
+        if own_forms == 1 and (same := next(unused, None)):
+            self._use(new, same)
+            if whole_forms == 1:
+                return same
+            self._left += same.parts.values()
+            return None
+        if old:
+            self._doubt(new, old, "is kept in an object that may be another one")
+            return self._use(new, old)
+        if not is_added:
+            self._strangers.add(type(new.value))
+        return None
+
+    def _use(self, new: _StatePart, old: _StatePart) -> _StatePart:
+        self._origins[new] = old
+        self._unused[_stored_form(old)] -= 1
+        return old
+
+    def _doubt(self, at: _StatePart, old: _StatePart, fate: str) -> None:
+        self.doubts += [_Loss(_path_to(at.path, key), f"is unknown to this code, and {fate}", _CHANGE_IN_PLACE)
+                        for key in old.unknown]
+
+
+def _stored_form(record: _StatePart) -> tuple[type, str]:
+    return type(record.value), record.text
+
+
+def _unknown_json(record: _StatePart) -> Json:
+    return {key: record.unknown[key][0] for key in sorted(record.unknown)}
+
+
+def _outer_records(part: _StatePart) -> Iterator[_StatePart]:
+    if part.is_record:
+        yield part
+    else:
+        for it in part.parts.values():
+            yield from _outer_records(it)
+
+
+def _copy_field(old: _StatePart, new: _StatePart, key: str) -> None:
+    new.json[key], tag = old.unknown[key]
+    new.tag["in"].append(tag)
+    new.tag.setdefault("kept", []).append(key)
+    if key in old.tag.get("unset", ()):
+        new.tag.setdefault("unset", []).append(key)
+    if key in old.tag.get("fields", ()):
+        new.tag.setdefault("fields", {})[key] = old.tag["fields"][key]
 
 
 def _without_empty_tags(tag: Json) -> Json:

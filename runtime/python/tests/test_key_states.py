@@ -1,0 +1,153 @@
+"""Tests what old code, or code in another language, does to a key's state."""
+
+from __future__ import annotations
+
+import copy
+import dataclasses
+import json
+import random
+import uuid
+from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
+from typing import Any, Callable, Union
+from unittest import mock
+
+import internals
+import mesh
+from test_drawn_values import COUNT, FIRST
+from test_values import Fee, Kit, Payment
+
+
+@dataclasses.dataclass
+class Item:
+    sku: str
+
+
+@dataclasses.dataclass
+class Shelf:
+    items: list[Item]
+    left: Item
+    right: Item
+    named: dict[str, Item]
+
+
+@dataclasses.dataclass
+class Bill:
+    paid: Union[Item, Fee]
+
+
+@dataclasses.dataclass(frozen=True)
+class Label:
+    name: str
+
+
+class States(Kit):
+    def update(self, stored: Any, hint: Any, change: Callable[[Any], Any], strict: bool = False) -> mesh.Handle[Any]:
+        self.key = uuid.uuid4().hex
+        self.start(lambda task: task.set_key_state(stored), key=self.key).result()
+        task = self.start(lambda task: task.set_key_state(change(task.key_state(type=hint))), key=self.key,
+                          strict=strict)
+        self.kit.run_for(0)
+        return task
+
+    def stored(self) -> str:
+        return self.start(lambda task: task.key_state(type=bytes).hex(), key=self.key).result()
+
+    def state(self) -> Any:
+        return json.loads(bytes.fromhex(self.stored()))
+
+
+def shelf(*skus: str) -> dict[str, Any]:
+    left, right, named, *items = ({"sku": it, "to": at} for at, it in enumerate(skus))
+    return {"items": items, "left": left, "right": right, "named": {"a": named}}
+
+
+def shuffle(state: Any, seed: int, item: Callable[..., Any], fields: Callable[[Any], Any]) -> Any:
+    """Moves, changes, adds and removes items. It does the same to a Shelf and to plain JSON, which is the oracle."""
+    draw, top = random.Random(seed), fields(state)
+    for _ in range(4):
+        places = [(top, "left"), (top, "right"), *((top["named"], it) for it in top["named"]),
+                  *((top["items"], at) for at in range(len(top["items"])))]
+        (one, here), (other, there) = draw.sample(places, 2)
+        move = draw.randrange(4)
+        if move == 0:
+            one[here], other[there] = other[there], one[here]
+        elif move == 1:
+            fields(one[here])["sku"] = draw.choice("xy")
+        elif move == 2 and seed % 2:
+            top["items"].append(item(sku=draw.choice("xy")))
+        elif move == 2 and top["items"]:
+            top["items"].pop(draw.randrange(len(top["items"])))
+    return state
+
+
+class UnknownFields(States):
+    def test_follow_their_objects_through_drawn_changes(self) -> None:
+        for seed in range(FIRST, FIRST + COUNT):
+            before = shelf(*random.Random(seed).choices("xy", k=6))
+            task = self.update(before, Shelf, lambda it, seed=seed: shuffle(it, seed, Item, vars), strict=True)
+            self.assertEqual(shuffle(copy.deepcopy(before), seed, dict, lambda it: it), self.state(), seed)
+            self.assertNotIn("warnings", task.get())
+
+    def test_follow_unchanged_copies_and_the_key_of_a_map(self) -> None:
+        def change(it: Shelf) -> Shelf:
+            return Shelf([Item("e")], Item("b"), Item("a"), {"a": Item("z"), "b": Item("y")})
+
+        self.update(before := shelf(*"abcde"), Shelf, change, strict=True).result()
+        self.assertEqual({"items": before["items"][1:], "left": before["right"], "right": before["left"],
+                          "named": {"a": {"sku": "z", "to": 2}, "b": {"sku": "y"}}}, self.state())
+        self.update(before := shelf(*"aaaaa"), Shelf, copy.deepcopy, strict=True).result()
+        self.assertEqual(before, self.state())
+
+    def test_leave_with_a_replaced_class(self) -> None:
+        self.update({"paid": {"sku": "a", "fee": 1}}, Bill, lambda it: Bill(Fee(1)), strict=True).result()
+        self.assertEqual({"paid": {"cents": 1}}, self.state())
+
+    def test_stay_with_the_members_of_a_set(self) -> None:
+        before = [{"at": 1, "name": "b"}, {"at": 2, "name": "a"}]
+        self.update(before, set[Label], lambda it: it - {Label("a")}, strict=True).result()
+        self.assertEqual(before[:1], self.state())
+
+    def test_an_uncertain_copy_warns_or_is_a_wrong_version(self) -> None:
+        for path, field, new, after in (("value.left.to", "left", Item("z"), {"sku": "z", "to": 0}),
+                                        ("value.items[*].to", "items", [Item("d")], [{"sku": "d"}])):
+            def change(it: Shelf, fields: Any = ((field, new),)) -> Shelf:
+                return dataclasses.replace(it, **dict(fields))
+
+            task = self.update(before := shelf(*"abcdd"), Shelf, change)
+            self.assertEqual({**before, field: after}, self.state())
+            self.assertIn(path + " is unknown", task.get()["warnings"][0])
+            with mock.patch.object(self.kit._ledger, "fail", wraps=self.kit._ledger.fail) as fail:
+                task = self.update(before, Shelf, change, strict=True)
+            self.assertIn(path + " is unknown", task.get()["error"])
+            fail.assert_called_once_with(mock.ANY, mock.ANY, False, may_retry=False)  # the kit's wrong version
+            self.assertEqual(before, self.client.key(self.key)["state"])
+
+    def test_a_reader_without_a_type_is_warned_of_kept_classes(self) -> None:
+        self.update({"cents": 1, "rate": Decimal("1.10")}, Payment, lambda it: Payment(2)).result()
+        task = self.start(lambda task: task.key_state(), key=self.key)
+        task.result()
+        self.assertIn("is read as plain JSON", task.get()["warnings"][0])
+
+
+class OtherLanguages(States):
+    STATE = b'{"cents":1,"rate":10.50,"id":9007199254740993}'
+
+    def test_a_change_warns_of_their_types_and_keeps_the_digits(self) -> None:
+        task = self.update(self.STATE + b" \t \t", Payment, lambda it: Payment(2))
+        self.assertIn("another language's library", task.get()["warnings"][0])
+        self.assertEqual(self.STATE.replace(b":1,", b":2,"), bytes.fromhex(self.stored()).rstrip())
+        task = self.update(self.STATE + b" \t \t", Payment, lambda it: Payment(2), strict=True)
+        self.assertRaisesRegex(mesh.NotCompleted, "another language's library", task.result)
+
+    def test_an_unchanged_state_and_a_line_break_lose_nothing(self) -> None:
+        self.update(self.STATE + b" \t \t", Payment, lambda it: it, strict=True).result()
+        self.assertEqual(self.STATE + b" \t \t", bytes.fromhex(self.stored()))
+        self.update(self.STATE + b"\n", Payment, lambda it: Payment(2), strict=True).result()
+
+    def test_the_times_of_java_are_read(self) -> None:
+        for data, value in ((b"1767323045.123456000", datetime(2026, 1, 2, 3, 4, 5, 123456, timezone.utc)),
+                            (b"[2027,1,2]", date(2027, 1, 2)), (b"90.000000000", timedelta(seconds=90)),
+                            (b"[2027,1,2,3,4,5,6000]", datetime(2027, 1, 2, 3, 4, 5, 6))):
+            self.assertEqual(value, internals._read_as(data, type(value)))
+        self.assertEqual(Decimal("1.5"), internals._read_as(b"1.5", Union[datetime, Decimal]))
