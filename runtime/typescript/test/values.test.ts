@@ -203,7 +203,7 @@ test("old code keeps the fields of a key's state that it does not know", async (
   };
   const cards = [{ limit: 1, pin: "a" }, { limit: 2, pin: "b" }, { id: 3, limit: 3, pin: "c" }];
   assert.deepEqual(
-    await after({ cents: 1, note: "x", frozen: new Date(4), cards }, (it) => ({ cents: 2, cards: [{ id: 3, limit: 9 }, it.cards[1]!] })),
+    await after({ cents: 1, note: "x", frozen: new Date(4), cards }, (it) => ({ cents: 2, cards: [Object.assign(it.cards[2]!, { limit: 9 }), it.cards[1]!] })),
     [{ cents: 2, cards: [{ id: 3, limit: 9, pin: "c" }, cards[1]], frozen: new Date(4) }, undefined],
   );
   const unmatched = { cents: 1, cards: [{ limit: 9 }] };

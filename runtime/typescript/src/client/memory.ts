@@ -6,6 +6,7 @@ import { type Data, dataOf, field } from "../values/data.js";
 import { type Duration, timeText } from "../values/durations.js";
 import { decode, encode, type Soon } from "../values/encoding.js";
 import { InvalidValue } from "../values/errors.js";
+import { Origins } from "../values/origins.js";
 import type { Schema } from "../values/schema.js";
 import { keepUnknownFields } from "../values/unknown-fields.js";
 import { MeshError } from "../workflow/errors.js";
@@ -120,9 +121,11 @@ export class Memory<T = unknown> {
     const { signal } = checked("update()", options, "ttl", "session");
     for (let tries = 0; tries < MAX_UPDATE_TRIES; tries++) {
       const old = await this.#read(key, { signal });
-      const next = await change(old && (await this.#entry(old, old.data)).value);
-      const own = await this.#encode(key, next);
-      const data = old && this.#schema ? await keepUnknownFields(`the value of '${key}'`, old.data, own, this.#schema, this.#api.rules()) : own;
+      const [value, origins] = [old && (await this.#entry(old, old.data)).value, new Origins()];
+      origins.addStored(value);
+      const next = await change(value);
+      const own = { trace: origins.trace(next), data: await this.#encode(key, next), schema: this.#schema };
+      const data = await keepUnknownFields(`the value of '${key}'`, old?.data ?? "", own, this.#api.rules());
       if (await this.#put(key, data, { ...options, ifVersion: old?.version ?? 0 }).catch(unless("mismatch"))) return next;
       await pause(backoffMillis(tries) / 10, signal);
     }

@@ -128,13 +128,14 @@ function membersOf(it: object, isOrdered: boolean): unknown[] | undefined {
   if (Array.isArray(it)) return it as unknown[];
   if (!types.isMap(it) && !types.isSet(it)) return undefined;
   if (isOrdered) return [...it];
-  const keyed = Array.from<unknown, [string, unknown]>(it, (member) => [sortKeyOf(member), member]);
+  const keyed = Array.from<unknown, [string, unknown]>(it, (member) => [contentOf(member), member]);
   return keyed.sort(([one], [other]) => Number(one > other) - Number(one < other)).map(([, member]) => member);
 }
 
-function sortKeyOf(it: unknown): string {
+/** Returns a text that is the same for equal values. */
+export function contentOf(it: unknown): string {
   const members = isObject(it) ? membersOf(it, false) : undefined;
-  if (members) return `[${members.map(sortKeyOf).join()}]`;
-  if (isRecord(it)) return `{${Object.keys(it).sort().map((key) => `${key}:${sortKeyOf(it[key])}`).join()}}`;
+  if (members) return `[${members.map(contentOf).join()}]`;
+  if (isRecord(it)) return `{${Object.keys(it).sort().map((key) => `${key}:${contentOf(it[key])}`).join()}}`;
   return `${isObject(it) ? classNameOf(it) : typeof it} ${stringifyJson(it)}`;
 }

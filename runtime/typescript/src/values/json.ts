@@ -20,17 +20,27 @@ export class ExactNumber {
   }
 }
 
-/** Reads JSON. An unsafe integer becomes a bigint, and any other number that a double would round an ExactNumber. */
-export function parseJson(text: string): unknown {
+/**
+ * Reads JSON. An unsafe integer becomes a bigint, and any other number that a double would round an ExactNumber.
+ *
+ * @param keepsText whether every number that would be written differently, such as 10.50, is an ExactNumber, too
+ */
+export function parseJson(text: string, keepsText = false): unknown {
   const rounded: unknown = JSON.parse(text);
-  if (!MAY_BE_INEXACT.test(text)) return rounded;
+  if (!keepsText && !MAY_BE_INEXACT.test(text)) return rounded;
+  const fits = (token: string): boolean => fitsDouble(token) && (!keepsText || token === numberText(Number(token)));
   // Node 20 shows a reviver no source text. So a second copy has each inexact number in quotes.
   let isInString = false;
   const quoted = text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
     if (token === '"') isInString = !isInString;
-    return isInString || token === '"' || fitsDouble(token) ? token : `"${token}"`;
+    return isInString || token === '"' || fits(token) ? token : `"${token}"`;
   });
   return quoted.length === text.length ? rounded : restore(rounded, JSON.parse(quoted));
+}
+
+export function numberText(value: number): string {
+  if (Object.is(value, -0)) return "-0.0";
+  return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : String(value); // not read as a bigint
 }
 
 function isInteger(token: string): boolean {
@@ -51,7 +61,7 @@ function digitsOf(token: string): string {
 
 function restore(rounded: unknown, quoted: unknown): unknown {
   if (typeof rounded === "number" && typeof quoted === "string") {
-    return isInteger(quoted) ? BigInt(quoted) : new ExactNumber(quoted);
+    return isInteger(quoted) && quoted !== "-0" ? BigInt(quoted) : new ExactNumber(quoted);
   }
   if (typeof rounded === "object" && rounded !== null) {
     const fields = rounded as Record<string, unknown>;

@@ -36,9 +36,21 @@ export function withoutTags(text: string): string {
   return text.trimEnd();
 }
 
+/** Returns whether a text is JSON that ends in another library's white space. A line break is not enough for that. */
+export function hasForeignTypes(text: string): boolean {
+  const blanks = text.slice(withoutTags(text).length);
+  if (/^\r?\n?$/.test(blanks) || blanks.startsWith(MARK)) return false;
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** Reads JSON, and restores its tagged values. Ignores the white space of other libraries. */
-export function parseTagged(text: string): unknown {
-  const value = parseJson(text);
+export function parseTagged(text: string, keepsNumberText = false): unknown {
+  const value = parseJson(text, keepsNumberText);
   const blanks = text.slice(withoutTags(text).length);
   if (!blanks.startsWith(MARK)) return value;
   const tags: Tags = new Map();

@@ -1,93 +1,119 @@
-/** Keeps the fields of a state that other code has stored, and that this code's schema leaves out. */
+/**
+ * Keeps what other code has stored in a state: the fields that this code's schema leaves out, and a foreign library's types.
+ *
+ * parts.ts finds the unknown fields, origins.ts follows the objects that were read, and merger.ts joins the two.
+ */
 
-import { types } from "node:util";
-import { isRecord } from "./builtins.js";
-import type { Data } from "./data.js";
-import { differences, isEqual, type Path } from "./differences.js";
+import { type Data, textOf } from "./data.js";
+import { differences, isSameJson } from "./differences.js";
 import { encode, parse, reportLosses, type Rules, validate } from "./encoding.js";
 import { InvalidValue } from "./errors.js";
 import { placeOf } from "./losses.js";
+import { type Doubt, Merger } from "./merger.js";
+import { Origins, type Trace } from "./origins.js";
+import { type Part, partOf, partsIn, withFields, withoutFields } from "./parts.js";
 import { bytes, type Schema } from "./schema.js";
+import { hasForeignTypes, parseTagged } from "./tags.js";
+import { write } from "./writer.js";
 
-/** Returns the next state with the unknown fields of the stored one. */
-export async function keepUnknownFields(what: string, stored: Data, next: Data, schema: Schema<unknown>, rules: Rules): Promise<Data> {
-  if (schema === bytes || stored.length === 0 || next.length === 0) return next;
-  const read = await validate(schema, parse(stored));
-  if (read.issues || differences(parse(stored), read.value).length === 0) return next;
-  const known = await rewritten(read.value, schema, rules.keepsTypes);
-  const merger = new Merger();
-  const merged = merger.merge(parse(stored), known, parse(next), []);
-  const lost = merger.lost.map(
-    (it) => `${what} loses a field${placeOf(it)} that its schema does not know, because that member has changed; give each member an 'id', or let the schema keep unknown fields`,
-  );
-  reportLosses([...new Set(lost)], rules);
-  if (isEqual(merged, parse(next))) return next;
-  const data = encode(what, merged, undefined, rules);
-  // A field that the schema only renames or migrates is not unknown: it would change what this code reads.
-  const [plain, full] = [await validate(schema, parse(next)), await validate(schema, parse(data))];
-  return plain.issues || (!full.issues && isEqual(plain.value, full.value)) ? data : next;
+/** A difference must show so often, because a schema may generate a default from few values. */
+const READINGS = 16;
+const MAX_DOUBTS = 5;
+
+/** Says under `strict` that only code which knows a field can tell where it belongs. */
+export class UncertainField extends Error {}
+
+/** A state that is about to replace a stored one. */
+export interface NextState {
+  readonly data: Data;
+  readonly trace: Trace | undefined;
+  readonly schema: Schema<unknown> | undefined;
 }
 
-/** Returns a value as this code would store it; undefined if it cannot. */
-async function rewritten(value: unknown, schema: Schema<unknown>, keepsTypes: boolean): Promise<unknown> {
+/** Returns the next state with the unknown fields of the stored one. Rejects with InvalidValue or UncertainField. */
+export async function keepUnknownFields(what: string, stored: Data, next: NextState, rules: Rules): Promise<Data> {
+  const { data, schema } = next;
+  if (schema === bytes || stored.length === 0 || data.length === 0) return data;
+  const root = schema && (await divide(stored, schema, rules.keepsTypes));
+  const { merged, unchanged } = root ? await merge(what, root, { ...next, schema }, rules) : { merged: undefined, unchanged: undefined };
+  if (hasForeignTypes(textOf(stored))) {
+    if (differences(unchanged ?? parse(stored), merged ?? parse(data)).length === 0) return stored;
+    reportLosses([`${what} loses the types that another language's library has added; change it in one language only, or remove it first`], rules);
+  }
+  return merged === undefined ? data : encode(what, merged, undefined, rules);
+}
+
+/** Returns the parts of a stored state, unless the schema reads it as it is or not at all. */
+async function divide(stored: Data, schema: Schema<unknown>, keepsTypes: boolean): Promise<Part | undefined> {
+  const value = parse(stored);
+  if (typeof value !== "object" || value instanceof Uint8Array) return undefined;
+  const read = await validate(schema, parse(stored));
+  if (read.issues || isSameJson(value, read.value)) return undefined;
   try {
-    return parse(await encode("the state", value, schema, { isStrict: false, keepsTypes, admitsMisfit: true, warn: () => undefined }));
+    const known = await encode("the state", read.value, schema, { isStrict: false, keepsTypes, admitsMisfit: true, warn: () => undefined });
+    return partOf(parseTagged(textOf(stored), true), parse(known), new Origins().trace(read.value), schema);
   } catch (error) {
     if (error instanceof InvalidValue) return undefined;
     throw error;
   }
 }
 
-/** Each method gets one part of the state three times: as it is stored, as this code would write that, and as it is next. */
-class Merger {
-  readonly lost: Path[] = [];
-
-  merge(stored: unknown, known: unknown, next: unknown, path: Path): unknown {
-    if (isRecord(stored) && isRecord(known) && isRecord(next)) {
-      const [old, own, fields] = [new Map(Object.entries(stored)), new Map(Object.entries(known)), new Map(Object.entries(next))];
-      return Object.fromEntries(this.entries(old, own, fields, path));
-    }
-    if (types.isMap(stored) && types.isMap(known) && types.isMap(next)) return this.entries(stored, known, new Map(next), path);
-    if (types.isSet(stored) && types.isSet(known) && types.isSet(next)) return new Set(this.members([...stored], [...known], [...next], path));
-    return Array.isArray(stored) && Array.isArray(known) && Array.isArray(next) ? this.members(stored, known, next, path) : next;
-  }
-
-  private entries<K>(stored: Map<K, unknown>, known: Map<K, unknown>, next: Map<K, unknown>, path: Path): Map<K, unknown> {
-    for (const [key, it] of stored) {
-      if (next.has(key)) next.set(key, this.merge(it, known.get(key), next.get(key), [...path, String(key)]));
-      else if (!known.has(key) && typeof key !== "object") next.set(key, it);
-    }
-    return next;
-  }
-
-  /** Finds each member again by its content, or else by its `id`. Its position says nothing, because members move. */
-  private members(stored: unknown[], known: unknown[], next: unknown[], path: Path): unknown[] {
-    if (stored.length !== known.length || isEqual(stored, known)) return next;
-    const merged = [...next];
-    const [oldLeft, newLeft] = [new Set(known.keys()), new Set(next.keys())];
-    for (const isSame of [isEqual, hasSameId]) {
-      for (const to of newLeft) {
-        const from = find(oldLeft, (it) => isSame(known[it], next[to]));
-        if (from === undefined) continue;
-        merged[to] = this.merge(stored[from], known[from], next[to], [...path, to]);
-        oldLeft.delete(from);
-        newLeft.delete(to);
-      }
-    }
-    // A member that is gone may have become one of the new ones.
-    for (const from of newLeft.size > 0 ? oldLeft : []) {
-      const unknown = differences(stored[from], known[from]).find((it) => it.after === undefined);
-      if (unknown && !hasSameId(known[from], known[from])) this.lost.push([...path, from, ...unknown.path]);
-    }
-    return merged;
-  }
+/** Returns the next state with unknown fields, if it gets any, and the stored state in the same form. */
+async function merge(
+  what: string,
+  root: Part,
+  { data, trace, schema }: NextState & { readonly schema: Schema<unknown> },
+  rules: Rules,
+): Promise<{ merged: unknown; unchanged: unknown }> {
+  const left = [...new Set(partsIn(root).flatMap((part) => part.unknown.map((it) => it.id)))];
+  // A field that the schema renames or migrates is not unknown: the stored or the next state reads differently with it.
+  const unread = await largestPassing(left, (ids) => readsSame(schema, root.stored, withoutFields(root, ids)));
+  let result: { merged: unknown; doubts: Doubt[] } = { merged: undefined, doubts: [] };
+  const kept = await largestPassing([...unread], async (ids) => {
+    const trial = new Merger(root, ids).merge(parse(data), trace, schema);
+    const passes = await readsSame(schema, parse(data), trial.merged);
+    if (passes) result = trial;
+    return passes;
+  });
+  reportDoubts(what, result.doubts, rules);
+  const isAdded = result.merged !== undefined && differences(parse(data), result.merged).length > 0;
+  return { merged: isAdded ? result.merged : undefined, unchanged: withFields(root, kept) };
 }
 
-function find(numbers: Set<number>, matches: (it: number) => boolean): number | undefined {
-  for (const it of numbers) if (matches(it)) return it;
-  return undefined;
+/** Adds as many ids as pass a test together. It tries all at once, and then halves. */
+async function largestPassing(ids: string[], passes: (ids: Set<string>) => Promise<boolean>, passed = new Set<string>()): Promise<Set<string>> {
+  const all = new Set([...passed, ...ids]);
+  if (ids.length === 0 || (await passes(all))) return all;
+  if (ids.length === 1) return passed;
+  const half = ids.length >> 1;
+  return largestPassing(ids.slice(half), passes, await largestPassing(ids.slice(0, half), passes, passed));
 }
 
-function hasSameId(one: unknown, other: unknown): boolean {
-  return isRecord(one) && isRecord(other) && one["id"] !== undefined && isEqual(one["id"], other["id"]);
+/** Returns whether a schema reads the JSON of two values as the same value, apart from the defaults that it generates. */
+async function readsSame(schema: Schema<unknown>, one: unknown, other: unknown): Promise<boolean> {
+  const [text, otherText] = [write("the state", one, true).text, write("the state", other, true).text];
+  const pathsOf = (before: unknown, after: unknown): Set<string> => new Set(differences(before, after).map((it) => JSON.stringify(it.path)));
+  const first = await validate(schema, parse(text));
+  let steady: string[] | undefined;
+  for (let left = READINGS; left > 0 && !first.issues; left--) {
+    const read = await validate(schema, parse(otherText));
+    if (read.issues) return false;
+    const changed = pathsOf(first.value, read.value);
+    if (changed.size === 0) return true;
+    const again = await validate(schema, parse(text));
+    const generated = pathsOf(first.value, again.issues ? first.value : again.value);
+    steady = (steady ?? [...changed]).filter((it) => changed.has(it) && !generated.has(it));
+    if (steady.length === 0) return true;
+  }
+  return first.issues !== undefined;
+}
+
+function reportDoubts(what: string, doubts: readonly Doubt[], rules: Rules): void {
+  const lines = doubts.map(({ path, isKept }) => {
+    const fate = rules.isStrict ? "has" : isKept ? "keeps" : "loses";
+    const cause = "its schema does not know, and whose object was replaced by a copy or a new one";
+    return `${what} ${fate} a field${placeOf(path)} that ${cause}; change the object in place, or add the field to the schema`;
+  });
+  if (rules.isStrict && lines.length > 0) throw new UncertainField(lines[0]);
+  for (const line of [...new Set(lines)].slice(0, MAX_DOUBTS)) rules.warn(line);
 }

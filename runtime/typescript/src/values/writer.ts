@@ -2,7 +2,7 @@
 
 import { builtinOf, classNameOf, isObject, isRecord, ownJsonOf } from "./builtins.js";
 import { InvalidValue } from "./errors.js";
-import { ExactNumber } from "./json.js";
+import { ExactNumber, numberText } from "./json.js";
 import { type Tags, withTags } from "./tags.js";
 
 const MAX_DEPTH = 500;
@@ -92,9 +92,4 @@ class Writer {
     const place = this.path.length > 0 ? `has ${found} at '${this.path.slice(0, 12).join(".")}'` : `is ${found}`;
     throw new InvalidValue(`${this.what} ${place}, which has no JSON; ${remedy}`);
   }
-}
-
-function numberText(value: number): string {
-  if (Object.is(value, -0)) return "-0.0";
-  return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : String(value); // not read as a bigint
 }

@@ -1,8 +1,9 @@
 import { type Data, MAX_VALUE_BYTES } from "../values/data.js";
 import { decode, encode, type Rules, type Soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
+import { Origins, type Trace } from "../values/origins.js";
 import { bytes, type Schema } from "../values/schema.js";
-import { keepUnknownFields } from "../values/unknown-fields.js";
+import { keepUnknownFields, UncertainField } from "../values/unknown-fields.js";
 import { Defaults } from "./defaults.js";
 import type { History } from "./history.js";
 import { type Host, ignore } from "./host.js";
@@ -20,6 +21,8 @@ export class HandlerValues {
   nextKeyState: Data | undefined;
   private writtenKeyState: Soon<Data> | undefined;
   private keySchema: Schema<unknown> | undefined;
+  private readonly origins = new Origins();
+  private writtenTrace: Trace | undefined;
   private keyWrites = 0;
   private wasKeyStateRemoved = false;
 
@@ -63,7 +66,13 @@ export class HandlerValues {
     this.requireKey();
     this.keySchema = schema ?? this.keySchema;
     const [state, of] = [this.writtenKeyState ?? this.history.value("key:"), `key:${this.keyWrites}`];
-    return async () => ((await state).length > 0 ? this.read(KEY_STATE, of, await state, schema) : undefined);
+    const [isStored, trace] = [this.keyWrites === 0, this.writtenTrace];
+    return async () => {
+      const value = (await state).length > 0 ? await this.read(KEY_STATE, of, await state, schema) : undefined;
+      if (isStored) this.origins.addStored(value);
+      else this.origins.addWritten(value, trace);
+      return value;
+    };
   }
 
   setKeyState(state: unknown, schema: Schema<unknown> | undefined): void {
@@ -73,16 +82,19 @@ export class HandlerValues {
     this.wasKeyStateRemoved ||= state === undefined;
     this.writtenKeyState = state === undefined ? "" : this.write(KEY_STATE, state, schema, { admitsMisfit: true, maxBytes: MAX_VALUE_BYTES });
     if (this.writtenKeyState instanceof Promise) this.writtenKeyState.catch(ignore); // the refusal has ended the run
+    this.writtenTrace = this.origins.trace(state);
   }
 
   async finishKeyState(): Promise<void> {
     if (this.writtenKeyState === undefined) return;
-    const next = await this.writtenKeyState;
-    const rules = { ...this.rules, maxBytes: MAX_VALUE_BYTES };
-    this.nextKeyState =
-      next && this.keySchema && !this.wasKeyStateRemoved
-        ? await keepUnknownFields(KEY_STATE, this.history.value("key:"), next, this.keySchema, rules).catch(this.refuse)
-        : next;
+    const next = { data: await this.writtenKeyState, trace: this.writtenTrace, schema: this.keySchema };
+    const stored = this.wasKeyStateRemoved ? "" : this.history.value("key:");
+    try {
+      this.nextKeyState = await keepUnknownFields(KEY_STATE, stored, next, { ...this.rules, maxBytes: MAX_VALUE_BYTES });
+    } catch (error) {
+      if (error instanceof UncertainField) throw this.host.wrongVersion(error.message);
+      this.refuse(error);
+    }
   }
 
   private requireKey(): void {
