@@ -42,6 +42,16 @@ class ReportChecksTest {
   }
 
   @Test
+  void takesWarningsOnlyFromLevel3On() {
+    RunOutput report = storing("note:warnings", 4_096, 1);
+    assertEquals(report, ReportChecks.check(report, 3));
+    assertThrows(InvalidTaskException.class, () -> ReportChecks.check(report, 2));
+    assertThrows(
+        InvalidTaskException.class,
+        () -> ReportChecks.check(storing("note:warnings", 4_097, 1), 3));
+  }
+
+  @Test
   void refusesOtherNotes() {
     assertRefused(withLargestResult("note:other", 0), true);
   }
