@@ -14,6 +14,7 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -23,6 +24,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -82,7 +85,7 @@ final class DrawnValue {
   private Source draw(int depth) {
     int choice = depth == 0 ? 0 : random.nextInt(7);
     if (choice == 0) {
-      return leaf(random.nextInt(KINDS_OF_KEYS + 7));
+      return leaf(random.nextInt(KINDS_OF_KEYS + 8));
     }
     Source inner = draw(depth - 1);
     return switch (choice) {
@@ -150,6 +153,10 @@ final class DrawnValue {
       case 10 -> of(ZonedDateTime.class, () -> instant().atZone(ZoneId.of("Europe/Berlin")));
       case 11 -> of(Duration.class, () -> Duration.ofNanos(random.nextInt()));
       case 12 -> of(Double.class, random::nextGaussian);
+      case 13 -> {
+        mayBeLossy = true;
+        yield generic(SortedSet.class, leaf(0), this::sortedTexts);
+      }
       default -> {
         mayBeLossy = true;
         yield of(Object.class, leaf(random.nextInt(13)).values());
@@ -163,6 +170,13 @@ final class DrawnValue {
 
   private String text() {
     return List.of("", "{", "\"ä\" ", "null", "a.b").get(random.nextInt(5)) + random.nextInt(99);
+  }
+
+  private SortedSet<String> sortedTexts() {
+    SortedSet<String> texts =
+        new TreeSet<>(random.nextBoolean() ? Comparator.<String>reverseOrder() : null);
+    texts.add(text());
+    return texts;
   }
 
   private Depot depot() {
@@ -196,6 +210,9 @@ final class DrawnValue {
       return value == null ? "null" : value.getClass().getSimpleName() + ":" + value;
     }
     String kind = value instanceof List ? "List" : value instanceof Set ? "Set" : "Map";
+    if (value instanceof SortedSet<?> it && it.comparator() != null) {
+      kind = "Reversed" + kind;
+    }
     return kind + (withOrder || value instanceof List ? parts : parts.sorted()).toList();
   }
 }

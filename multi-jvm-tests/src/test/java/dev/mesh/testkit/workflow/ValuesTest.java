@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What a workflow does with a value that changes, with a deploy, and with what differs in runs. */
@@ -197,8 +198,13 @@ class ValuesTest extends KitFixture {
   record Aliased(@JsonAlias("cents") long balance) {}
 
   private <T> TaskHandle<String> update(Class<T> type, T first, UnaryOperator<T> change) {
+    return update(JOB, type, first, change);
+  }
+
+  private <T> TaskHandle<String> update(
+      Kind<Void, String> kind, Class<T> type, T first, UnaryOperator<T> change) {
     flows.handle(
-        JOB,
+        kind,
         (none, steps) -> {
           steps.setKeyState(change.apply(steps.keyState(type).orElse(first)));
           return "done";
@@ -247,6 +253,65 @@ class ValuesTest extends KitFixture {
     assertTrue(warnings.get(0).contains("at 'accounts[]'"), warnings::toString);
   }
 
+  @Test
+  void aStrictKindLeavesAnUncertainChangeToNewerCode() {
+    update(NewBook.class, new NewBook(List.of(new New(1, false), new New(1, true))), it -> it);
+    update(JOB.strict(), OldBook.class, null, it -> new OldBook(it.accounts().subList(1, 2)))
+        .result();
+    assertEquals("{'accounts':[{'cents':1,'frozen':true}]}", state());
+
+    String error =
+        errorOf(update(JOB.strict(), OldBook.class, null, it -> new OldBook(List.of(new Old(2)))));
+    assertTrue(error.contains("at 'accounts[]'") && error.contains("deploy the newer code"), error);
+    assertEquals("{'accounts':[{'cents':1,'frozen':true}]}", state());
+  }
+
+  @Test
+  void warnsIfTheAdditionsOfAnotherLanguageAreLost() {
+    byte[] foreign = Bytes.utf8("{\"cents\":1} \t \t\n").toArray();
+    update(byte[].class, foreign, it -> it);
+    assertEquals(List.of(), update(Old.class, null, it -> it).view().warnings());
+    assertTrue(
+        errorOf(update(JOB.strict(), Old.class, null, it -> new Old(2)))
+            .contains("another language"));
+    assertTrue(
+        update(Old.class, null, it -> new Old(2))
+            .view()
+            .warnings()
+            .get(0)
+            .contains("another language"));
+  }
+
+  // ---- rows, and no payload
+
+  @Test
+  void aRowTravelsAsPayloadSignalAndResult() {
+    TypeReference<Map<String, Object>> type = new TypeReference<>() {};
+    Map<String, Object> row =
+        Map.of("id", 5L, "price", new BigDecimal("1.10"), "day", LocalDate.of(2027, 1, 2));
+    Kind<Map<String, Object>, Map<String, Object>> kind = Kind.of("row", type, type).strict();
+    Signal<Map<String, Object>> more = Signal.of("more", type);
+    flows.handle(kind, (it, steps) -> it.equals(steps.signal(more)) ? it : Map.of());
+    TaskHandle<Map<String, Object>> task = flows.start(kind.task(row));
+    task.signal(more, row);
+    assertEquals(row, task.result());
+
+    // Release 0.4 has sent the row without its classes.
+    kit.submit(Task.of("row").id("r").payload("{\"id\":5}"));
+    assertEquals("r", flows.start(kind.task(Map.of("id", 5L)).id("r")).id());
+    flows.task(kind, "r").signal(more, row);
+    assertEquals(Map.of(), flows.task(kind, "r").result());
+    assertEquals("r", flows.start(kind.task(Map.of("id", 5L)).id("r")).id());
+  }
+
+  @Test
+  void anObjectThatWasNotSentIsNull() {
+    Kind<Object, String> kind = Kind.of("any", Object.class, String.class);
+    flows.handle(kind, (it, steps) -> "got " + it);
+    kit.submit(Task.of("any").id("a"));
+    assertEquals("got null", flows.task(kind, "a").result());
+  }
+
   // ---- what differs between runs
 
   record Order(String customer, UUID id, LocalDate day, String currency) {
@@ -284,6 +349,18 @@ class ValuesTest extends KitFixture {
     assertTrue(
         stored.contains("/id") && stored.contains("/day") && !stored.contains("EUR"), stored);
     assertEquals(List.of(), task.view().warnings());
+  }
+
+  record Orders(Set<Order> all) {}
+
+  @Test
+  void aStrictKindRefusesADefaultInsideASet() {
+    Kind<Orders, String> kind = Kind.of("orders", Orders.class, String.class).strict();
+    flows.handle(kind, (it, steps) -> "done");
+    List<Customer> all = IntStream.range(0, 20).mapToObj(it -> new Customer("c" + it)).toList();
+    kit.submit(Task.of("orders", Map.of("all", all)).id("o"));
+    String error = errorOf(flows.task(kind, "o"));
+    assertTrue(error.contains("at 'all[].id'"), error);
   }
 
   record Customer(String customer) {}

@@ -117,7 +117,18 @@ final class Comparison {
   private void compare(Object sent, Object arrived, At at) {
     if (sent == arrived || at.depth() > MAX_DEPTH) {
       return;
-    } else if (sent == null) {
+    }
+    if (checksOrder && sent != null && arrived != null) {
+      OrderRules.findLost(sent, arrived)
+          .ifPresent(
+              it ->
+                  add(
+                      at,
+                      Weight.CHANGE,
+                      "its %s would be lost; store a list or a plain map, and build this one from it",
+                      it));
+    }
+    if (sent == null) {
       if (!EMPTY.contains(arrived) && !(arrived instanceof JsonNode it && it.isNull())) {
         add(at, Weight.CHANGE, "null would arrive as a value; let its class write the null");
       }

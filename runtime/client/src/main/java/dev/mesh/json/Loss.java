@@ -35,7 +35,7 @@ public record Loss(String path, String change, Weight weight) {
   }
 
   /** Returns words that follow "the mesh". */
-  String describe(String place) {
+  public String describe(String place) {
     return "cannot keep %s as it is: %s%s"
         .formatted(place, path.isEmpty() ? "" : "at '%s', ".formatted(path), change);
   }

@@ -101,8 +101,15 @@ public final class ReadValue {
     try {
       if (!Comparison.isSame(value, readWith(filled))) {
         // A set has another order than its JSON, so an index may point to the wrong element.
+        Optional<String> inElement =
+            filled.keySet().stream()
+                .map(ReadValue::pathOf)
+                .filter(it -> it.contains("[]"))
+                .findFirst();
         filled.keySet().removeIf(it -> pathOf(it).contains("[]"));
-        return new Defaults(filled, Comparison.findDifference(readWith(filled), readWith(filled)));
+        return new Defaults(
+            filled,
+            Comparison.findDifference(readWith(filled), readWith(filled)).map(inElement::orElse));
       }
       return new Defaults(filled, Optional.empty());
     } catch (IllegalArgumentException cannotBeSet) {
@@ -182,6 +189,13 @@ public final class ReadValue {
   }
 
   // ---- repeated submissions
+
+  /** Returns whether a payload repeats a stored one, which has no trailer if 0.4 has sent it. */
+  public static boolean repeats(byte[] stored, byte[] json, Type type) {
+    return isSame(stored, json, type)
+        || (Trailer.after(stored).equals(Trailer.NONE)
+            && isSame(stored, Trailer.strip(json), type));
+  }
 
   /** Returns whether two texts are the same value of a type, whatever the order of its sets. */
   public static boolean isSame(byte[] one, byte[] other, Type type) {

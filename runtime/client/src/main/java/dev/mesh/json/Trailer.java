@@ -27,16 +27,33 @@ record Trailer(Map<String, String> classes, Set<String> kept) {
 
   /** Returns the trailer after some JSON. The white space of another writer counts as none. */
   static Trailer after(byte[] json) {
-    int start = json.length;
-    while (start > 0 && DIGITS.indexOf(json[start - 1]) >= 0) {
-      start--;
-    }
+    int start = startIn(json);
     byte[] text = new byte[(json.length - start) / DIGITS_IN_BYTE];
     for (int i = 0; i < text.length * DIGITS_IN_BYTE; i++) {
       int at = i / DIGITS_IN_BYTE;
       text[at] = (byte) ((text[at] << 2) | DIGITS.indexOf(json[start + i]));
     }
     return text.length > 0 && text[0] == '{' ? parse(text) : NONE;
+  }
+
+  /** Returns whether JSON ends in more than a line break that this library has not written. */
+  static boolean isForeign(byte[] json) {
+    byte[] space = Arrays.copyOfRange(json, startIn(json), json.length);
+    return !new String(space, StandardCharsets.UTF_8).matches("\r?\n?")
+        && !Arrays.equals(space, after(json).appendTo(new byte[0]));
+  }
+
+  /** Returns JSON without the trailer of this library. */
+  static byte[] strip(byte[] json) {
+    return after(json).equals(NONE) ? json : Arrays.copyOf(json, startIn(json));
+  }
+
+  private static int startIn(byte[] json) {
+    int start = json.length;
+    while (start > 0 && DIGITS.indexOf(json[start - 1]) >= 0) {
+      start--;
+    }
+    return start;
   }
 
   private static Trailer parse(byte[] text) {

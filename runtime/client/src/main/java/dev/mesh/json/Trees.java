@@ -1,10 +1,14 @@
 package dev.mesh.json;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 
@@ -17,6 +21,36 @@ final class Trees {
           .build();
 
   private Trees() {}
+
+  /** Reads a tree whose fractions are written again with the same text, even {@code -0.0}. */
+  static JsonNode read(byte[] json) throws IOException {
+    try (JsonParser in =
+        new JsonParserDelegate(MAPPER.createParser(json)) {
+          @Override
+          public BigDecimal getDecimalValue() throws IOException {
+            return new Spelled(getText());
+          }
+        }) {
+      JsonNode tree = MAPPER.readTree(in);
+      return tree == null ? MAPPER.missingNode() : tree;
+    }
+  }
+
+  private static final class Spelled extends BigDecimal {
+    private static final long serialVersionUID = 1L;
+
+    private final String text;
+
+    Spelled(String text) {
+      super(text);
+      this.text = text;
+    }
+
+    @Override
+    public String toString() {
+      return text;
+    }
+  }
 
   static List<String> fieldsOf(JsonNode node) {
     return node.properties().stream().map(Map.Entry::getKey).toList();

@@ -2,16 +2,15 @@ package dev.mesh.json;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.json.Origins.Field;
 import dev.mesh.protocols.Bytes;
 import java.io.IOException;
 import java.lang.reflect.Type;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,34 +20,33 @@ import org.apiguardian.api.API;
 
 /**
  * Keeps the stored fields that a type does not know, when old code writes the next value over that
- * of newer code. An element of a list keeps such fields only while it is unchanged.
+ * of newer code. {@link Origins} says which object gets them. An instance serves one run, and is
+ * thread-safe.
  */
 @API(status = API.Status.INTERNAL)
 public final class UnknownFields {
-  /** An unknown field, and the object of the next value that it belongs to. */
-  private record Field(ObjectNode owner, String name, JsonNode value, String path) {}
+  /**
+   * The next state of a key.
+   *
+   * @param doubts the places where only newer code knows which object has which fields
+   */
+  public record Next(Bytes bytes, List<Loss> losses, List<Loss> doubts) {}
 
-  private final List<Field> fields = new ArrayList<>();
+  /** Beyond this, a run knows the objects of its first and its latest readings. */
+  private static final int MAX_READINGS = 16;
 
-  /** The path of a list in which a changed element loses its unknown fields. */
-  private Optional<String> changedElement = Optional.empty();
+  private static final Loss OTHER_LANGUAGE =
+      new Loss(
+          "",
+          "the types that another language's library has added would be lost; change this state in one language only",
+          Loss.Weight.CHANGE);
 
-  private byte[] merged;
+  private final List<Reading> handedOut = new ArrayList<>();
 
-  private UnknownFields(byte[] stored, Type readAs, Object next, Type type, byte[] plain) {
-    merged = plain;
-    try {
-      Object old = MeshJson.read(stored, readAs);
-      Optional<Views> views = Views.of(stored, old, readAs);
-      if (views.isPresent() && !(readAs.equals(type) && isOtherSubtype(old, next))) {
-        JsonNode tree = Trees.MAPPER.readTree(plain);
-        find(views.get(), tree, "");
-        merge(tree, plain, type);
-      }
-    } catch (IOException | IllegalArgumentException isOtherType) {
-      fields.clear();
-    }
-  }
+  /** The value that the handler has last read or set, and its bytes. */
+  private Optional<Reading> latest = Optional.empty();
+
+  private byte[] latestJson = new byte[0];
 
   /** Returns whether a value is what a field gets that the JSON does not have. */
   public static boolean isUnset(JsonNode value) {
@@ -79,7 +77,25 @@ public final class UnknownFields {
 
   /** Writes the next value of an entry of the shared memory. */
   public static <T> byte[] writeOver(byte[] stored, Class<T> type, T next) {
-    return new UnknownFields(stored, type, next, type, MeshJson.write(next)).merged;
+    byte[] plain = MeshJson.write(next);
+    return new UnknownFields().merge(stored, type, next, type, plain).json();
+  }
+
+  /** Notes the objects of a state, before the handler can change them. */
+  public synchronized void remember(byte[] stored, Object value, Type type) {
+    latestJson = stored.clone();
+    latest = Reading.of(stored, value, type);
+    latest.ifPresent(handedOut::add);
+    if (handedOut.size() > MAX_READINGS) {
+      handedOut.remove(1);
+    }
+  }
+
+  /** Forgets all objects, because the state was removed. */
+  public synchronized void forget() {
+    handedOut.clear();
+    latest = Optional.empty();
+    latestJson = new byte[0];
   }
 
   /**
@@ -89,54 +105,86 @@ public final class UnknownFields {
    * @param declared the type of the next state, if that is known
    * @param mayKeep false if the mesh's level allows no additions, so that the fields are a loss
    */
-  public static WrittenValue writeOver(
+  public synchronized Next writeOver(
       byte[] stored, Optional<Type> readAs, Object next, Optional<Type> declared, boolean mayKeep) {
     WrittenValue plain = WrittenValue.of(next, declared, mayKeep);
+    List<Loss> losses = new ArrayList<>(plain.loss().stream().toList());
     if (stored.length == 0) {
-      return plain;
+      return new Next(plain.bytes(), losses, List.of());
     }
     Type type = declared.or(() -> InferredTypes.of(next, true)).orElse(next.getClass());
     byte[] json = plain.bytes().toArray();
-    UnknownFields unknown = new UnknownFields(stored, readAs.orElse(type), next, type, json);
-    Optional<Loss> loss =
-        plain
-            .loss()
-            .filter(it -> it.weight() != Loss.Weight.ORDER)
-            .or(() -> unknown.loss(mayKeep))
-            .or(plain::loss);
-    return new WrittenValue(
-        mayKeep && !unknown.fields.isEmpty()
-            ? Bytes.wrap(unknown.withTrailer(stored, json, type))
-            : plain.bytes(),
-        loss);
+    Merged merged = merge(stored, readAs.orElse(type), next, type, json);
+    List<Loss> doubts = new ArrayList<>();
+    merged
+        .possibleCopies()
+        .forEach(
+            it ->
+                doubts.add(
+                    lossAt(
+                        it,
+                        "a changed element would lose the fields that this code does not know",
+                        "use a map")));
+    for (Field field : merged.fields()) {
+      if (!mayKeep && !isUnset(field.value())) {
+        losses.add(
+            lossAt(
+                field.path(),
+                "the field would be erased, because this code does not know it",
+                "upgrade all peers to 0.5"));
+      } else if (!field.isCertain() && !isUnset(field.value())) {
+        doubts.add(
+            lossAt(
+                field.path(),
+                "this code does not know the field, which may not belong to the new object there",
+                "change the object in place"));
+      }
+    }
+    byte[] bytes =
+        mayKeep && !merged.fields().isEmpty() ? withTrailer(stored, json, merged, type) : json;
+    if (Trailer.isForeign(stored) && isJson(stored)) {
+      if (Trailer.after(json).classes().isEmpty() && isSameJson(stored, bytes)) {
+        bytes = stored.clone();
+      } else {
+        losses.add(OTHER_LANGUAGE);
+      }
+    }
+    if (!merged.fields().isEmpty()) {
+      remember(bytes, next, type);
+    }
+    return new Next(
+        Bytes.wrap(bytes),
+        losses.stream().distinct().toList(),
+        doubts.stream().distinct().toList());
   }
 
-  private Optional<Loss> loss(boolean mayKeep) {
-    return fields.stream()
-        .filter(it -> !mayKeep && !isUnset(it.value()))
-        .map(it -> lossAt(it.path(), "the field", "upgrade all peers to 0.5"))
-        .findFirst()
-        .or(() -> changedElement.map(it -> lossAt(it, "a field of an element", "use a map")));
+  private static boolean isJson(byte[] bytes) {
+    return isSameJson(bytes, bytes);
   }
 
-  private static Loss lossAt(String path, String what, String remedy) {
+  private static boolean isSameJson(byte[] one, byte[] other) {
+    try {
+      return Trees.read(one).equals(Trees.read(other));
+    } catch (IOException noJson) {
+      return false;
+    }
+  }
+
+  private static Loss lossAt(String path, String change, String remedy) {
     return new Loss(
-        path,
-        "%s would be erased, because this code does not know it; deploy the newer code, or %s"
-            .formatted(what, remedy),
-        Loss.Weight.CHANGE);
+        path, "%s; deploy the newer code, or %s".formatted(change, remedy), Loss.Weight.CHANGE);
   }
 
   /** Names the kept fields. They also keep their classes, unless that changes a known field. */
-  private byte[] withTrailer(byte[] stored, byte[] plain, Type type) {
-    Set<String> names = fields.stream().map(Field::name).collect(Collectors.toSet());
+  private static byte[] withTrailer(byte[] stored, byte[] plain, Merged merged, Type type) {
+    Set<String> names = merged.fields().stream().map(Field::name).collect(Collectors.toSet());
     Map<String, String> own = Trailer.after(plain).classes();
     Map<String, String> all = new HashMap<>(Trailer.after(stored).classes());
     all.putAll(own);
-    byte[] whole = new Trailer(all, names).appendTo(merged);
+    byte[] whole = new Trailer(all, names).appendTo(merged.json());
     return all.equals(own) || ReadValue.isSame(whole, plain, type)
         ? whole
-        : new Trailer(own, names).appendTo(merged);
+        : new Trailer(own, names).appendTo(merged.json());
   }
 
   private static boolean isOtherSubtype(Object old, Object next) {
@@ -146,63 +194,61 @@ public final class UnknownFields {
         && !(next instanceof Collection || next instanceof Map);
   }
 
-  private void find(Views old, JsonNode next, String path) {
-    if (next instanceof ObjectNode object && old.seen().isObject()) {
-      Trees.fieldsOf(object).forEach(it -> find(old.at(it), object.get(it), Loss.entry(path, it)));
-      old.unknown().stream()
-          .filter(it -> !object.has(it))
-          .forEach(
-              it -> fields.add(new Field(object, it, old.stored().get(it), Loss.entry(path, it))));
-    } else if (next instanceof ArrayNode array && old.stored().size() == old.seen().size()) {
-      findInElements(old, array, path + "[]");
+  private record Merged(Bytes bytes, List<Field> fields, List<String> possibleCopies) {
+    byte[] json() {
+      return bytes.toArray();
     }
   }
 
-  private void findInElements(Views old, ArrayNode next, String path) {
-    Map<JsonNode, Deque<Views>> elements = new HashMap<>();
-    for (Views element : Elements.of(old)) {
-      elements.computeIfAbsent(element.seen(), any -> new ArrayDeque<>()).add(element);
-    }
-    boolean hasNewElement = false;
-    for (JsonNode element : next) {
-      Deque<Views> same = elements.get(element);
-      if (same == null || same.isEmpty()) {
-        hasNewElement = true;
-      } else {
-        find(same.remove(), element, path);
+  private Merged merge(byte[] stored, Type readAs, Object next, Type type, byte[] plain) {
+    try {
+      Optional<Reading> present =
+          Arrays.equals(stored, latestJson)
+              ? latest
+              : Reading.of(stored, MeshJson.read(stored, readAs), readAs);
+      if (present.isEmpty() && handedOut.isEmpty()) {
+        return new Merged(Bytes.wrap(plain), List.of(), List.of());
       }
-    }
-    if (hasNewElement && elements.values().stream().flatMap(Deque::stream).anyMatch(this::loses)) {
-      changedElement = Optional.of(path);
+      boolean isSameTop =
+          present.filter(it -> readAs.equals(type) && isOtherSubtype(it.top.value, next)).isEmpty();
+      JsonNode tree = Trees.read(plain);
+      Origins origins = new Origins(present, handedOut, new Part(next, tree), isSameTop);
+      List<Field> kept = add(origins.fields(), tree, type);
+      byte[] json = kept.isEmpty() ? plain : Trees.MAPPER.writeValueAsBytes(tree);
+      return new Merged(Bytes.wrap(json), kept, origins.possibleCopies());
+    } catch (IOException | IllegalArgumentException isOtherType) {
+      return new Merged(Bytes.wrap(plain), List.of(), List.of());
     }
   }
 
-  private boolean loses(Views views) {
-    return !views.lost().isEmpty() || views.parts().anyMatch(this::loses);
-  }
-
-  /** Adds the fields. One that only seems unknown is an alias, whose old value must not return. */
-  private void merge(JsonNode tree, byte[] plain, Type type) throws IOException {
-    if (fields.isEmpty()) {
-      return;
-    }
+  /** Adds and returns the fields that do not change what the type reads, as an alias would. */
+  private static List<Field> add(List<Field> fields, JsonNode tree, Type type) throws IOException {
     byte[] without = Trees.MAPPER.writeValueAsBytes(tree);
-    fields.forEach(it -> it.owner().set(it.name(), it.value()));
-    if (!readsAs(tree, without, type)) {
-      fields.forEach(it -> it.owner().remove(it.name()));
-      for (String name : fields.stream().map(Field::name).distinct().toList()) {
-        List<Field> named = fields.stream().filter(it -> it.name().equals(name)).toList();
-        named.forEach(it -> it.owner().set(name, it.value()));
-        if (!readsAs(tree, without, type)) {
-          named.forEach(it -> it.owner().remove(name));
-          fields.removeIf(it -> it.name().equals(name));
-        }
+    if (fields.isEmpty() || tryToAdd(fields, tree, without, type)) {
+      return fields;
+    }
+    Map<List<Object>, List<Field>> byName = new LinkedHashMap<>();
+    fields.forEach(
+        it ->
+            byName
+                .computeIfAbsent(List.of(it.owner().kind(), it.name()), any -> new ArrayList<>())
+                .add(it));
+    List<Field> kept = new ArrayList<>();
+    for (List<Field> named : byName.values()) {
+      if (tryToAdd(named, tree, without, type)) {
+        kept.addAll(named);
       }
     }
-    merged = fields.isEmpty() ? plain : Trees.MAPPER.writeValueAsBytes(tree);
+    return kept;
   }
 
-  private static boolean readsAs(JsonNode tree, byte[] json, Type type) throws IOException {
-    return ReadValue.isSame(Trees.MAPPER.writeValueAsBytes(tree), json, type);
+  private static boolean tryToAdd(List<Field> fields, JsonNode tree, byte[] without, Type type)
+      throws IOException {
+    fields.forEach(Field::add);
+    boolean isSame = ReadValue.isSame(Trees.MAPPER.writeValueAsBytes(tree), without, type);
+    if (!isSame) {
+      fields.forEach(Field::remove);
+    }
+    return isSame;
   }
 }

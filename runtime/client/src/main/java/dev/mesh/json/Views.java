@@ -19,7 +19,7 @@ record Views(JsonNode stored, JsonNode seen) {
       byte[] seen = MeshJson.write(value, type);
       return Arrays.equals(stored, seen)
           ? Optional.empty()
-          : Optional.of(new Views(Trees.MAPPER.readTree(stored), Trees.MAPPER.readTree(seen)));
+          : Optional.of(new Views(Trees.read(stored), Trees.read(seen)));
     } catch (IOException | IllegalArgumentException notWritable) {
       return Optional.empty();
     }

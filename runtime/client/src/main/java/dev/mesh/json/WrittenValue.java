@@ -30,6 +30,21 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
     return new WrittenValue(Bytes.wrap(bytes.clone()), Optional.empty());
   }
 
+  /** Returns a payload for a mesh whose level allows no {@link Trailer}. */
+  public static WrittenValue withoutTrailer(Bytes payload) {
+    byte[] json = payload.toArray();
+    Optional<Loss> loss =
+        Trailer.after(json).classes().keySet().stream()
+            .findFirst()
+            .map(
+                it ->
+                    new Loss(
+                        Loss.entry("", it),
+                        "a value would lose its class; declare that class, or upgrade all peers to 0.5",
+                        Loss.Weight.CHANGE));
+    return new WrittenValue(Bytes.wrap(Trailer.strip(json)), loss);
+  }
+
   /**
    * Writes a value as JSON.
    *

@@ -137,7 +137,7 @@ public final class Kind<P, R> {
     Bytes bytes =
         accept(
             "the payload of kind '%s'".formatted(name()),
-            Values.write(payload, payloadType.getType()),
+            Values.write(payload, payloadType.getType(), true),
             warnings::add);
     warnings.forEach(WrittenValue::log);
     return new TypedTask<>(this, Task.of(name()).payload(bytes), false, warnings);

@@ -34,7 +34,7 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
     Type type = kind.payloadType.getType();
     byte[] bytes = type == Void.class ? new byte[0] : run.payload();
     P payload =
-        Values.isJson(type) && !Values.isPlainText(bytes, type)
+        Values.isJson(type) && !Values.isPlainText(bytes, type) && !Values.isAbsent(bytes, type)
             ? run.payloadAs(type)
             : Values.read(bytes, type);
     R result = handler.run(payload, run);

@@ -53,7 +53,7 @@ final class RepeatedSubmission {
   /** An ended task may have dropped its payload. The form of 0.4 is then all that can be tried. */
   private static Optional<Bytes> earlierForm(byte[] json, Optional<Bytes> stored, Type type) {
     return stored
-        .filter(it -> ReadValue.isSame(it.toArray(), json, type))
+        .filter(it -> ReadValue.repeats(it.toArray(), json, type))
         .or(() -> Release04Json.formOf(json, type).map(Bytes::wrap));
   }
 }

@@ -38,7 +38,7 @@ public final class Signal<T> {
     return receiver
         .accept(
             "the signal '%s'".formatted(name),
-            Values.write(value, type.getType()),
+            Values.write(value, type.getType(), true),
             WrittenValue::log)
         .toArray();
   }

@@ -16,17 +16,18 @@ public final class Values {
   private Values() {}
 
   /**
-   * Writes a value that any program may read, and so has nothing but its JSON.
+   * Writes a value that any program may read.
    *
+   * @param mayHaveTrailer whether the classes of a row may follow the JSON as white space
    * @throws IllegalArgumentException if it cannot be written
    */
-  public static WrittenValue write(Object value, Type type) {
+  public static WrittenValue write(Object value, Type type, boolean mayHaveTrailer) {
     if (value == null && type == byte[].class) {
       throw new IllegalArgumentException("cannot store null as a byte[]; use an empty array");
     }
     return value instanceof byte[] bytes
         ? WrittenValue.raw(bytes)
-        : WrittenValue.of(value, Optional.of(type).filter(Values::isJson), false);
+        : WrittenValue.of(value, Optional.of(type).filter(Values::isJson), mayHaveTrailer);
   }
 
   /**
@@ -38,7 +39,7 @@ public final class Values {
   public static <T> T read(byte[] bytes, Type type) {
     if (isPlainText(bytes, type)) {
       return (T) new String(bytes, StandardCharsets.UTF_8);
-    } else if (isJson(type)) {
+    } else if (isJson(type) && !isAbsent(bytes, type)) {
       return MeshJson.read(bytes, type);
     }
     return type == byte[].class ? (T) bytes : null;
@@ -63,6 +64,11 @@ public final class Values {
     } catch (IllegalArgumentException noJson) {
       return true;
     }
+  }
+
+  /** Returns whether an {@code Object} was not sent, and so is null. */
+  static boolean isAbsent(byte[] bytes, Type type) {
+    return bytes.length == 0 && type == Object.class;
   }
 
   public static boolean isJson(Type type) {

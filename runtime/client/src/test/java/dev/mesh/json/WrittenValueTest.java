@@ -23,15 +23,18 @@ import java.time.Period;
 import java.time.YearMonth;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Currency;
 import java.util.EnumSet;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -272,10 +275,42 @@ class WrittenValueTest {
   @Test
   void belowItsLevelAKeysStateIsWrittenAsInRelease04WithAWarning() {
     Optional<Type> type = Optional.of(Old.class);
-    WrittenValue next =
-        UnknownFields.writeOver(json("{'cents':1,'frozen':true}"), type, new Old(2), type, false);
+    UnknownFields.Next next =
+        new UnknownFields()
+            .writeOver(json("{'cents':1,'frozen':true}"), type, new Old(2), type, false);
     assertEquals("{\"cents\":2}", next.bytes().asUtf8());
-    assertEquals("frozen", next.loss().orElseThrow().path());
+    assertEquals("frozen", next.losses().get(0).path());
+  }
+
+  record Bids(Map<String, Integer> all) {}
+
+  record Ranks(TreeMap<String, Integer> all) {
+    Ranks {
+      TreeMap<String, Integer> sorted = new TreeMap<>(Comparator.reverseOrder());
+      sorted.putAll(all);
+      all = sorted;
+    }
+  }
+
+  @Test
+  void aLostRuleOfOrderIsAChange() {
+    assertEquals("CHANGE all", lossOf(new Bids(new TreeMap<>(String.CASE_INSENSITIVE_ORDER))));
+    Map<String, Integer> recent = new LinkedHashMap<>(4, 1, true);
+    for (String key : List.of("a", "b", "c")) {
+      assertEquals("CHANGE all", lossOf(new Bids(recent)));
+      recent.put(key, 1);
+    }
+    assertEquals("[a, b, c]", recent.keySet().toString());
+    assertEquals(
+        "{'all':{'c':1,'b':1,'a':1}}", whole(new Ranks(new TreeMap<>(recent)), Ranks.class));
+  }
+
+  @Test
+  void belowItsLevelAChildsPayloadLosesItsClassesWithAWarning() {
+    WrittenValue row = WrittenValue.of(Map.of("n", 5L), Optional.of(Map.class), true);
+    WrittenValue plain = WrittenValue.withoutTrailer(row.bytes());
+    assertEquals("{\"n\":5}", plain.bytes().asUtf8());
+    assertEquals("n", plain.loss().orElseThrow().path());
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.json.JsonValues;
+import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.Started;
@@ -78,7 +79,13 @@ final class ChildCalls {
     cancels.checkMayStart();
     checks.check(request);
     if (calls.flow().isNew(entry)) {
-      Task packed = child.payload(values.pack(child.payload()));
+      Bytes payload =
+          calls.values().hasAdditions()
+              ? child.payload()
+              : calls.accept(
+                  "the payload of child '%s'".formatted(entry),
+                  WrittenValue.withoutTrailer(child.payload()));
+      Task packed = child.payload(values.pack(payload));
       history.startChild(new StepRequest.Child(entry, check, request.isDetached(), packed));
     }
     return new Awaitable.Event(entry);

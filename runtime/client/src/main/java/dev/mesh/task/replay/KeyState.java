@@ -4,23 +4,27 @@ import com.fasterxml.jackson.databind.type.TypeFactory;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ReadValue;
 import dev.mesh.json.UnknownFields;
+import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A run's copy of its key's state. A new value leaves only with the end of the run, and keeps the
  * stored fields that this code does not know.
  */
 final class KeyState {
+  private static final String PLACE = "the state of the key";
 
   private final RunHistory history;
   private final CallGate gate;
   private final RunValues values;
   private final RunEnd end;
+  private final UnknownFields unknown = new UnknownFields();
   private volatile Optional<Bytes> next = Optional.empty();
 
   /** The type of the latest reading. It is also that of a next state which fits it. */
@@ -52,12 +56,16 @@ final class KeyState {
     try {
       if (!Values.isJson(type)) {
         return Optional.ofNullable(Values.read(bytes, type));
-      } else if (next.isPresent()) {
-        ReadValue.of(bytes, type).checkNoneIsRenamed();
-        return Optional.ofNullable(MeshJson.read(bytes, type));
       }
-      return Optional.ofNullable(
-          values.read(EntryKind.KEY.entry(), bytes, type, ReadValue::checkNoneIsRenamed));
+      T value;
+      if (next.isPresent()) {
+        ReadValue.of(bytes, type).checkNoneIsRenamed();
+        value = MeshJson.read(bytes, type);
+      } else {
+        value = values.read(EntryKind.KEY.entry(), bytes, type, ReadValue::checkNoneIsRenamed);
+      }
+      unknown.remember(bytes, value, type);
+      return Optional.ofNullable(value);
     } catch (IllegalArgumentException e) {
       throw end.wrongVersion("the handler cannot use the state of its key: " + e.getMessage());
     }
@@ -69,6 +77,9 @@ final class KeyState {
   }
 
   private Bytes bytesOf(Object value, Bytes present) {
+    if (value == null || value instanceof byte[]) {
+      unknown.forget();
+    }
     Bytes bytes;
     try {
       bytes =
@@ -88,9 +99,14 @@ final class KeyState {
 
   private Bytes jsonOf(Object value, Bytes present) {
     Optional<Type> declared = readAs.filter(it -> TypeFactory.rawClass(it).isInstance(value));
-    return values.accept(
-        "the state of the key",
-        UnknownFields.writeOver(present.toArray(), readAs, value, declared, values.hasAdditions()));
+    UnknownFields.Next state =
+        unknown.writeOver(present.toArray(), readAs, value, declared, values.hasAdditions());
+    if (values.isStrict() && !state.doubts().isEmpty()) {
+      throw end.wrongVersion("the mesh " + state.doubts().get(0).describe(PLACE));
+    }
+    Stream.concat(state.losses().stream(), state.doubts().stream())
+        .forEach(it -> values.accept(PLACE, new WrittenValue(state.bytes(), Optional.of(it))));
+    return state.bytes();
   }
 
   /** Returns the request that must go with a result, if the state has changed. */

@@ -67,7 +67,7 @@ final class PayloadCalls {
     WrittenValue written;
     try {
       written =
-          type.map(it -> Values.write(result, it))
+          type.map(it -> Values.write(result, it, calls.values().hasAdditions()))
               .orElseGet(() -> WrittenValue.of(result, type, false));
     } catch (IllegalArgumentException e) {
       throw rules.get().policy().isEmpty()
@@ -81,6 +81,8 @@ final class PayloadCalls {
     Optional<Type> type = readAs.filter(it -> TypeFactory.rawClass(it).isInstance(payload));
     return payload instanceof byte[] bytes
         ? Bytes.wrap(bytes.clone())
-        : calls.accept("the new payload", WrittenValue.of(payload, type, false));
+        : calls.accept(
+            "the new payload",
+            WrittenValue.of(payload, type, type.isPresent() && calls.values().hasAdditions()));
   }
 }

@@ -39,8 +39,11 @@ final class RunValues {
    * @param place what the value is, like "the result"
    */
   Bytes accept(String place, WrittenValue value) {
-    boolean isStrict = rules.get().policy().filter(it -> it.kind().isStrict()).isPresent();
-    return value.accept(place, isStrict, warnings::add);
+    return value.accept(place, isStrict(), warnings::add);
+  }
+
+  boolean isStrict() {
+    return rules.get().policy().filter(it -> it.kind().isStrict()).isPresent();
   }
 
   /** Writes a value that only this library reads again, such as the result of a step. */
@@ -58,6 +61,8 @@ final class RunValues {
   <T> T read(String source, byte[] json, Type type, Consumer<ReadValue> check) {
     ReadValue read = defaults.read(source, json, type);
     check.accept(read);
-    return (T) (defaults.keep(source, read) ? defaults.read(source, json, type) : read).value();
+    return (T)
+        (defaults.keep(source, read, isStrict()) ? defaults.read(source, json, type) : read)
+            .value();
   }
 }

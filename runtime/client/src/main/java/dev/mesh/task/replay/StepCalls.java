@@ -69,7 +69,7 @@ final class StepCalls {
     try {
       String place = "the result of step '%s'".formatted(step);
       return rules.get().keepsBytesAndTexts() && type == byte[].class
-          ? Values.write(result, type).bytes().toArray()
+          ? Values.write(result, type, false).bytes().toArray()
           : calls.values().writeOwn(place, result, Optional.of(type)).toArray();
     } catch (IllegalArgumentException e) {
       throw new StepRunner.UnusableResult("the mesh " + e.getMessage());

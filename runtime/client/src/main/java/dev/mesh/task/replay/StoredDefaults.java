@@ -82,34 +82,53 @@ final class StoredDefaults {
         ReadValue.withDefaults(json, bySource.getOrDefault(source, Map.of())), type);
   }
 
-  /** Stores the defaults that a reading has generated, and returns whether there were any. */
-  boolean keep(String source, ReadValue read) {
+  /**
+   * Stores the defaults that a reading has generated, and returns whether there were any.
+   *
+   * @throws IllegalArgumentException if a strict kind has a default that cannot be kept, unless an
+   *     earlier run has gone on from here
+   */
+  boolean keep(String source, ReadValue read, boolean isStrict) {
     ReadValue.Defaults generated = read.generatedDefaults();
+    if (isStrict
+        && generated.unkept().isPresent()
+        && isBetweenCalls()
+        && gate.quietCall(this::isAtEnd)) {
+      throw new IllegalArgumentException(describe(source, generated.unkept().get()));
+    }
     generated.unkept().ifPresent(it -> warn(source, it));
     Map<String, JsonNode> fields = generated.fields();
     if (fields.isEmpty()) {
       return false;
     }
     remember(source, fields);
-    boolean mayStore =
-        Behaviour.VALUE_ADDITIONS.isAt(host.level())
-            && isOnHandlerThread.getAsBoolean()
-            && gate.isBetweenCalls();
+    boolean mayStore = Behaviour.VALUE_ADDITIONS.isAt(host.level()) && isBetweenCalls();
     if (!mayStore || !gate.quietCall(() -> store(source, fields))) {
       warn(source, ReadValue.pathOf(fields.keySet().iterator().next()));
     }
     return true;
   }
 
+  private boolean isBetweenCalls() {
+    return isOnHandlerThread.getAsBoolean() && gate.isBetweenCalls();
+  }
+
+  private boolean isAtEnd() {
+    return history.isReplayed() && !history.hasWaitAhead();
+  }
+
   private void warn(String source, String path) {
-    warnings.add(
-        "the mesh cannot keep %s as it is: at '%s', its type generates a default, which differs in each run; send that field, or let a step return it"
-            .formatted(source.isEmpty() ? "the payload" : "'%s'".formatted(source), path));
+    warnings.add(describe(source, path));
+  }
+
+  private static String describe(String source, String path) {
+    return "the mesh cannot keep %s as it is: at '%s', its type generates a default, which differs in each run; send that field, or let a step return it"
+        .formatted(source.isEmpty() ? "the payload" : "'%s'".formatted(source), path);
   }
 
   /** Stores nothing if an earlier run has gone on with other defaults. */
   private boolean store(String source, Map<String, JsonNode> fields) throws InterruptedException {
-    if (!history.isReplayed() || history.hasWaitAhead()) {
+    if (!isAtEnd()) {
       return false;
     }
     ObjectNode step = MAPPER.createObjectNode().put("of", source);

@@ -155,7 +155,8 @@ final class WaitCalls {
 
   private <Q, A> void reply(Request<Q, A> request, Pending<Q> signal, A answer) {
     try {
-      WrittenValue written = Values.write(answer, request.replyType().getType());
+      WrittenValue written =
+          Values.write(answer, request.replyType().getType(), calls.values().hasAdditions());
       reply(signal, calls.accept("the reply to '%s'".formatted(request), written).toArray());
     } catch (IllegalArgumentException e) {
       throw end.refuse(

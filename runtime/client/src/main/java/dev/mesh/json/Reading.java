@@ -1,0 +1,92 @@
+package dev.mesh.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The objects of a stored value as they were read, each with the fields that it does not know. */
+final class Reading {
+  private record Name(Class<?> owner, String field) {}
+
+  final Part top;
+
+  /** Keeps the order of the JSON. */
+  private final Map<Part, Views> views = new LinkedHashMap<>();
+
+  private Reading(Object value, Views whole) {
+    top = new Part(value, whole.seen());
+    add(top, whole);
+  }
+
+  /** Returns the reading; empty if the type knows all fields. */
+  static Optional<Reading> of(byte[] stored, Object value, Type type) {
+    return Views.of(stored, value, type)
+        .filter(Reading::hasUnknown)
+        .map(it -> new Reading(value, it).withoutConsumed(type));
+  }
+
+  private static boolean hasUnknown(Views views) {
+    return !views.unknown().isEmpty() || views.parts().anyMatch(Reading::hasUnknown);
+  }
+
+  private void add(Part part, Views own) {
+    views.put(part, own);
+    part.fields.forEach((name, it) -> add(it, own.at(name)));
+    List<Views> elements = part.elements.isEmpty() ? List.of() : Elements.of(own);
+    for (int i = 0; i < elements.size(); i++) {
+      add(part.elements.get(i), elements.get(i));
+    }
+  }
+
+  Views viewsOf(Part part) {
+    return views.get(part);
+  }
+
+  /** Forgets each field without which the type reads another value, such as an alias. */
+  private Reading withoutConsumed(Type type) {
+    Map<Name, List<ObjectNode>> owners = new LinkedHashMap<>();
+    views.forEach(
+        (part, own) -> {
+          for (String field : own.seen().isObject() ? own.unknown() : List.<String>of()) {
+            owners
+                .computeIfAbsent(new Name(part.kind(), field), any -> new ArrayList<>())
+                .add((ObjectNode) own.stored());
+          }
+        });
+    byte[] whole = storedJson();
+    // A type that generates defaults never reads the same value twice.
+    if (ReadValue.isSame(whole, whole, type)) {
+      owners
+          .entrySet()
+          .removeIf(it -> !isConsumed(it.getKey().field(), it.getValue(), whole, type));
+      owners.forEach((name, all) -> all.forEach(it -> it.remove(name.field())));
+    }
+    return this;
+  }
+
+  private boolean isConsumed(String field, List<ObjectNode> owners, byte[] whole, Type type) {
+    List<ObjectNode> copies =
+        owners.stream().map(it -> it.objectNode().<ObjectNode>setAll(it)).toList();
+    owners.forEach(it -> it.remove(field));
+    byte[] without = storedJson();
+    for (int i = 0; i < owners.size(); i++) {
+      owners.get(i).removeAll().setAll(copies.get(i));
+    }
+    return !ReadValue.isSame(whole, without, type);
+  }
+
+  private byte[] storedJson() {
+    JsonNode tree = viewsOf(top).stored();
+    try {
+      return Trees.MAPPER.writeValueAsBytes(tree);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(e);
+    }
+  }
+}
