@@ -332,6 +332,13 @@ class Suite(unittest.TestCase):
                     self.assertEqual(Outcome(run.get("trace", []), run["end"]),
                                      Run(run).carry_out(file["programs"][run["program"]], style))
 
+    def test_warns_of_a_failure_in_place_of_a_result_that_is_not_kept(self) -> None:
+        file = json.loads((SUITE / "unkept-result.json").read_text())
+        [run] = [it for it in file["runs"] if not it.get("sticky")]
+        with self.assertLogs("mesh", "WARNING") as logs:
+            Run(run).carry_out(file["programs"][run["program"]], next(iter(STYLES)))
+        self.assertIn("a failure for a task that has completed", str(logs.output))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -289,19 +289,13 @@ class Waits(Case):
         self.assertIn("sold out", self.outcome(handler))
         self.assertEqual({"child": 1}, self.calls)
 
-    def test_warns_of_failures_in_place_of_results_that_do_not_fit(self):
+    def test_gets_results_that_do_not_fit_into_the_history(self):
         def handler(task):
             if task.payload == "page":
                 return "x" * 250_000
-            kept = 0
-            for page in [task.child(f"page{it}", self.kind, "page") for it in range(19)]:
-                with contextlib.suppress(mesh.NotCompleted):
-                    kept += bool(page.get())
-            return kept
+            return sum(len(it) for it in task.all([task.child(f"page{it}", self.kind, "page") for it in range(19)]))
 
-        with self.assertLogs("mesh", "WARNING") as logs:
-            self.assertEqual((4 << 20) // 250_000, self.outcome(handler))
-        self.assertIn("a failure for a task that has completed", str(logs.output))
+        self.assertEqual(19 * 250_000, self.outcome(handler))
 
     def test_knows_the_id_of_a_child_whose_usual_id_is_taken(self) -> None:
         def handler(task: mesh.Task) -> object:
