@@ -5,8 +5,8 @@ import static dev.mesh.protocols.directory.Build.LEVEL_2;
 import static dev.mesh.protocols.directory.Build.LEVEL_3;
 
 /**
- * What a mesh does only from some feature level on. Each constant says what happens below its
- * level. Code asks for a behaviour, and never compares a level with a number.
+ * A behaviour that a mesh has only from some feature level on. Each constant says what happens
+ * below its level. Code asks for a behaviour, and never compares a level with a number.
  *
  * <p>The whole algorithms of old releases are in classes whose names begin with {@code Release02}
  * or {@code Release03}.

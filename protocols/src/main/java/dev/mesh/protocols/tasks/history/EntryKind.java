@@ -79,7 +79,7 @@ public enum EntryKind {
   CHECKPOINTS("note:checkpoints", 32 * 1024, EXACT, OF_LAST_RUN),
   /** The next state of the task's key. An empty value removes the state. */
   NEXT_KEY_STATE("note:key", History.MAX_VALUE_BYTES, EXACT, OF_LAST_RUN),
-  /** What the handler's library has warned of, one warning in each line. */
+  /** The warnings of the handler's library, one in each line. */
   WARNINGS("note:warnings", 4 * 1024, EXACT, SHOWN, SHOWN_WHOLE, OUTLIVES_RUNS),
   /** Says that steps of the run may still work. */
   WORKING("note:working", 270, EXACT, REQUEST),
@@ -156,7 +156,7 @@ public enum EntryKind {
   /** Any other name with a colon. */
   UNKNOWN("", LEDGER, SHOWN);
 
-  /** Who writes an entry. Each author has room of its own in a history. */
+  /** The writer of an entry. Each author has room of its own in a history. */
   public enum Author {
     HANDLER,
     SENDER,

@@ -33,7 +33,7 @@ import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * What each change does to a {@link LedgerState}. Begin with {@link #table}.
+ * The rule for each change of a {@link LedgerState}. Begin with {@link #table}.
  *
  * <table>
  *   <caption>The states of a task</caption>

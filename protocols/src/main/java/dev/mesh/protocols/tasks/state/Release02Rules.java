@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the changes of release 0.2 (data format 4) do, where that differs from {@link LedgerRules}.
- * Its entries have no stamp. Replicas migrate at different indexes, so such an entry must not
- * change what a migration cannot know.
+ * The rules for the changes of release 0.2 (data format 4), where they differ from {@link
+ * LedgerRules}. Its entries have no stamp. Replicas migrate at different indexes, so such an entry
+ * must not change what a migration cannot know.
  */
 final class Release02Rules {
   private final LedgerState state;
