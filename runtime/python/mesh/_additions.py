@@ -21,6 +21,7 @@ from ._values import _MAX_LARGE_BYTES, Json, _dump
 # The additions are a tree of tags, with the shape of the JSON. A tag is an object, and each of its fields is optional:
 #
 #   is       the class, where the declared type does not tell it: a name in _STANDARD, or MODULE:NAME
+#   lineage  at the top of a key's state: its class and that one's superclasses, for a reader that declares one of those
 #   in       the tags of the parts, in the order of the JSON
 #   keys     the tags of the keys, in the same order
 #   zone     the key of a time's ZoneInfo
@@ -33,6 +34,7 @@ from ._values import _MAX_LARGE_BYTES, Json, _dump
 # The stored form is _ADDITIONS_MARK, the bits of the compressed tree (a space is 0, a tab is 1), and a space.
 
 _ADDITIONS_MARK = b"\t\t \t   \t"
+_ADDITIONS_STEP = "mesh.additions"  # a worker of release 0.4 cannot meet it, and so leaves the task to newer ones
 _TO_WHITE_SPACE, _TO_BITS = bytes.maketrans(b"01", b" \t"), bytes.maketrans(b" \t", b"01")
 
 _STANDARD: dict[str, Any] = {it.__name__: it for it in (
@@ -69,6 +71,29 @@ def _has_foreign_additions(data: bytes) -> bool:
         json.loads(text)
         return True
     return False
+
+
+def _changes_value(tag: Json) -> bool:
+    """Returns whether a tag gives a reader another value, beyond the record of which fields were set."""
+    fields = tag.get("fields", {}).values()
+    return (not tag.keys().isdisjoint(("is", "zone", "factory"))
+            or any(map(_changes_value, (*tag.get("in", ()), *tag.get("keys", ()))))
+            or any("json" in it or not it["tags"] or _changes_value(it["tags"]) for it in fields))
+
+
+def _with_lineage(data: bytes, kind: type) -> bytes:
+    """Adds the class of a record that has a record as a superclass, unless the additions name it already."""
+    lineage = [_class_name(it) for it in kind.__mro__ if _is_record(it) and not it.__module__.startswith("pydantic.")]
+    if len(lineage) < 2:
+        return data
+    text, tags = _split_additions(data)
+    return data if "is" in tags else _with_additions(text, {**tags, "lineage": lineage})
+
+
+def _is_superclass_in(lineage: list[str], hint: Any) -> bool:
+    declared = {it.__qualname__ for it in _options_of(hint) if _is_of_user(it)}
+    own, *superclasses = (it.partition(":")[2] for it in lineage)
+    return own not in declared and not declared.isdisjoint(superclasses)
 
 
 def _tags_of_parts(tag: Json, count: int, field: str = "in") -> list[Json]:

@@ -8,6 +8,7 @@ import json
 import os
 import threading
 
+from ._additions import _ADDITIONS_STEP
 from ._entries import _EntryKind
 from ._history import _History
 from ._losses import _log_once
@@ -63,6 +64,7 @@ class _Choices:
         history = self._history
         if not history.entries:
             return
+        history.meet(_ADDITIONS_STEP)
         if note := history.text(_EntryKind.TYPES.entry()):
             with contextlib.suppress(ValueError, TypeError):  # the note of another library
                 self._note = dict(json.loads(note))

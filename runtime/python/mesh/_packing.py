@@ -14,12 +14,13 @@ from ._hints import _is_model, _is_record, _options_of
 from ._json_forms import _class_of, _fields_in, _write, _write_json
 from ._losses import _LOSES_UNSET, _differences, _log_once, _Loss, _masked, _path_to
 from ._simple import _is_simple
-from ._tagger import _Tagger
+from ._tagger import _Tagger, _Undeclared
 from ._typed import _Converter, _is_raw
 from ._values import _MAX_LARGE_BYTES, _decode
 
 _MAX_LOSSES = 5  # that are named for one value
 _UNREADABLE = "cannot be read as its declared type"
+_DECLARE_OR_STRICT = "declare its type, or make the kind strict"
 
 
 class _Place(NamedTuple):
@@ -32,6 +33,7 @@ class _Place(NamedTuple):
     is_own: bool = False  # whether the code that writes the value also reads it
     is_open: bool = True  # whether a reader may name a type if `hint` is Any
     obstacle: str = ""  # the remedy, if no additions may travel
+    undeclared: _Undeclared = _Undeclared.NOTHING
 
 
 class _Packed(NamedTuple):
@@ -49,6 +51,15 @@ class _Packed(NamedTuple):
 
 def _pack(value: Any, place: _Place) -> _Packed:
     """Raises TypeError or ValueError if the value has no JSON. Leaves the check of the size to the caller."""
+    packed = _pack_for(value, place)
+    if not packed.losses or place.undeclared is _Undeclared.ALL:
+        return packed
+    if_strict = {(it.path, it.change) for it in _pack_for(value, place._replace(undeclared=_Undeclared.ALL)).losses}
+    return _Packed(packed.data, [it if (it.path, it.change) in if_strict or it.is_fatal
+                                 else it._replace(remedy=_DECLARE_OR_STRICT) for it in packed.losses])
+
+
+def _pack_for(value: Any, place: _Place) -> _Packed:
     try:
         data, hint, is_own = place.write(value), place.hint, place.is_own
     except (TypeError, ValueError) as error:
@@ -61,7 +72,7 @@ def _pack(value: Any, place: _Place) -> _Packed:
         return _Packed(data, [])
     if data is value and losses[0].change != _UNREADABLE:  # bytes go as they are, and may be JSON already
         return _Packed(data, losses if bytes in _options_of(hint) else [])
-    tagger, tags = _Tagger(is_own), dict[str, Any]()
+    tagger, tags = _Tagger(is_own, place.undeclared), dict[str, Any]()
     if not (hint is Any or hint is object or _is_raw(hint, is_own)):
         with contextlib.suppress(Exception):  # such as an annotation that cannot be read
             tags = tagger.tags(value, hint)
@@ -119,7 +130,7 @@ def _first_losses(losses: Iterable[_Loss]) -> list[_Loss]:
 
 def _pack_at_client(value: Any, name: str, hint: Any, is_strict: bool) -> bytes:
     """Logs the losses of a value, or raises ValueError."""
-    place = _Place(name, hint)
+    place = _Place(name, hint, undeclared=_Undeclared.ALL if is_strict else _Undeclared.NOTHING)
     return _pack(value, place).accept(place, is_strict, _log_once)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any
 
-from ._additions import _has_foreign_additions, _split_additions, _tags_of_parts
+from ._additions import _has_foreign_additions, _split_additions, _tags_of_parts, _with_lineage
 from ._errors import PermanentFailure
 from ._failures import _freeze
 from ._history import _History
@@ -14,6 +14,7 @@ from ._losses import _differences, _Loss, _masked
 from ._notes import _Choices, _Warnings
 from ._old_releases import _Feature
 from ._packing import _first_losses, _own_type, _pack, _Packed, _Place
+from ._tagger import _Undeclared
 from ._typed import _Converter
 from ._unknown_fields import _UnknownFields
 from ._values import _MAX_VALUE_BYTES, Json, _check_size, _explaining_json
@@ -50,6 +51,8 @@ class _RunValues:
     def checked(self, value: Any, place: _Place, is_strict: bool = False, subject: str = "") -> bytes:
         """Writes like write(), but raises PermanentFailure. A subject names the value in the errors of its JSON."""
         place = place._replace(obstacle=self._obstacle) if self._obstacle and not place.obstacle else place
+        if is_strict or self._is_strict:
+            place = place._replace(undeclared=_Undeclared.ALL)
         try:
             packed = _pack(value, place)
         except (TypeError, ValueError) as error:
@@ -92,8 +95,11 @@ class _RunValues:
         obstacle = self._obstacle or ("make the state smaller" if len(merged.data) > place.max_bytes else "")
         losses += [_Loss(it, "is unknown to this code, and is dropped", obstacle) for it in merged.kept if obstacle]
         losses += [it for it in merged.doubts if not (obstacle and it.path in merged.kept)]
+        if not obstacle:
+            data = _with_lineage(merged.data, type(state))
+            data = data if len(data) <= place.max_bytes else merged.data
         try:
-            return self._accept(_Packed(data if obstacle else merged.data, _first_losses(losses)), place)
+            return self._accept(_Packed(data, _first_losses(losses)), place)
         except PermanentFailure as error:
             raise self._run.refuse(str(error)) from None
 
@@ -128,9 +134,10 @@ class _RunValues:
         for path, (value, hint) in generated.items():
             with contextlib.suppress(TypeError, ValueError):
                 if hint is Any:  # only a part of a value can name its class
-                    packed = _pack([value], _Place(path, list[Any], is_own=True))
+                    packed = _pack([value], _Place(path, list[Any], is_own=True, undeclared=_Undeclared.ALL))
                 else:
-                    packed = _pack(value, _Place(path, hint, write=_write_json, is_own=True))
+                    packed = _pack(value, _Place(path, hint, write=_write_json, is_own=True,
+                                                 undeclared=_Undeclared.ALL))
                 if not (packed.losses or self._obstacle):
                     text, tags = _split_additions(packed.data)
                     defaults[path] = ([text[1:-1].decode(), _tags_of_parts(tags, 1)[0]] if hint is Any

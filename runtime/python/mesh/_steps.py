@@ -15,6 +15,7 @@ import time
 import typing
 from typing import Any, Awaitable, Callable, NamedTuple
 
+from ._additions import _ADDITIONS_STEP, _changes_value, _split_additions
 from ._entries import _EntryKind
 from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe
 from ._failures import _thaw
@@ -25,6 +26,7 @@ from ._old_releases import _LooseAnnotation
 from ._packing import _Place
 from ._pending import Pending, _Waits
 from ._run import _Run
+from ._tagger import _Undeclared
 from ._typed import _is_beyond_json
 from ._values import _MAX_LARGE_BYTES, _check_size, _dump, _millis
 
@@ -71,7 +73,8 @@ class _Step(Pending[Any]):
         values = self._flow.values
         if self.loose and (plain := self.loose.write_misfit(result, values.warn)):
             return _check_size(subject, plain, _MAX_LARGE_BYTES)
-        place = _Place(f"the result of step '{self.name}'", self._hint, write=self._json_of, is_own=True, is_open=False)
+        place = _Place(f"the result of step '{self.name}'", self._hint, write=self._json_of, is_own=True, is_open=False,
+                       undeclared=_Undeclared.VALUES)
         return values.checked(result, place, subject=subject)
 
     def _json_of(self, result: Any) -> bytes:
@@ -289,7 +292,9 @@ class _Steps:
                 outcome = self.run.refuse(str(error))
             else:
                 outcome = self.run.upload(what, step.fresh)
-                self.history.unsent.add_result(step.name, outcome, is_async=step.context is not None)
+                needs_additions = (step._hint is not bytes and _ADDITIONS_STEP not in self.history
+                                   and _changes_value(_split_additions(step.fresh)[1]))
+                self.history.unsent.add_result(step.name, outcome, step.context is not None, needs_additions)
         except BaseException as error:
             outcome = error
         self._done.put((step, outcome))

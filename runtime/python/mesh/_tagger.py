@@ -5,6 +5,7 @@ from __future__ import annotations
 import collections.abc
 import contextlib
 import dataclasses
+import enum
 import zoneinfo
 from datetime import datetime, time as time_of_day
 from typing import Any, Literal
@@ -20,18 +21,27 @@ from ._hints import (
     _narrowed,
     _options_of,
 )
-from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order, _write_json
+from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order, _plain, _write_json
 from ._losses import _differences
 from ._typed import _COLLECTIONS, _MAPPINGS, _Converter, _parsed
 from ._values import Json
 
 
+class _Undeclared(enum.Enum):
+    """What travels where no declared type says what it is. A program of release 0.4 may rely on plain JSON there."""
+
+    NOTHING = enum.auto()
+    VALUES = enum.auto()  # but no keys
+    ALL = enum.auto()
+
+
 class _Tagger:
     """Writes the tags that _Converter reads. It tags only what the declared type does not tell."""
 
-    def __init__(self, is_own: bool) -> None:
+    def __init__(self, is_own: bool, undeclared: _Undeclared) -> None:
         self.in_unions: set[int] = set()  # the ids of the parts whose declared type is a union
         self._is_own = is_own
+        self._undeclared = undeclared
 
     def tags(self, value: Any, hint: Any, is_key: bool = False) -> Json:
         if not is_key and (value is None or (type(value) in _SCALARS and (hint is Any or hint is type(value)))):
@@ -40,6 +50,8 @@ class _Tagger:
             return {}
         kind = _class_of(value)
         options = [it for it in _options_of(hint) if it is not type(None) or is_key]
+        if self._stays_plain(kind, options, is_key):
+            return self._of_plain(value, hint, is_key)
         if len(options) > 1:
             self.in_unions.add(id(value))
         if (actual := _narrowed(hint, kind)) is not None:
@@ -54,6 +66,19 @@ class _Tagger:
         if len(options) != 1 or _is_model(kind) or (_is_record(kind) and options[0] is Any):
             return {}
         return self._of_content(value, options[0])
+
+    def _stays_plain(self, kind: Any, options: list[Any], is_key: bool) -> bool:
+        if self._undeclared is _Undeclared.ALL or (self._undeclared is _Undeclared.VALUES and not is_key):
+            return False
+        return Any in options and all(it is Any or _narrowed(it, kind) is None for it in options)
+
+    def _of_plain(self, value: Any, hint: Any, is_key: bool) -> Json:
+        """Tags only the keys that have parts, which release 0.4 refused."""
+        if is_key:
+            has_parts = isinstance(_plain(value), (list, dict))
+            return _Tagger(self._is_own, _Undeclared.ALL).tags(value, hint, is_key) if has_parts else {}
+        tag = {} if _is_model(type(value)) else self._of_content(value, Any)
+        return {name: it for name, it in tag.items() if name in ("in", "keys")}
 
     def _of_content(self, value: Any, hint: Any) -> Json:
         tag = self._of_model(value) if _is_model(type(value)) else self._of_parts(value, hint)
@@ -110,5 +135,7 @@ class _Tagger:
     def _of_field(self, value: Any, validated: Any, hint: Any) -> Json:
         """Raises TypeError or ValueError if the field cannot travel beside its model."""
         tags, text = self.tags(value, hint), _write_json(value)
-        self._copy(text, hint, tags)
+        copy = self._copy(text, hint, tags)
+        if not tags and self._undeclared is not _Undeclared.ALL and any(_differences(value, copy)):
+            raise ValueError("the field stays as its model reads it")
         return {"tags": tags} if text == _write_json(validated) else {"tags": tags, "json": text.decode()}

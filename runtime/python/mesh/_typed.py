@@ -18,7 +18,7 @@ from datetime import date, datetime, time as time_of_day, timedelta, timezone
 from decimal import Decimal
 from typing import Any, Callable, Literal
 
-from ._additions import _STANDARD, _class_in_tags, _split_additions, _tags_of_parts
+from ._additions import _STANDARD, _class_in_tags, _is_superclass_in, _split_additions, _tags_of_parts
 from ._defaults import _generated_fields, _generated_in_model
 from ._hints import (
     _UNIONS,
@@ -157,7 +157,7 @@ class _Converter:
             return data if data or hint is bytes else None
         data, tag = _split_additions(data)
         if hint is Any or hint is object:
-            if tag.keys() - {"kept", "unset"}:
+            if tag.keys() - {"kept", "unset", "lineage"}:
                 self.losses.append(_Loss("value", "was sent with classes, and is read as plain JSON", "name its type"))
             return _decode(data)
         try:
@@ -167,6 +167,8 @@ class _Converter:
         if hint is str and not isinstance(value, str) and not self._is_own and data != b"null":
             return data.decode()  # HTTP and the command line send a text without quotes
         try:
+            if tag.get("lineage") and _is_superclass_in(tag["lineage"], hint):
+                hint = self._tagged_type(hint, tag["lineage"][0], "value", is_own=False)
             return self.convert(value, hint, "value", tag)
         except (TypeError, RecursionError) as error:
             raise ValueError(str(error)) from error
@@ -177,7 +179,7 @@ class _Converter:
         hint = _bare(hint)
         try:
             if "is" in tag:
-                hint = self._tagged_type(hint, tag["is"], path)
+                hint = self._tagged_type(hint, tag["is"], path, self._is_own)
             if hint is Any:
                 if not (tag and isinstance(value, (list, dict))):
                     return value if type(value) in _SCALARS else json.loads(_json_text(value))
@@ -190,11 +192,11 @@ class _Converter:
         except Exception as error:  # also from the checks of a user's class
             raise _Misfit(value, hint, path, str(error)) from error
 
-    def _tagged_type(self, hint: Any, name: str, path: str) -> Any:
+    def _tagged_type(self, hint: Any, name: str, path: str, is_own: bool) -> Any:
         """Returns the type of the class that a tag names. A declared type that contradicts the class comes first."""
-        if kind := _class_in_tags(name, hint, self._is_own):
+        if kind := _class_in_tags(name, hint, is_own):
             return kind if hint is Any else _narrowed(hint, kind) or hint
-        if self._is_own:
+        if is_own:
             raise ValueError(f"it was stored as a {name}; keep that class, and import its module at the start")
         self.losses.append(_Loss(_masked(path), f"was sent as a {name:.200}, and arrives as its declared type",
                                  "declare that class, and import its module at the start"))

@@ -10,6 +10,7 @@ import math
 import threading
 from typing import Callable
 
+from ._additions import _ADDITIONS_STEP
 from ._background import _running_loop, _start_thread
 from ._entries import _chunk_entry, _EntryKind, _shows_steps
 from ._errors import MeshError, _Left
@@ -49,6 +50,7 @@ class _UnsentRequests:
         self._chunks = 0
         self._chunk_bytes = 0  # since the last round
         self._has_reported = False  # whether a report that replaces _start has left
+        self._has_additions_step = False
         self._is_closed = False
 
     def add(self, request: _Request) -> None:
@@ -58,9 +60,15 @@ class _UnsentRequests:
             self._others.append(request)
             self._bytes += request.size
 
-    def add_result(self, step: str, value: bytes, is_async: bool = False) -> None:
+    def add_result(self, step: str, value: bytes, is_async: bool = False, needs_additions: bool = False) -> None:
+        result = _storing(step, value)
         with self._lock:
-            self._add_ahead(_storing(step, value), self.ASYNC_RESULT_LINGER if is_async else self.RESULT_LINGER)
+            if needs_additions and not self._has_additions_step:
+                self._has_additions_step, mark = True, _storing(_ADDITIONS_STEP, b"true")
+                # The first has the size of both, so that they leave in one report.
+                self._add_ahead(mark._replace(size=mark.size + result.size), math.inf)
+                result = result._replace(size=0)
+            self._add_ahead(result, self.ASYNC_RESULT_LINGER if is_async else self.RESULT_LINGER)
 
     def add_chunk(self, step: str, data: bytes) -> None:
         """Adds a chunk to the stream. Blocks while a whole batch of chunks is unsent."""
@@ -172,7 +180,7 @@ class _UnsentRequests:
         with self._lock:
             batch: list[_Request] = []
             size = 0
-            while queued and (not batch or size + queued[0].size <= self.BATCH_BYTES):
+            while queued and (not batch or not queued[0].size or size + queued[0].size <= self.BATCH_BYTES):
                 size += queued[0].size
                 batch.append(queued.popleft())
             lacks_note = self._run.has(_Feature.NOTES) and batch and not _has_note(batch)

@@ -64,12 +64,14 @@ class Program:
         self.module = sys.modules[self.name] = types.ModuleType(self.name)
         self.lines = [HEAD]
         self.must_travel = True  # unless a part is drawn that may only give a warning
+        self.has_any = False
         drawn = self.draw(1 + seed % 3, False)
         exec(compile("\n".join(self.lines), self.name, "exec", dont_inherit=True), vars(self.module))
         self.hint, self.value = eval(f"list[{drawn.hint}]", vars(self.module)), [drawn.make(), drawn.make()]
         if seed % 2 and not isinstance(self.value[0], (bytes, type(None))):
             self.hint, self.value = self.hint.__args__[0], self.value[0]
-        self.kind = mesh.Kind(self.name, self.hint, self.hint, retries=0)
+        self.is_strict = self.has_any and self.must_travel  # only then does all travel under Any
+        self.kind = mesh.Kind(self.name, self.hint, self.hint, retries=0, strict=self.is_strict)
         self.signal = mesh.Signal("value", self.hint, reply=self.hint)
         self.seen: list[Any] = []
 
@@ -102,6 +104,7 @@ class Program:
             self.must_travel &= not (in_model and key.hint == "Color")  # Pydantic cannot read the key "2"
             return Drawn(f"dict[{key.hint}, {it.hint}]", lambda: kind((name, it.make()) for name in some(key)))
         if shape == "any":
+            self.has_any = True
             self.must_travel &= "C_" not in it.hint  # a sender cannot name a record that is not declared
             return Drawn("dict[str, Any]", lambda: {"b": it.make(), "a": key.make()})
         if shape == "union":
@@ -134,7 +137,7 @@ class Program:
         return Drawn(f"Union[{name}, {name}Twin]" if has_twin else name, make)
 
     def register(self, kit: WorkflowKit) -> None:
-        echo = mesh.Kind(self.name + ".echo", self.hint, self.hint, retries=0)
+        echo = mesh.Kind(self.name + ".echo", self.hint, self.hint, retries=0, strict=self.is_strict)
 
         @kit.worker.handle(echo)
         def keep(task: mesh.Task, value: Any) -> Any:

@@ -44,7 +44,7 @@ class Label:
 class States(Kit):
     def update(self, stored: Any, hint: Any, change: Callable[[Any], Any], strict: bool = False) -> mesh.Handle[Any]:
         self.key = uuid.uuid4().hex
-        self.start(lambda task: task.set_key_state(stored), key=self.key).result()
+        self.start(lambda task: task.set_key_state(stored), key=self.key, strict=True).result()
         task = self.start(lambda task: task.set_key_state(change(task.key_state(type=hint))), key=self.key,
                           strict=strict)
         self.kit.run_for(0)

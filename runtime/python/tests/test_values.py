@@ -162,6 +162,7 @@ class Losses(Kit):
 
     def test_a_value_that_fits_only_without_its_additions_stays_with_a_warning(self) -> None:
         def handler(task: mesh.Task) -> None:
+            task.key_state(type=dict[str, Union[str, Decimal]])
             task.set_key_state({"text": "x" * (256 * 1024 - 30), "price": Decimal(1)})
 
         task = self.start(handler, key="k")
@@ -174,6 +175,53 @@ class Losses(Kit):
         hint = dict[str, list[int]]
         task = self.start(lambda task: task.step("group", lambda: groups, returns=hint)["b"], strict=True)
         self.assertEqual([], task.result())
+
+
+class Undeclared(Kit):
+    def test_only_the_values_of_a_step_travel_unless_the_kind_is_strict(self) -> None:
+        def handler(task: mesh.Task) -> str:
+            return repr(task.step("load", lambda: {7: Decimal(1)}, returns=dict))
+
+        task = self.start(handler)
+        self.assertEqual("{'7': Decimal('1')}", task.result())
+        self.assertEqual(["in the result of step 'load', a key of value changes its class from int to str;"
+                          " declare its type, or make the kind strict"], task.get()["warnings"])
+        self.assertEqual("{7: Decimal('1')}", self.start(handler, strict=True).result())
+
+    def test_a_payload_a_state_and_a_result_stay_plain_unless_the_kind_is_strict(self) -> None:
+        value = {7: [Decimal(1), {(1, 2): 3}]}
+        for strict, expected in ((False, {"7": ["1", {(1, 2): 3}]}), (True, value)):
+            kind = mesh.Kind(f"keep{strict}", dict, dict, strict=strict)
+
+            @self.kit.worker.handle(kind)
+            def keep(task: mesh.Task, payload: Any, *, expected: Any = expected) -> Any:
+                task.set_key_state(value)
+                return value if payload == expected else {}
+
+            task = self.client.start(kind, value, key=kind.name)
+            self.assertEqual([expected] * 2, [task.result(), self.client.key(kind.name, dict)["state"]])
+            self.assertEqual(not strict, "warnings" in task.get())
+
+    def test_a_step_keeps_workers_of_release_0_4_from_results_that_need_their_additions(self) -> None:
+        def handler(task: mesh.Task) -> int:
+            task.step("plain", Payment, 1)
+            for name in "ab":
+                task.step(name, Refund, 1, "x" * 200_000, returns=Payment)
+                task.sleep(1)
+            return 1
+
+        task = self.start(handler)
+        self.assertEqual(1, task.result())
+        self.assertEqual(["plain", "mesh.additions", "a", "b"], [it for it in self.history(task) if ":" not in it])
+        self.assertEqual(b"true", self.history(task)["mesh.additions"])
+        self.assertFalse(internals._changes_value({"unset": ["a"], "fields": {"b": {"tags": {"unset": ["c"]}}}}))
+
+    def test_a_state_that_was_not_read_first_keeps_its_subclass(self) -> None:
+        self.start(lambda task: task.set_key_state(Refund(1)), key="k").result()
+        for hint, expected in ((Payment, Refund(1)), (Fee, Fee(1)), (Any, {"cents": 1, "reason": ""})):
+            task = self.start(lambda task, *, hint=hint: repr(task.key_state(type=hint)), key="k")
+            self.assertEqual(repr(expected), task.result())
+            self.assertNotIn("warnings", task.get())
 
 
 class Level2(unittest.TestCase):
@@ -270,13 +318,15 @@ class EveryRun(Kit):
 
 
 class Deploys(Kit):
-    def change(self, default: Any, change: Callable[[Any], Any]) -> mesh.Handle[Any]:
-        task = self.start(lambda task: task.set_key_state(change(task.key_state(default))), key="account")
+    def change(self, default: Any, change: Callable[[Any], Any], strict: bool = False) -> mesh.Handle[Any]:
+        task = self.start(lambda task: task.set_key_state(change(task.key_state(default))), key="account",
+                          strict=strict)
         task.result()
         return task
 
     def test_old_code_keeps_the_fields_that_it_does_not_know(self) -> None:
-        self.change(NewAccount(), lambda it: NewAccount(1, [NewFee(2, "late"), NewFee(3, "lost")], Decimal("1.0")))
+        self.change(NewAccount(), lambda it: NewAccount(1, [NewFee(2, "late"), NewFee(3, "lost")], Decimal("1.0")),
+                    strict=True)
         task = self.change(Account(), lambda it: Account(it.cents + 4, [Fee(9), *it.fees]))
         self.assertEqual(repr(NewAccount(5, [NewFee(9), NewFee(2, "late"), NewFee(3, "lost")], Decimal("1.0"))),
                          repr(self.client.key("account", NewAccount)["state"]))
