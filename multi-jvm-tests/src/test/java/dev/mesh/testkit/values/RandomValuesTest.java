@@ -4,12 +4,13 @@ import static dev.mesh.testkit.values.DrawnValue.describe;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.task.InvalidTaskException;
+import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.task.steps.Step;
 import dev.mesh.testkit.workflow.WorkflowKit;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.TypedTask;
+import dev.mesh.workflow.Values;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,12 +68,14 @@ class RandomValuesTest {
     seenHere.add(journey.describeSeen());
 
     warnings.addAll(task.view().warnings());
-    // A client only logs. So its warnings are taken from the refusal of a strict kind.
-    try {
-      TypedTask<Object> unused = journey.kind.strict().task(drawn.value);
-    } catch (InvalidTaskException e) {
-      warnings.addAll(List.of(e.getMessage(), "the signal 'ask' as", "the child as"));
-    }
+    // A client only logs. So its warnings are taken from the writer that it uses.
+    Values.write(drawn.value, drawn.type.getType(), Classes.NEED_STRICT)
+        .loss()
+        .ifPresent(
+            it ->
+                Stream.of("the payload of kind 'journey'", "the signal 'ask'", "the child")
+                    .map(it::describe)
+                    .forEach(warnings::add));
     journey.seen.put("the reply to 'ask'", reply);
     journey.seen.put("the result", result);
     journey.seen.forEach((place, it) -> check(seed, drawn, place, it, warnings));

@@ -305,6 +305,76 @@ class ValuesTest extends KitFixture {
   }
 
   @Test
+  void withoutStrictARowArrivesAsPlainJsonWithAWarning() {
+    UUID id = new UUID(1, 1);
+    Loose row = new Loose(id);
+    Loose plain = new Loose(id.toString());
+    Kind<Loose, Loose> kind = Kind.of("row", Loose.class, Loose.class);
+    Signal<Loose> more = Signal.of("more", Loose.class);
+    flows.handle(
+        kind,
+        (it, steps) -> {
+          assertEquals(plain, it);
+          assertEquals(plain, steps.signal(more));
+          assertEquals(row, steps.step("find", Loose.class, () -> row));
+          steps.setKeyState(row);
+          return row;
+        });
+    TaskHandle<Loose> task = flows.start(kind.task(row).key("k"));
+    task.signal(more, row);
+    assertEquals(plain, task.result());
+    assertEquals("{\"item\":\"" + id + "\"}", flows.key("k").state().orElseThrow().asUtf8());
+    List<String> warnings = task.view().warnings();
+    assertEquals(2, warnings.size(), warnings::toString);
+    assertTrue(warnings.stream().allMatch(it -> it.endsWith("or make the kind strict()")));
+  }
+
+  @Test
+  void aStepOfTheLibraryPrecedesTheFirstResultWithAdditions() {
+    Loose row = new Loose(new UUID(1, 1));
+    flows.handle(
+        JOB,
+        (none, steps) -> {
+          steps.step("plain", Loose.class, () -> new Loose("text"));
+          steps.step("first", Loose.class, () -> row);
+          steps.sleep(HOUR);
+          steps.step("second", Loose.class, () -> row);
+          return awaitGo(steps);
+        });
+    TaskHandle<String> task = flows.start(JOB.task(null));
+    task.signal(GO, null);
+    assertEquals("done", task.result());
+    List<String> expected = List.of("plain", "mesh.additions", "first", "second");
+    assertEquals(
+        expected,
+        task.view().output().steps().stream()
+            .map(it -> it.name())
+            .filter(expected::contains)
+            .toList());
+  }
+
+  static class Plan {
+    public int fee = 100;
+  }
+
+  static class Trial extends Plan {}
+
+  @Test
+  void warnsIfAStateIsReadAsItsSuperclass() {
+    flows.handle(
+        JOB,
+        (none, steps) -> {
+          steps.setKeyState(new Trial());
+          return "done";
+        });
+    flows.start(JOB.task(null).key("k")).result();
+    assertEquals(List.of(), update(Trial.class, null, it -> it).view().warnings());
+    List<String> warnings = update(Plan.class, null, it -> it).view().warnings();
+    assertTrue(warnings.toString().contains("Trial arrives as"), warnings::toString);
+    assertEquals(List.of(), update(Plan.class, null, it -> it).view().warnings());
+  }
+
+  @Test
   void anObjectThatWasNotSentIsNull() {
     Kind<Object, String> kind = Kind.of("any", Object.class, String.class);
     flows.handle(kind, (it, steps) -> "got " + it);

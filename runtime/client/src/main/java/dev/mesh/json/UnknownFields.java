@@ -103,11 +103,16 @@ public final class UnknownFields {
    *
    * @param readAs the type as which the handler has read the stored state, if it has
    * @param declared the type of the next state, if that is known
-   * @param mayKeep false if the mesh's level allows no additions, so that the fields are a loss
+   * @param classes {@code LOST} if the mesh's level allows no additions, so the fields are a loss
    */
   public synchronized Next writeOver(
-      byte[] stored, Optional<Type> readAs, Object next, Optional<Type> declared, boolean mayKeep) {
-    WrittenValue plain = WrittenValue.of(next, declared, mayKeep);
+      byte[] stored,
+      Optional<Type> readAs,
+      Object next,
+      Optional<Type> declared,
+      WrittenValue.Classes classes) {
+    boolean mayKeep = classes != WrittenValue.Classes.LOST;
+    WrittenValue plain = WrittenValue.of(next, declared, classes);
     List<Loss> losses = new ArrayList<>(plain.loss().stream().toList());
     if (stored.length == 0) {
       return new Next(plain.bytes(), losses, List.of());

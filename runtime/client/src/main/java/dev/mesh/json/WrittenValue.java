@@ -25,6 +25,20 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
   private static final Set<Type> EXACT =
       Set.of(String.class, Integer.class, Long.class, Boolean.class);
 
+  /** Says what becomes of the classes in the slots of the type {@code Object}. */
+  public enum Classes {
+    /** The place or the mesh's level allows no {@link Trailer}. */
+    LOST,
+    /** They are lost, as a program written for 0.4 expects, but a strict kind would keep them. */
+    NEED_STRICT,
+    KEPT;
+
+    /** Returns the rule for a payload, a result, a signal, a reply or a state. */
+    public static Classes ofKind(boolean isStrict) {
+      return isStrict ? KEPT : NEED_STRICT;
+    }
+  }
+
   /** Returns bytes that travel as they are. */
   public static WrittenValue raw(byte[] bytes) {
     return new WrittenValue(Bytes.wrap(bytes.clone()), Optional.empty());
@@ -49,11 +63,10 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
    * Writes a value as JSON.
    *
    * @param declared the type that readers use; if it is empty, see {@link InferredTypes}
-   * @param mayHaveTrailer whether white space may follow the JSON, see {@link Trailer}
    * @throws IllegalArgumentException if the mapper cannot write the value
    */
-  public static WrittenValue of(Object value, Optional<Type> declared, boolean mayHaveTrailer) {
-    Optional<Type> known = declared.or(() -> InferredTypes.of(value, mayHaveTrailer));
+  public static WrittenValue of(Object value, Optional<Type> declared, Classes classes) {
+    Optional<Type> known = declared.or(() -> InferredTypes.of(value, classes != Classes.LOST));
     if (value == null || known.isEmpty()) {
       return new WrittenValue(Bytes.wrap(MeshJson.write(value)), Optional.empty());
     }
@@ -70,9 +83,24 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
       return new WrittenValue(Bytes.wrap(json), declared.map(any -> unreadable(e)));
     }
     WrittenValue written = new WrittenValue(Bytes.wrap(json), plain.loss());
-    return mayHaveTrailer && !plain.lostClasses().isEmpty()
-        ? written.with(new Trailer(plain.lostClasses(), Set.of()), value, type)
-        : written;
+    if (classes == Classes.LOST || plain.lostClasses().isEmpty()) {
+      return written;
+    }
+    WrittenValue whole = written.with(new Trailer(plain.lostClasses(), Set.of()), value, type);
+    return classes == Classes.KEPT || !whole.hasClasses()
+        ? whole
+        : new WrittenValue(written.bytes, written.loss.map(WrittenValue::advisingStrict));
+  }
+
+  private static Loss advisingStrict(Loss loss) {
+    String change = loss.change().split(";", 2)[0];
+    return new Loss(
+        loss.path(), change + "; declare that class, or make the kind strict()", loss.weight());
+  }
+
+  /** Returns whether a reader of the JSON alone would get another value. */
+  public boolean hasClasses() {
+    return !Trailer.after(bytes.toArray()).classes().isEmpty();
   }
 
   /** Adds a trailer if the value then arrives as it was. */

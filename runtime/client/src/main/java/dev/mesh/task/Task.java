@@ -3,6 +3,7 @@ package dev.mesh.task;
 import dev.mesh.json.EncodedBytes;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.WrittenValue;
+import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.wire.Wire;
 import java.net.URI;
@@ -258,7 +259,7 @@ public record Task(
     EncodedBytes.warnOnce(payload, "Task.of(kind, payload)", "use Task.of(kind).payload(bytes)");
     return of(kind)
         .payload(
-            WrittenValue.of(payload, Optional.empty(), false)
+            WrittenValue.of(payload, Optional.empty(), Classes.LOST)
                 .accept("the payload of kind '%s'".formatted(kind), false, WrittenValue::log));
   }
 

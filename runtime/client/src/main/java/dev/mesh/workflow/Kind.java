@@ -2,6 +2,7 @@ package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.WrittenValue;
+import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.task.InvalidTaskException;
@@ -137,7 +138,7 @@ public final class Kind<P, R> {
     Bytes bytes =
         accept(
             "the payload of kind '%s'".formatted(name()),
-            Values.write(payload, payloadType.getType(), true),
+            Values.write(payload, payloadType.getType(), Classes.ofKind(isStrict)),
             warnings::add);
     warnings.forEach(WrittenValue::log);
     return new TypedTask<>(this, Task.of(name()).payload(bytes), false, warnings);

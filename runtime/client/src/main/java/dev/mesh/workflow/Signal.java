@@ -2,6 +2,7 @@ package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.WrittenValue;
+import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.task.Task;
 import java.util.Objects;
 
@@ -38,7 +39,7 @@ public final class Signal<T> {
     return receiver
         .accept(
             "the signal '%s'".formatted(name),
-            Values.write(value, type.getType(), true),
+            Values.write(value, type.getType(), Classes.ofKind(receiver.isStrict())),
             WrittenValue::log)
         .toArray();
   }

@@ -3,6 +3,7 @@ package dev.mesh.workflow;
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.WrittenValue;
+import dev.mesh.json.WrittenValue.Classes;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -18,16 +19,15 @@ public final class Values {
   /**
    * Writes a value that any program may read.
    *
-   * @param mayHaveTrailer whether the classes of a row may follow the JSON as white space
    * @throws IllegalArgumentException if it cannot be written
    */
-  public static WrittenValue write(Object value, Type type, boolean mayHaveTrailer) {
+  public static WrittenValue write(Object value, Type type, Classes classes) {
     if (value == null && type == byte[].class) {
       throw new IllegalArgumentException("cannot store null as a byte[]; use an empty array");
     }
     return value instanceof byte[] bytes
         ? WrittenValue.raw(bytes)
-        : WrittenValue.of(value, Optional.of(type).filter(Values::isJson), mayHaveTrailer);
+        : WrittenValue.of(value, Optional.of(type).filter(Values::isJson), classes);
   }
 
   /**

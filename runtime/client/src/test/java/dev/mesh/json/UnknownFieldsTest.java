@@ -33,7 +33,8 @@ class UnknownFieldsTest {
     T old = MeshJson.read(json, type);
     unknown.remember(json, old, type);
     Optional<Type> known = Optional.of(type);
-    UnknownFields.Next next = unknown.writeOver(json, known, change.apply(old), known, true);
+    UnknownFields.Next next =
+        unknown.writeOver(json, known, change.apply(old), known, WrittenValue.Classes.KEPT);
     return next.bytes().asUtf8().strip().replace('"', '\'')
         + Stream.concat(next.losses().stream(), next.doubts().stream())
             .map(it -> " " + it.path())
@@ -178,7 +179,8 @@ class UnknownFieldsTest {
                 items.get(0),
                 List.copyOf(items.subList(2, items.size())),
                 Map.of("k", items.get(1)));
-        UnknownFields.Next next = unknown.writeOver(json, type, cart, type, true);
+        UnknownFields.Next next =
+            unknown.writeOver(json, type, cart, type, WrittenValue.Classes.KEPT);
         json = next.bytes().toArray();
         assertEquals(
             newCartOf(items.stream().map(it -> new NewItem(it.n, tags.get(it))).toList()),

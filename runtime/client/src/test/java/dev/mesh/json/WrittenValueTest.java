@@ -45,7 +45,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Real classes, and the forms and orders that release 0.4 had. */
 class WrittenValueTest {
   private static WrittenValue write(Object value, Type type) {
-    return WrittenValue.of(value, Optional.of(type), false);
+    return WrittenValue.of(value, Optional.of(type), WrittenValue.Classes.LOST);
   }
 
   /** Returns the JSON of a value that has no loss. */
@@ -277,7 +277,12 @@ class WrittenValueTest {
     Optional<Type> type = Optional.of(Old.class);
     UnknownFields.Next next =
         new UnknownFields()
-            .writeOver(json("{'cents':1,'frozen':true}"), type, new Old(2), type, false);
+            .writeOver(
+                json("{'cents':1,'frozen':true}"),
+                type,
+                new Old(2),
+                type,
+                WrittenValue.Classes.LOST);
     assertEquals("{\"cents\":2}", next.bytes().asUtf8());
     assertEquals("frozen", next.losses().get(0).path());
   }
@@ -307,7 +312,8 @@ class WrittenValueTest {
 
   @Test
   void belowItsLevelAChildsPayloadLosesItsClassesWithAWarning() {
-    WrittenValue row = WrittenValue.of(Map.of("n", 5L), Optional.of(Map.class), true);
+    WrittenValue row =
+        WrittenValue.of(Map.of("n", 5L), Optional.of(Map.class), WrittenValue.Classes.KEPT);
     WrittenValue plain = WrittenValue.withoutTrailer(row.bytes());
     assertEquals("{\"n\":5}", plain.bytes().asUtf8());
     assertEquals("n", plain.loss().orElseThrow().path());

@@ -62,7 +62,7 @@ final class Checkpoints {
   }
 
   private String jsonOf(String step, Object value) {
-    WrittenValue written = WrittenValue.of(value, Optional.empty(), calls.values().hasAdditions());
+    WrittenValue written = calls.values().writeOwn(value, Optional.empty());
     return calls.accept("the checkpoint of step '%s'".formatted(step), written).asUtf8();
   }
 

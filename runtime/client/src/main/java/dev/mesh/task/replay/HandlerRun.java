@@ -149,6 +149,7 @@ public final class HandlerRun implements KindHandler.Run {
           () -> {
             warnings.load(history);
             defaults.load();
+            steps.load();
           });
     }
     end.checkGoesOn();

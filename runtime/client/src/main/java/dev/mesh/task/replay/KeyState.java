@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ReadValue;
+import dev.mesh.json.StateClass;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
@@ -64,6 +65,7 @@ final class KeyState {
       } else {
         value = values.read(EntryKind.KEY.entry(), bytes, type, ReadValue::checkNoneIsRenamed);
       }
+      StateClass.findLoss(bytes, value).ifPresent(it -> values.warn(PLACE, it));
       unknown.remember(bytes, value, type);
       return Optional.ofNullable(value);
     } catch (IllegalArgumentException e) {
@@ -100,13 +102,13 @@ final class KeyState {
   private Bytes jsonOf(Object value, Bytes present) {
     Optional<Type> declared = readAs.filter(it -> TypeFactory.rawClass(it).isInstance(value));
     UnknownFields.Next state =
-        unknown.writeOver(present.toArray(), readAs, value, declared, values.hasAdditions());
+        unknown.writeOver(present.toArray(), readAs, value, declared, values.classes());
     if (values.isStrict() && !state.doubts().isEmpty()) {
       throw end.wrongVersion("the mesh " + state.doubts().get(0).describe(PLACE));
     }
     Stream.concat(state.losses().stream(), state.doubts().stream())
         .forEach(it -> values.accept(PLACE, new WrittenValue(state.bytes(), Optional.of(it))));
-    return state.bytes();
+    return values.hasAdditions() ? StateClass.note(state.bytes(), value) : state.bytes();
   }
 
   /** Returns the request that must go with a result, if the state has changed. */

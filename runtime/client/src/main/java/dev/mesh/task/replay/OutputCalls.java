@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.json.EncodedBytes;
 import dev.mesh.json.WrittenValue;
+import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.history.History;
@@ -36,7 +37,7 @@ final class OutputCalls {
   void publish(Object state) {
     EncodedBytes.warnOnce(state, "publish(state)", "publish the object or the text itself");
     Bytes json =
-        calls.accept("the published state", WrittenValue.of(state, Optional.empty(), false));
+        calls.accept("the published state", WrittenValue.of(state, Optional.empty(), Classes.LOST));
     calls.checks().checkSize("the published state", json, History.MAX_STATE_BYTES);
     calls.gate().quietRun(() -> history.publish(json));
   }

@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import dev.mesh.json.ReadValue;
 import dev.mesh.json.WrittenValue;
+import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.WrongVersion;
@@ -67,8 +68,8 @@ final class PayloadCalls {
     WrittenValue written;
     try {
       written =
-          type.map(it -> Values.write(result, it, calls.values().hasAdditions()))
-              .orElseGet(() -> WrittenValue.of(result, type, false));
+          type.map(it -> Values.write(result, it, calls.values().classes()))
+              .orElseGet(() -> WrittenValue.of(result, type, Classes.LOST));
     } catch (IllegalArgumentException e) {
       throw rules.get().policy().isEmpty()
           ? e
@@ -83,6 +84,7 @@ final class PayloadCalls {
         ? Bytes.wrap(bytes.clone())
         : calls.accept(
             "the new payload",
-            WrittenValue.of(payload, type, type.isPresent() && calls.values().hasAdditions()));
+            WrittenValue.of(
+                payload, type, type.isPresent() ? calls.values().classes() : Classes.LOST));
   }
 }

@@ -1,7 +1,9 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.json.Loss;
 import dev.mesh.json.ReadValue;
 import dev.mesh.json.WrittenValue;
+import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import java.lang.reflect.Type;
@@ -47,8 +49,17 @@ final class RunValues {
   }
 
   /** Writes a value that only this library reads again, such as the result of a step. */
-  Bytes writeOwn(String place, Object value, Optional<Type> type) {
-    return accept(place, WrittenValue.of(value, type, hasAdditions()));
+  WrittenValue writeOwn(Object value, Optional<Type> type) {
+    return WrittenValue.of(value, type, hasAdditions() ? Classes.KEPT : Classes.LOST);
+  }
+
+  /** Returns the rule for a value that other handlers or clients read. */
+  Classes classes() {
+    return hasAdditions() ? Classes.ofKind(isStrict()) : Classes.LOST;
+  }
+
+  void warn(String place, Loss loss) {
+    warnings.add("the mesh " + loss.describe(place));
   }
 
   /**

@@ -2,6 +2,8 @@ package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.json.JsonValues;
+import dev.mesh.json.WrittenValue;
+import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -67,10 +69,15 @@ final class StepCalls {
 
   private byte[] bytesOf(String step, Object result, Type type) {
     try {
-      String place = "the result of step '%s'".formatted(step);
-      return rules.get().keepsBytesAndTexts() && type == byte[].class
-          ? Values.write(result, type, false).bytes().toArray()
-          : calls.values().writeOwn(place, result, Optional.of(type)).toArray();
+      if (rules.get().keepsBytesAndTexts() && type == byte[].class) {
+        return Values.write(result, type, Classes.LOST).bytes().toArray();
+      }
+      WrittenValue written = calls.values().writeOwn(result, Optional.of(type));
+      Bytes bytes = calls.values().accept("the result of step '%s'".formatted(step), written);
+      if (written.hasClasses()) {
+        steps.expectAdditions(step);
+      }
+      return bytes.toArray();
     } catch (IllegalArgumentException e) {
       throw new StepRunner.UnusableResult("the mesh " + e.getMessage());
     }

@@ -97,6 +97,19 @@ final class StepRunner {
     return all;
   }
 
+  /** Meets the step {@link UnsentRequests#ADDITIONS}, which no call of the handler does. */
+  void load() {
+    if (history.has(UnsentRequests.ADDITIONS)) {
+      history.replay(UnsentRequests.ADDITIONS);
+      unsent.markAdditionsStored();
+    }
+  }
+
+  /** Notes that the coming result of a step needs its additions. Any thread may call this. */
+  void expectAdditions(String step) {
+    unsent.expectAdditions(step);
+  }
+
   void add(StepWork step) {
     all.add(step);
     history.replay(step.name);

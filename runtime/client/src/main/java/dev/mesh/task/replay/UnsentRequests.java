@@ -7,10 +7,12 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
@@ -23,6 +25,12 @@ import java.util.function.BooleanSupplier;
  * call. They linger only so long that a quick next call can share their commit.
  */
 final class UnsentRequests {
+  /**
+   * The step in front of the first result that its JSON alone would change. A worker of 0.4 cannot
+   * meet it, and so leaves the task to newer ones.
+   */
+  static final String ADDITIONS = "mesh.additions";
+
   /** Requests are sent before they grow beyond this size together. */
   private static final int BATCH_BYTES = 128 * 1024;
 
@@ -53,6 +61,10 @@ final class UnsentRequests {
   /** The notes that go with the next batch, and are not worth one of their own, by their names. */
   private final Map<String, StepRequest> riders = new LinkedHashMap<>();
 
+  /** The steps whose results must not be stored without {@link #ADDITIONS}. */
+  private final Set<String> withAdditions = new HashSet<>();
+
+  private boolean hasAdditionsStep;
   private long batches;
   private boolean isSending;
   private boolean isClosed;
@@ -79,6 +91,14 @@ final class UnsentRequests {
     isBegunStored = true;
   }
 
+  synchronized void markAdditionsStored() {
+    hasAdditionsStep = true;
+  }
+
+  synchronized void expectAdditions(String step) {
+    withAdditions.add(step);
+  }
+
   // ---- adding
 
   void add(StepRequest request) throws InterruptedException {
@@ -98,6 +118,11 @@ final class UnsentRequests {
   synchronized void addResult(String step, Bytes value) {
     if (!isClosed) {
       releaseChunks();
+      if (withAdditions.remove(step) && !hasAdditionsStep) {
+        hasAdditionsStep = true;
+        results.add(store(ADDITIONS, Bytes.utf8("true")));
+        bytes += results.getLast().bytes();
+      }
       results.add(store(step, value));
       bytes += results.getLast().bytes();
       long present = batches;
@@ -243,12 +268,15 @@ final class UnsentRequests {
   private synchronized List<StepRequest> nextBatch(boolean withOthers) {
     List<StepRequest> batch = new ArrayList<>();
     int size = 0;
+    int complete = 0; // ADDITIONS stays with the result that follows it
     for (StepRequest it : withOthers ? queued() : results) {
       size += it.bytes();
-      if (size > BATCH_BYTES && !batch.isEmpty()) {
+      if (size > BATCH_BYTES && complete > 0) {
+        batch.subList(complete, batch.size()).clear();
         break;
       }
       batch.add(it);
+      complete = it.entry().equals(ADDITIONS) ? complete : batch.size();
     }
     boolean hasNote = batch.stream().anyMatch(it -> EntryKind.NOTE.matches(it.entry()));
     if (!hasNote && (!batch.isEmpty() || !withOthers)) {

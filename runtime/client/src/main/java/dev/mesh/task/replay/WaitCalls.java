@@ -156,7 +156,7 @@ final class WaitCalls {
   private <Q, A> void reply(Request<Q, A> request, Pending<Q> signal, A answer) {
     try {
       WrittenValue written =
-          Values.write(answer, request.replyType().getType(), calls.values().hasAdditions());
+          Values.write(answer, request.replyType().getType(), calls.values().classes());
       reply(signal, calls.accept("the reply to '%s'".formatted(request), written).toArray());
     } catch (IllegalArgumentException e) {
       throw end.refuse(
