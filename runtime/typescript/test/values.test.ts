@@ -132,6 +132,63 @@ test("JSON keeps its form, and gets tags only from level 3 on", async () => {
   assert.match(warning, /at 'z'.*feature level 3/);
 });
 
+test("where a schema admits anything, a type travels only in a step's result, with strict, or if 0.4 has refused it", async () => {
+  const Open = z.object({ meta: z.unknown() });
+  const dated = { meta: { at: new Date(0), count: 5n } };
+  const plain = { meta: { at: new Date(0).toJSON(), count: 5 } };
+  const cases: [Schema<unknown> | undefined, boolean, unknown, unknown?][] = [
+    [Open, false, dated, plain],
+    [Open.refine(async () => true), false, dated, plain],
+    [v.any(), false, dated, plain],
+    [Open, true, dated],
+    [Open, false, { meta: new Map([[1, new Date(0)]]) }],
+    [z.object({ at: z.union([z.string(), z.date()]) }), false, { at: new Date(0) }],
+    [undefined, false, dated],
+  ];
+  for (const [schema, isStrict, value, changed] of cases) {
+    const open = kind("open", { payload: schema, result: schema, strict: isStrict });
+    const asked = signal("s", { value: schema, reply: schema });
+    const seen: Record<string, unknown> = {};
+    const kit = kitWith(open, async (payload, task) => {
+      const step = await task.step("a", () => value, { result: schema });
+      const request = await task.request(asked);
+      await request.reply(value);
+      task.setKeyState(value, schema);
+      Object.assign(seen, { payload, step, signal: request.value });
+      return value;
+    });
+    const task = await kit.client.start(open, value, { key: "k" });
+    Object.assign(seen, { reply: await task.ask(asked, value), result: await task.result(), state: (await kit.client.key("k")).state });
+    const it = changed ?? value;
+    assert.deepEqual(seen, { step: value, payload: it, signal: it, reply: it, result: it, state: it });
+    const { warnings = [] } = await task.describe();
+    assert.equal(warnings.length, changed ? 6 : 0);
+    for (const line of warnings) assert.match(line, /at 'meta\.(at|count)'.*declare each type in the schema, or make the kind strict/);
+  }
+});
+
+test("the first result with tags follows the step mesh.additions, which every run meets", async () => {
+  for (const [level, names] of [[3, "plain coerced mesh.additions a b c"], [2, "plain coerced a b c"]] as const) {
+    const ledger = Object.assign(new Ledger(), { level });
+    ledger.onWire = async () => assert.equal(ledger.has("mesh.additions"), level === 3 && ledger.has("a"));
+    const run = () =>
+      ledger.run(kind("job"), async (_, task) => {
+        await task.step("plain", () => 1);
+        await task.step("coerced", () => new Date(0), { result: z.coerce.date() });
+        await task.step("a", () => [new Date(0), "x".repeat(200_000)]);
+        await task.step("b", () => 1n);
+        await task.sleep(1);
+        await task.step("c", () => 1n);
+        return "done";
+      });
+    await run();
+    ledger.entries.push(...ledger.coming.splice(0));
+    assert.equal((await run())?.result, '"done"');
+    assert.equal(ledger.entries.map((it) => it.name).filter((it) => !it.includes(":")).join(" "), names);
+    assert.equal(ledger.entries.find((it) => it.name === "mesh.additions")?.value, level === 3 ? "true" : undefined);
+  }
+});
+
 class Tracked {
   readonly links = { self: this, describe: () => this.id };
 

@@ -12,6 +12,8 @@ export interface Difference {
   readonly path: Path;
   readonly before: unknown;
   readonly after: unknown;
+  /** Whether the type would travel if the schema declared all types, or if the kind were strict. */
+  readonly isUndeclared?: boolean;
 }
 
 type Fields = Record<PropertyKey, unknown>;

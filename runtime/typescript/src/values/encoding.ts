@@ -6,13 +6,14 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import { isObject } from "./builtins.js";
+import { builtinOf, isObject } from "./builtins.js";
 import { bytesOf, type Data, MAX_LARGE_BYTES, sizeOf, textOf } from "./data.js";
 import { type Difference, differences, isEqual, isSameJson, type Path } from "./differences.js";
 import { InvalidValue, messageOf } from "./errors.js";
 import { describeLosses, isSibling, placeOf } from "./losses.js";
 import { bytes, inputFor, type Issue, type Schema, type Validated } from "./schema.js";
 import { parseTagged, withoutTags } from "./tags.js";
+import { undeclaredAmong } from "./undeclared.js";
 import { write, type Written } from "./writer.js";
 
 /** How a place treats its values. */
@@ -23,6 +24,8 @@ export interface Rules {
   readonly keepsTypes: boolean;
   /** Whether a value that its schema rejects is a mere loss. Its reader may have another schema. */
   readonly admitsMisfit?: boolean;
+  /** Whether a type travels where the schema admits anything, as it does with `isStrict`. */
+  readonly keepsUndeclared?: boolean;
   readonly maxBytes?: number;
   readonly warn: (warning: string) => void;
 }
@@ -49,7 +52,10 @@ export function encode(what: string, value: unknown, schema: Schema<unknown> | u
     if (!(value instanceof Uint8Array)) throw new InvalidValue(`${what} has the schema 'bytes', but is no Uint8Array; convert it`);
     return checkSize(what, new Uint8Array(value), rules);
   }
-  if (schema) return soon(closest(formsOf(what, value, schema, rules), value, schema), (it) => accept(what, it, true, rules));
+  if (schema) {
+    const staysPlain = rules.keepsTypes && !rules.isStrict && !rules.keepsUndeclared;
+    return soon(closest(formsOf(what, value, schema, rules), value, schema, staysPlain), (it) => accept(what, it, true, rules));
+  }
   if (value === undefined) return "";
   const { text, isPlain } = write(what, value, rules.keepsTypes);
   return accept(what, { text, losses: isPlain ? [] : lossesOf(value, parse(text)) }, false, rules);
@@ -72,7 +78,8 @@ function* formsOf(what: string, value: unknown, schema: Schema<unknown>, rules: 
   if (input) yield* textsOf(input.data).map(({ text }) => ({ text, isPlain: false }));
 }
 
-function closest(forms: Iterator<Written, void>, value: unknown, schema: Schema<unknown>, best?: Trial): Soon<Trial> {
+/** @param staysPlain whether the first form is final if a program of release 0.4 may rely on its losses */
+function closest(forms: Iterator<Written, void>, value: unknown, schema: Schema<unknown>, staysPlain: boolean, best?: Trial): Soon<Trial> {
   const form = forms.next();
   if (form.done) return best as Trial;
   const { text, isPlain } = form.value;
@@ -80,7 +87,10 @@ function closest(forms: Iterator<Written, void>, value: unknown, schema: Schema<
     if (isPlain && !read.issues && isSameJson(value, read.value)) return { text, losses: [] };
     const trial: Trial = read.issues ? { text, losses: [], issues: read.issues } : { text, losses: lossesOf(value, read.value) };
     if (flawsOf(trial) === 0) return trial;
-    return closest(forms, value, schema, best && flawsOf(best) <= flawsOf(trial) ? best : trial);
+    return soon(staysPlain ? undeclaredAmong(trial.losses, value, text, schema) : undefined, (undeclared) => {
+      if (undeclared) return { text, losses: trial.losses.map((it) => ({ ...it, isUndeclared: builtinOf(it.before) !== undefined })) };
+      return closest(forms, value, schema, false, best && flawsOf(best) <= flawsOf(trial) ? best : trial);
+    });
   });
 }
 

@@ -14,10 +14,11 @@ export function placeOf(path: Path): string {
 /** Returns one line for each of the first losses. */
 export function describeLosses(what: string, losses: readonly Difference[], hasSchema: boolean, keepsTypes: boolean): string[] {
   const lines = new Set<string>();
-  for (const { path, before, after } of losses) {
+  for (const { path, before, after, isUndeclared } of losses) {
     const [was, is] = [typeOf(before), typeOf(after)];
     const change = after === undefined ? "is left out" : was === is ? "arrives with other content" : `arrives as ${is}`;
-    lines.add(`${what} changes${placeOf(path)}: ${was} ${change}; ${remedyFor(before, after, hasSchema, keepsTypes)}`);
+    const remedy = isUndeclared ? "declare each type in the schema, or make the kind strict" : remedyFor(before, after, hasSchema, keepsTypes);
+    lines.add(`${what} changes${placeOf(path)}: ${was} ${change}; ${remedy}`);
     if (lines.size === MAX_LINES) break;
   }
   return [...lines];

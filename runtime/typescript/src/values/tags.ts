@@ -36,6 +36,10 @@ export function withoutTags(text: string): string {
   return text.trimEnd();
 }
 
+export function hasTags(text: string): boolean {
+  return text.startsWith(MARK, withoutTags(text).length);
+}
+
 /** Returns whether a text is JSON that ends in another library's white space. A line break is not enough for that. */
 export function hasForeignTypes(text: string): boolean {
   const blanks = text.slice(withoutTags(text).length);

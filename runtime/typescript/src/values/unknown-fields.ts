@@ -50,7 +50,7 @@ async function divide(stored: Data, schema: Schema<unknown>, keepsTypes: boolean
   const read = await validate(schema, parse(stored));
   if (read.issues || isSameJson(value, read.value)) return undefined;
   try {
-    const known = await encode("the state", read.value, schema, { isStrict: false, keepsTypes, admitsMisfit: true, warn: () => undefined });
+    const known = await encode("the state", read.value, schema, { isStrict: false, keepsTypes, keepsUndeclared: true, admitsMisfit: true, warn: () => undefined });
     return partOf(parseTagged(textOf(stored), true), parse(known), new Origins().trace(read.value), schema);
   } catch (error) {
     if (error instanceof InvalidValue) return undefined;

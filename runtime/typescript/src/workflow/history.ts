@@ -1,7 +1,7 @@
 import { type Data, dataOf, field, textOf } from "../values/data.js";
 import type { Soon } from "../values/encoding.js";
 import type { Host } from "./host.js";
-import { BY_HANDLER, Outbox, showsSteps, storing, type Unsent, unsent } from "./outbox.js";
+import { ADDITIONS, BY_HANDLER, Outbox, showsSteps, storing, type Unsent, unsent } from "./outbox.js";
 import type { HistoryPage } from "./run.js";
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
@@ -36,6 +36,8 @@ export class History {
   private positions = 0;
   private reached = -1;
   private read = 0;
+  /** The entry ADDITIONS is not in the copy, so it has no position, and every run has met it. */
+  private hasAdditions = false;
 
   constructor(private readonly host: Host) {
     this.outbox = new Outbox(host);
@@ -94,7 +96,8 @@ export class History {
     for (const step of steps) {
       const { name } = step;
       const value = dataOf(step, "value");
-      if (!this.has(name) || /^(ended|cause|retried):/.test(name)) this.append(name, value);
+      if (name === ADDITIONS) this.hasAdditions = true;
+      else if (!this.has(name) || /^(ended|cause|retried):/.test(name)) this.append(name, value);
       else if (name.startsWith("start:")) this.entries.set(name, { position: this.position(name), value });
     }
     this.read += steps.length;
@@ -173,6 +176,12 @@ export class History {
       (this.isBehind(start) || (isAfterNewSignal && !this.has("upgraded:")) || this.late.get(series) === this.reached);
     if (isLate) this.late.set(series, this.reached);
     return isLate;
+  }
+
+  /** Keeps workers of release 0.4 from going on with this task. The result that has tags must follow at once. */
+  markAdditions(): void {
+    if (!this.hasAdditions) this.outbox.addAhead(storing(ADDITIONS, "true"));
+    this.hasAdditions = true;
   }
 
   /** The copy lacks a value that is still being checked. */

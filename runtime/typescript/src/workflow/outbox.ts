@@ -9,6 +9,8 @@ const RESULT_LINGER_MILLIS = 1;
 const START_LINGER_MILLIS = 10;
 const CHUNK_LINGER_MILLIS = 20;
 
+/** The step in front of the first result with tags. A worker of release 0.4 would skip the tags, but cannot meet this step. */
+export const ADDITIONS = "mesh.additions";
 export const BY_HANDLER = /^([^:]+$|(failed|unseen|taken|first|version|reply|cancelled|start):)/;
 
 export interface Unsent {
@@ -41,6 +43,15 @@ function isPromised(request: Unsent): boolean {
 /** Resolves when the sizes of all requests are known. */
 function sized(requests: Unsent[]): Promise<unknown> {
   return Promise.allSettled(requests.map(async (it) => it.body));
+}
+
+/** Returns how many requests go into the next report. ADDITIONS stays with the result after it. */
+function batchLength(requests: Unsent[]): number {
+  let size = 0;
+  const count = requests.findIndex((it, index) => (size += it.size) > BATCH_BYTES && index > 0);
+  if (count < 0) return requests.length;
+  if (requests[count - 1]?.entry !== ADDITIONS) return count;
+  return count > 1 ? count - 1 : 2;
 }
 
 async function bodiesOf(requests: Unsent[]): Promise<StepRequest[]> {
@@ -135,9 +146,7 @@ export class Outbox {
     const round = [...this.ahead.splice(0), ...(isFlush ? this.others.splice(0) : [])];
     if (round.some(isPromised)) await sized(round);
     while (round.length > 0 || (!isFlush && this.start.length > 0)) {
-      let size = 0;
-      const count = round.findIndex((it, index) => (size += it.size) > BATCH_BYTES && index > 0);
-      const own = round.splice(0, count < 0 ? round.length : count);
+      const own = round.splice(0, batchLength(round));
       const batch = [...this.riders.splice(0), ...this.framed(own, isFlush)];
       try {
         const bodies = await bodiesOf(batch);

@@ -1,5 +1,6 @@
 import { type Data, sizeOf, textOf } from "../values/data.js";
 import { messageOf } from "../values/errors.js";
+import { hasTags } from "../values/tags.js";
 import { describe, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
 import { freeze, thaw } from "./failures.js";
 import type { HandlerValues } from "./handler-values.js";
@@ -201,10 +202,11 @@ export class Steps {
     if (this.host.isOver) return;
     const what = `step '${step.name}' has run, but its result`;
     try {
-      const data = this.values.write(what, value, step.schema);
+      const data = this.values.write(what, value, step.schema, { keepsUndeclared: true });
       step.fresh = data instanceof Promise ? await data : data;
       const stored = this.host.upload(what, step.fresh);
       const result = stored instanceof Promise ? await stored : stored;
+      if (typeof step.fresh === "string" && hasTags(step.fresh)) this.history.markAdditions();
       this.history.outbox.addAhead(storing(step.name, result));
       this.finish(step, { result });
     } catch (error) {
