@@ -1,10 +1,4 @@
-"""Keeps the fields of a key's state that the code does not know.
-
-They follow a record where that is certain: it is the object that the handler has read, or the top of the state, or
-the value under the same key of a map, or it is unchanged and all stored records like it have the same unknown fields.
-A record that is removed, or replaced by one of another class, takes them with it. Any other record is uncertain:
-it keeps them in a field, and loses them in a list.
-"""
+"""Keeps the fields of a key's state that the code does not know."""
 
 from __future__ import annotations
 
@@ -18,6 +12,11 @@ from ._losses import _differences, _Loss, _path_to
 from ._state_parts import _StatePart
 from ._typed import _Converter, _json_text
 from ._values import Json
+
+# Unknown fields follow a record where that is certain: it is the object that the handler has read, or the top of the
+# state, or the value under the same key of a map, or it is unchanged and all stored records like it have the same
+# unknown fields. A record that is removed, or replaced by one of another class, takes them with it. Any other record
+# is uncertain: it keeps them in a field, and loses them in a list.
 
 _CHANGE_IN_PLACE = "deploy the newer code, or change the object that key_state() has returned in place"
 

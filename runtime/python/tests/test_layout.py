@@ -58,6 +58,11 @@ class Layout(unittest.TestCase):
         listed = ElementTree.parse(ROOT / "single-file.xml").findall(".//filelist")[0].attrib["files"]
         self.assertEqual([f"{it}.py" for it in ("__init__", *ORDER)], listed.split())
 
+    def test_each_module_has_the_head_that_the_single_file_turns_into_a_heading(self) -> None:
+        for module in ORDER:
+            text = (ROOT / f"mesh/{module}.py").read_text(encoding="utf-8")
+            self.assertRegex(text[:200], r'\A""".*"""\n\nfrom __future__ ', module)
+
     def test_only_one_module_spells_the_names_of_entries(self) -> None:
         prefixes = "|".join(it.prefix for it in internals._EntryKind if len(it.prefix) > 1)
         for module, tree in (*MODULES.items(), *KIT.items()):
