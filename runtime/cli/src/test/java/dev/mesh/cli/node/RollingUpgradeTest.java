@@ -205,7 +205,7 @@ class RollingUpgradeTest {
     return await()
         .pollDelay(Duration.ZERO)
         .atMost(TIMEOUT)
-        .ignoreException(AssertionError.class)
+        .ignoreExceptionsInstanceOf(AssertionError.class)
         .until(() -> peers.get(name).run(0, "status"), status -> status.contains("healthy"));
   }
 
