@@ -1,4 +1,4 @@
-"""What a value needs beyond its JSON. That travels as white space after the JSON, which every reader skips."""
+"""The additions to a value's JSON. They travel as white space after the JSON, which every reader skips."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ _BY_HANDLER, _REPLAYED, _CALL, _TIMER, _EVENT, _REPLACING = _Trait
 class _EntryKind(enum.Enum):
     """The prefix and the traits of each kind of entries. The rest of an entry's name is its subject."""
 
-    # What a handler has done.
+    # The calls of a handler.
     STEP = "", _BY_HANDLER, _REPLAYED
     FAILED = "failed:", _BY_HANDLER, _REPLAYED
     UNSEEN = "unseen:", _BY_HANDLER, _REPLAYED
@@ -36,7 +36,7 @@ class _EntryKind(enum.Enum):
     CANCELLED = "cancelled:", _BY_HANDLER, _REPLAYED, _CALL
     STICKY_CANCEL = "cancelled:sticky", _BY_HANDLER, _REPLAYED, _CALL
 
-    # What a run tells the mesh.
+    # The reports of a run to the mesh.
     BEGUN = "begun:"
     STATE = "state:", _REPLACING
     NOTE = "note:", _REPLACING  # a _WaitNote; also stands for the notes of other libraries
@@ -52,7 +52,7 @@ class _EntryKind(enum.Enum):
     UNDO = "note:undo"
     WORKING = "note:working"
 
-    # What the mesh and the senders of signals add.
+    # The entries that the mesh and the senders of signals add.
     SLEEP = "sleep:", _REPLAYED, _TIMER, _EVENT
     TIMER = "timer:", _REPLAYED, _TIMER, _EVENT
     RETRY = "retry:", _REPLAYED, _TIMER, _EVENT

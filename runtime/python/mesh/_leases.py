@@ -29,7 +29,7 @@ _LEASE_PROGRAM = ("import importlib.util as util, sys; spec = util.spec_from_fil
 
 
 class _Lease(Protocol):
-    """What a _LeaseKeeper must know of a run."""
+    """A run, as a _LeaseKeeper sees it."""
 
     id: str
     token: int

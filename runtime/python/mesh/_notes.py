@@ -1,4 +1,4 @@
-"""What the library itself remembers of a task: its warnings, its generated defaults and the order of its sets."""
+"""The library's own notes on a task: its warnings, its generated defaults and the order of its sets."""
 
 from __future__ import annotations
 

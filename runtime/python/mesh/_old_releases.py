@@ -25,7 +25,7 @@ from ._values import _MAX_VALUE_BYTES, Json, _dump
 
 
 class _Feature(enum.Enum):
-    """What a mesh has from level 2 or 3 on. Each comment says what a worker does without the feature."""
+    """The features of levels 2 and 3. Each comment says what a worker does without the feature."""
 
     NOTES = enum.auto()  # sends no note; a reply, a tag, a chunk or a vote fails the task
     POLICIES = enum.auto()  # warns that the retries, the time-out and the retention of a Kind are ignored

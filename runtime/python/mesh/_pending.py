@@ -11,7 +11,7 @@ from ._values import T
 
 
 class _Waits(Protocol):
-    """What a Pending needs of the _Flow that has made it."""
+    """A _Flow, as its Pendings see it."""
 
     run: _Run
     values: _RunValues

@@ -28,7 +28,7 @@ from ._values import Json
 
 
 class _Undeclared(enum.Enum):
-    """What travels where no declared type says what it is. A program of release 0.4 may rely on plain JSON there."""
+    """The classes that travel without a declared type. A program of release 0.4 may rely on plain JSON there."""
 
     NOTHING = enum.auto()
     VALUES = enum.auto()  # but no keys

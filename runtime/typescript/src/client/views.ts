@@ -16,7 +16,7 @@ export interface TaskView {
   readonly why?: string;
   readonly awaitedSignals?: readonly string[];
   readonly progress?: string;
-  /** What the handler's library has warned of, such as a value that has changed. */
+  /** The warnings of the handler's library, such as of a value that has changed. */
   readonly warnings?: readonly string[];
   /** What the handler has published. */
   readonly state?: unknown;

@@ -1,4 +1,4 @@
-/** What the library needs of a schema. */
+/** The parts of a schema that the library needs. */
 
 export interface Issue {
   readonly message: string;

@@ -6,7 +6,7 @@ import type { Schema } from "./schema.js";
 
 const MAX_WRAPPERS = 50;
 
-/** What a schema says of one value. */
+/** A schema's description of one value. */
 export interface Shape {
   /** The numbers of the options that the value takes in unions. It is empty if there is none, or if none fits. */
   readonly variant: string;

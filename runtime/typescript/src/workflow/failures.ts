@@ -18,7 +18,7 @@ const MAX_STACK = 1000;
 const MAX_BYTES = 64 * 1024;
 /** Libraries often define these fields as not enumerable. */
 const HIDDEN_FIELDS = ["code", "cause", "errors", "issues", "response"];
-/** What is kept of the response in an HTTP client's error. The rest has sockets, and the request's credentials. */
+/** The kept fields of the response in an HTTP client's error. The rest has sockets, and the request's credentials. */
 const OF_A_RESPONSE = ["status", "statusCode", "statusText", "data"];
 
 type Listing = Pick<Kind, "name" | "errors">;
@@ -37,7 +37,7 @@ interface Stored {
 
 export interface Frozen {
   readonly entry: string;
-  /** What the copy lacks. */
+  /** The parts that the copy lacks. */
   readonly losses: readonly string[];
   /** Whether a class has nothing but its place in the kind's list to be known by in the next build. */
   readonly hasNamelessClass: boolean;

@@ -17,7 +17,7 @@ export class HandlerValues {
   readonly warnings: Warnings;
   readonly defaults: Defaults;
   readonly rules: Rules;
-  /** What the key gets with the end of the run, once `finishKeyState` has returned. */
+  /** The key's state after the run, once `finishKeyState` has returned. */
   nextKeyState: Data | undefined;
   private writtenKeyState: Soon<Data> | undefined;
   private keySchema: Schema<unknown> | undefined;

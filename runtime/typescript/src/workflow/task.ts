@@ -137,7 +137,7 @@ export interface Task {
   progress(note: string): void;
 }
 
-/** What a handler gets: its task, and time and chance as steps. `Task` lacks these, so that a test's own `Task` stays valid. */
+/** A handler's task, with time and chance as steps. `Task` lacks these, so that a test's own `Task` stays valid. */
 export interface TaskContext extends Task {
   /** Returns the time of the first run that has come here, as the step `mesh.now.N`. */
   now(): Pending<Date>;

@@ -35,7 +35,7 @@ final class Journey {
   final Kind<Object, Object> child;
   final Request<Object, Object> request;
 
-  /** What the latest run has got, by the words with which a warning names the place. */
+  /** The values of the latest run, by the words with which a warning names the place. */
   final Map<String, Object> seen = new LinkedHashMap<>();
 
   Journey(long seed) {

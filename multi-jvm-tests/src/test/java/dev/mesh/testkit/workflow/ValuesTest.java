@@ -35,7 +35,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What a workflow does with a value that changes, with a deploy, and with what differs in runs. */
+/** Tests workflows with changed values, with deploys, and with time and chance. */
 class ValuesTest extends KitFixture {
   private static final Kind<Void, String> JOB = Kind.of("job", Void.class, String.class);
   private static final Signal<Void> GO = Signal.of("go", Void.class);

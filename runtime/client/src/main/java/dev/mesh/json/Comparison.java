@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 final class Comparison {
   private static final int MAX_DEPTH = 200;
 
-  /** What Jackson reads for null. */
+  /** The values that Jackson reads for null. */
   private static final Set<Object> EMPTY =
       Set.of(Optional.empty(), OptionalInt.empty(), OptionalLong.empty(), OptionalDouble.empty());
 

@@ -37,7 +37,7 @@ final class Origins {
     }
   }
 
-  /** What the place of an object says about the stored object in that place. */
+  /** The evidence that an object's place gives about the stored object in that place. */
   private enum Place {
     /** The place is inside an object whose content is unchanged. */
     UNCHANGED,

@@ -17,7 +17,7 @@ public final class TypedTask<R> {
 
   private final boolean hasOwnId;
 
-  /** What the payload has lost. */
+  /** The warnings about the payload's losses. */
   private final List<String> warnings;
 
   TypedTask(Kind<?, R> kind, Task task, boolean hasOwnId, List<String> warnings) {

@@ -3,7 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
 
-/** What every call of a handler needs, whatever it does. */
+/** The parts of a run that every call of a handler needs. */
 record Calls(
     CallGate gate,
     CallNames names,
