@@ -155,6 +155,7 @@ final class Interpreter {
       case EMIT -> steps.emit(op.id());
       case TAG -> steps.tag(op.name(), op.id());
       case REPLY -> call(op.id(), op, List.of(), () -> reply(op));
+      case DRAW -> call(op.id(), op, List.of(), () -> draw(op.name()));
       case PUBLISH -> steps.publish(seen.size());
       case CONTINUE -> call(op.id(), op, List.of(), () -> steps.continueAsNew(valueOf(op)));
       case FAIL -> {
@@ -162,6 +163,15 @@ final class Interpreter {
         throw new PermanentFailure(GIVES_UP);
       }
     }
+  }
+
+  /** Returns a text of a fixed length, so that the value decides no branch. */
+  private String draw(String call) {
+    return switch (call) {
+      case "now" -> String.format(Locale.ROOT, "%019d", steps.now().toEpochMilli());
+      case "uuid" -> steps.uuid().toString();
+      default -> String.format(Locale.ROOT, "%.17f", steps.random());
+    };
   }
 
   private String reply(Op op) {

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
  *
  * @param id unique in a program; also the name of a step, a child, a timer or a race. Under a typed
  *     kind, {@code X.2} is the second call with the name {@code X}
- * @param name of a signal or a version, or the id that a {@code get} refers to
+ * @param name of a signal or a version, the call that a {@code draw} makes, or the id that a {@code
+ *     get} refers to
  * @param minutes of a sleep, a timer, a time-out, or the pause between the tries of a step
  * @param fails how many times a step fails before it succeeds
  * @param emits how many chunks each try of a step emits
@@ -56,6 +57,7 @@ record Op(
     TAG,
     REPLY,
     VOTE,
+    DRAW,
     CONTINUE,
     FAIL
   }

@@ -112,6 +112,7 @@ final class PlainProcess {
     }
     switch (saw.op().op()) {
       case VERSION, REPLY -> {}
+      case DRAW -> seeDraw(saw);
       case CONTINUE ->
           require(
               steps()
@@ -179,6 +180,19 @@ final class PlainProcess {
           saw.call());
     }
     hasSeenCancel = true;
+  }
+
+  private void seeDraw(Saw saw) {
+    if (saw.op().name().equals("now")) {
+      long drawn = Long.parseLong(saw.outcome());
+      require(run.isDeployed || clock <= drawn, "the time is from before its call", saw.call());
+      clock = Math.max(clock, drawn);
+    } else {
+      require(
+          run.all(Saw.class).filter(it -> it.outcome().equals(saw.outcome())).count() == 1,
+          "two calls have drawn one value",
+          saw.call());
+    }
   }
 
   private void seeAll(Saw saw) {

@@ -43,6 +43,9 @@ final class Programs {
   /** Whether programs may use what only typed kinds have. */
   private final boolean isTyped;
 
+  /** Whether programs may ask for the time, a UUID or a random number. */
+  private final boolean hasDraws;
+
   /** Few programs have large values, because those take time. */
   private final boolean hasLargeValues;
 
@@ -54,7 +57,8 @@ final class Programs {
 
   private int ids;
 
-  Programs(SplittableRandom random, boolean isForJava, boolean isTyped) {
+  Programs(SplittableRandom random, boolean isForJava, boolean isTyped, boolean hasDraws) {
+    this.hasDraws = hasDraws;
     this.isTyped = isTyped;
     this.random = random;
     this.isForJava = isForJava;
@@ -95,6 +99,9 @@ final class Programs {
         case 0 -> ops.add(op(Verb.EMIT));
         case 1, 2 -> ops.add(op(Verb.TAG).named("t" + random.nextInt(2)));
         default -> {}
+      }
+      if (hasDraws && random.nextInt(3) == 0) {
+        ops.add(op(Verb.DRAW).named(oneOf(new String[] {"now", "uuid", "random"}, random)));
       }
       ops.addAll(
           isTyped && random.nextInt(8) == 0 ? loop(depth, isRoot) : statements(depth, isRoot));

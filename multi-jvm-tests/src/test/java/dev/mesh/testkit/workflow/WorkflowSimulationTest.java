@@ -2,6 +2,7 @@ package dev.mesh.testkit.workflow;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.testkit.workflow.Play.Disturbance;
 import dev.mesh.testkit.workflow.Play.Plan;
 import dev.mesh.testkit.workflow.Programs.Deploy;
@@ -20,7 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Plays each random program undisturbed, and then with disturbances and deploys at random points.
- * The {@link Oracle} judges each play. Half of the seeds have typed kinds.
+ * The {@link Oracle} judges each play. Half of the seeds have typed kinds, and each seed plays at
+ * all three feature levels.
  *
  * <p>{@code mesh.sim.seeds} sets the number of seeds, and {@code mesh.sim.factor} multiplies it;
  * {@code mesh.sim.seed} runs only one.
@@ -56,6 +58,7 @@ class WorkflowSimulationTest {
               "rerun",
               "large",
               "resumed",
+              "drawn",
               "repeated name"),
           drawn);
     }
@@ -81,6 +84,11 @@ class WorkflowSimulationTest {
     if (play.story.works.stream().anyMatch(it -> it.step.id().endsWith(".3"))) {
       drawn.add("repeated name");
     }
+    if (play.story.runs.stream()
+        .flatMap(it -> it.all(Story.Saw.class))
+        .anyMatch(it -> it.op().op() == Op.Verb.DRAW)) {
+      drawn.add("drawn");
+    }
     if (!play.values.isEmpty()) {
       drawn.add("large");
     }
@@ -91,7 +99,9 @@ class WorkflowSimulationTest {
     SplittableRandom random = new SplittableRandom(seed);
     Optional<Api.Policy> typed =
         isForJava && seed % 8 < 4 ? Optional.of(policy(random)) : Optional.empty();
-    Programs programs = new Programs(random, isForJava, typed.isPresent());
+    Programs programs =
+        new Programs(random, isForJava, typed.isPresent(), isForJava && seed % 5 == 1);
+    int level = isForJava ? Build.LEVEL_3 : Build.LEVEL_2;
     List<Op> program = programs.program();
     boolean isSticky = random.nextBoolean();
     List<Play> plays = new ArrayList<>();
@@ -104,7 +114,7 @@ class WorkflowSimulationTest {
                 Map.of(),
                 typed,
                 isSticky,
-                2,
+                level,
                 false,
                 seed % 4 == 0)));
     for (int i = 0; i < PLAYS; i++) {
@@ -139,7 +149,7 @@ class WorkflowSimulationTest {
                   disturbances,
                   typed,
                   isSticky,
-                  i == 1 ? 1 : 2,
+                  i == 1 ? Build.BASE_LEVEL : i == 5 ? Build.LEVEL_2 : level,
                   i == 3,
                   false)));
     }
