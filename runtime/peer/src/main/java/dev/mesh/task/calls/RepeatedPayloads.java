@@ -4,11 +4,13 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.Task;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.replay.Release02Times;
 import dev.mesh.task.service.TaskContents;
@@ -19,6 +21,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -54,6 +57,23 @@ final class RepeatedPayloads {
   }
 
   /**
+   * Sends a signal, and after a conflict its JSON alone, as release 0.4 has sent an equal value.
+   * The ledger keeps only a checksum to compare with.
+   */
+  static CompletionStage<Answer> sendSignal(
+      Bytes value, Function<Bytes, CompletionStage<Answer>> send) {
+    return send.apply(value)
+        .exceptionallyCompose(
+            failure ->
+                Failures.unwrap(failure) instanceof TasksException it
+                        && it.code() == TasksException.Code.CONFLICT
+                        && !typesOf(value).isEmpty()
+                        && !parse(value).isMissingNode()
+                    ? send.apply(withoutTypes(value))
+                    : CompletableFuture.failedStage(failure));
+  }
+
+  /**
    * Returns the bytes that an equal payload may have.
    *
    * @param stored the payload in the ledger; empty if the ledger has kept only its digest
@@ -64,9 +84,13 @@ final class RepeatedPayloads {
         types.isEmpty() || typesOf(stored).isEmpty() || types.equals(typesOf(stored));
     return Stream.of(
             Stream.of(stored).filter(it -> hasSameTypes && parse(it).equals(json)),
-            Stream.of(payload.slice(0, payload.length() - types.length())),
+            Stream.of(withoutTypes(payload)),
             Release02Times.forms(json).map(it -> Bytes.wrap(JsonFields.compact(it))))
         .flatMap(it -> it);
+  }
+
+  private static Bytes withoutTypes(Bytes payload) {
+    return payload.slice(0, payload.length() - typesOf(payload).length());
   }
 
   /** Returns the white space after the JSON. */

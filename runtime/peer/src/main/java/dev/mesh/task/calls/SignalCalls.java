@@ -136,16 +136,19 @@ public final class SignalCalls {
     Optional<TasksException> refusal = refusal(name, value);
     return refusal.isPresent()
         ? CompletableFuture.failedStage(refusal.get())
-        : values.send(
-            id,
-            "",
-            List.of(),
+        : RepeatedPayloads.sendSignal(
             Bytes.wrap(value.clone()),
-            stored ->
-                ledgers.call(
-                    ledger,
-                    number -> new Call.Signal(number, id, name, signalId, stored),
-                    Duration.ZERO));
+            form ->
+                values.send(
+                    id,
+                    "",
+                    List.of(),
+                    form,
+                    stored ->
+                        ledgers.call(
+                            ledger,
+                            number -> new Call.Signal(number, id, name, signalId, stored),
+                            Duration.ZERO)));
   }
 
   private Optional<TasksException> refusal(String name, byte[] value) {

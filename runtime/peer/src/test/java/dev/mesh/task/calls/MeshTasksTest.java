@@ -47,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -208,6 +209,19 @@ class MeshTasksTest {
     assertEquals(
         List.of(true, true, false, false, false),
         outcomes.stream().map(it -> it.submitted().isPresent()).toList());
+  }
+
+  @Test
+  void takesASignalWithTypesForARepeatOfItsJson() throws Exception {
+    get(tasks.submit(Task.of("nobody").id("signalled")));
+    get(tasks.queueSignal("signalled", "go", "1", Bytes.utf8("[1]").toArray()));
+    get(tasks.queueSignal("signalled", "go", "1", Bytes.utf8("[1] \t").toArray()));
+
+    byte[] other = Bytes.utf8("[2] \t").toArray();
+    Throwable refusal =
+        assertThrows(
+            ExecutionException.class, () -> get(tasks.queueSignal("signalled", "go", "1", other)));
+    assertEquals(TasksException.Code.CONFLICT, ((TasksException) refusal.getCause()).code());
   }
 
   @Test
