@@ -14,6 +14,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.Steps;
@@ -351,6 +352,22 @@ class ValuesTest extends KitFixture {
             .map(it -> it.name())
             .filter(expected::contains)
             .toList());
+  }
+
+  @Test
+  void aStepOfTheLibraryPrecedesACheckpointWithAdditions() {
+    Step.Resumable<String> work =
+        checkpoint -> {
+          checkpoint.save(new Loose(new UUID(1, 1)));
+          return "saved";
+        };
+    flows.handle(
+        JOB, (none, steps) -> steps.start(Step.resumable("long", String.class, work)).get());
+    TaskHandle<String> task = flows.start(JOB.task(null));
+    assertEquals("saved", task.result());
+    assertEquals(
+        List.of("mesh.additions", "long"),
+        task.view().output().steps().stream().map(it -> it.name()).toList());
   }
 
   static class Plan {

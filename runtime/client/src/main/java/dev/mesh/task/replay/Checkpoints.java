@@ -63,7 +63,11 @@ final class Checkpoints {
 
   private String jsonOf(String step, Object value) {
     WrittenValue written = calls.values().writeOwn(value, Optional.empty());
-    return calls.accept("the checkpoint of step '%s'".formatted(step), written).asUtf8();
+    Bytes json = calls.accept("the checkpoint of step '%s'".formatted(step), written);
+    if (written.hasClasses()) {
+      unsent.expectAdditions(EntryKind.CHECKPOINTS.entry());
+    }
+    return json.asUtf8();
   }
 
   /** Also drops the checkpoints of the steps that have ended. */
