@@ -113,6 +113,7 @@ const verbatim = text => text && el('pre', text);
 
 const contents = it => [
   block(it.status === 'failed' ? 'Error' : 'Error of an earlier attempt', it.error && !it.supersededBy && error(it.error)),
+  block('Latest exception', verbatim(it.stack)),
   block('Warnings', verbatim(it.warnings?.join('\n'))),
   block('Payload', it.payloadDropped
     ? el('p.quiet', 'It is no longer kept.')

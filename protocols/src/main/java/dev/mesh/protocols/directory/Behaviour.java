@@ -91,6 +91,10 @@ public enum Behaviour {
 
   /** A task shows what its handler's library has warned of. Before, only the worker logs it. */
   WARNINGS(LEVEL_3),
+  /** A task shows the stack of its handler's latest exception. Before, it has only the message. */
+  STACKS(LEVEL_3),
+  /** Calls with one name are told apart by their arguments. Before, only their order counts. */
+  FINGERPRINTS(LEVEL_3),
   /**
    * A result or a signal that a full history cannot hold becomes a large value. Before, it fails.
    */

@@ -11,6 +11,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Place;
+import dev.mesh.task.json.StackJson;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
@@ -168,7 +169,7 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   public static Optional<TaskDetails> details(JsonNode task) {
     return Optional.of(task)
         .filter(it -> it.has("submitted"))
-        .map(it -> Reply.of(it, TaskDetails.class).value());
+        .map(it -> Reply.of(StackJson.toStep(it), TaskDetails.class).value());
   }
 
   public Answers.Handler handler(String id) {
@@ -298,7 +299,8 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   }
 
   Reply<TaskView> view(JsonNode json) {
-    return Reply.of(resolved(json), TaskView.class);
+    JsonNode whole = resolved(json);
+    return new Reply<>(Reply.of(StackJson.toStep(whole), TaskView.class).value(), whole);
   }
 
   /** Reads the answer to a wait, which has a payload only if the wait was zero. */

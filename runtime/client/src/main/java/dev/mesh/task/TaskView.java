@@ -210,6 +210,14 @@ public record TaskView(
         .orElse(List.of());
   }
 
+  /**
+   * Returns the class, the causes and the stack of the latest exception in the task's handler or
+   * its steps. Empty once the task has completed, and in listings.
+   */
+  public Optional<String> stack() {
+    return entry(EntryKind.STACK.entry()).map(Bytes::asUtf8);
+  }
+
   private Optional<Bytes> entry(String name) {
     for (Step step : output.steps()) {
       if (step.name().equals(name)) {

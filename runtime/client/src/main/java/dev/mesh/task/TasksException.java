@@ -1,6 +1,7 @@
 package dev.mesh.task;
 
 import dev.mesh.protocols.MeshException;
+import org.apiguardian.api.API;
 
 /** A call on {@link Tasks} has failed. The message says what is wrong and what to do. */
 public class TasksException extends MeshException {
@@ -61,6 +62,35 @@ public class TasksException extends MeshException {
     super(message);
     this.code = code;
     this.outcomeKnown = outcomeKnown;
+  }
+
+  /**
+   * Returns the exception for a task without a result. A failed task's stack is suppressed in it.
+   */
+  @API(status = API.Status.INTERNAL)
+  public static TasksException notCompleted(TaskView task, String message) {
+    TasksException exception = new TasksException(Code.NOT_COMPLETED, message);
+    task.stack()
+        .filter(any -> task.status() == TaskStatus.FAILED)
+        .ifPresent(it -> exception.addSuppressed(new HandlerStack(it)));
+    return exception;
+  }
+
+  /**
+   * Shows the handler's exception wherever a stack trace is printed. It is no cause, because
+   * programs decide by the root cause.
+   */
+  private static final class HandlerStack extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    HandlerStack(String stack) {
+      super(stack, null, false, false);
+    }
+
+    @Override
+    public String toString() {
+      return "in the handler: " + getMessage();
+    }
   }
 
   public Code code() {

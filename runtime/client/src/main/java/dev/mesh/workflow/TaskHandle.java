@@ -78,8 +78,8 @@ public final class TaskHandle<R> {
 
   private R resultOf(TaskView task) {
     if (task.status() != TaskStatus.COMPLETED) {
-      throw new TasksException(
-          Code.NOT_COMPLETED,
+      throw TasksException.notCompleted(
+          task,
           "task '%s' has ended as %s%s"
               .formatted(id, task.status().text(), task.error().map(": "::concat).orElse("")));
     }

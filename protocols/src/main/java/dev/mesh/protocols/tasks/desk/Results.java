@@ -46,7 +46,7 @@ import java.util.stream.Stream;
  */
 final class Results {
   private static final Set<EntryKind> PLAIN_NOTES =
-      Set.of(EntryKind.CHUNK, EntryKind.TAG, EntryKind.POLICY, EntryKind.WARNINGS);
+      Set.of(EntryKind.CHUNK, EntryKind.TAG, EntryKind.POLICY, EntryKind.WARNINGS, EntryKind.STACK);
 
   private static final Set<EntryKind> BESIDE_PLAIN_NOTES =
       Set.of(EntryKind.FAILURE, EntryKind.WORKING);

@@ -81,6 +81,10 @@ public enum EntryKind {
   NEXT_KEY_STATE("note:key", History.MAX_VALUE_BYTES, EXACT, OF_LAST_RUN),
   /** The warnings of the handler's library, one in each line. */
   WARNINGS("note:warnings", 4 * 1024, EXACT, SHOWN, SHOWN_WHOLE, OUTLIVES_RUNS),
+  /** The class, the causes and the stack of the latest exception, as text. */
+  STACK("note:stack", 4 * 1024, EXACT, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
+  /** The fingerprints by which a library tells the calls of one name apart. */
+  CALLS("note:calls", 4 * 1024, EXACT),
   /** Says that steps of the run may still work. */
   WORKING("note:working", 270, EXACT, REQUEST),
   /** Removes the entry {@code failed:VALUE}, and the pauses after it. */

@@ -100,6 +100,7 @@ public final class TaskText {
     }
     printSteps(console, task.output().steps());
     printHistory(console, task.history());
+    task.stack().ifPresent(it -> ("\n" + it).lines().forEach(console::print));
     String output = fields.path("output").asText();
     Optional<Bytes> large = task.result().filter(it -> LargeValue.referredBy(it).isPresent());
     if (large.isPresent()) {
@@ -166,7 +167,7 @@ public final class TaskText {
             "%s (%s)".formatted(name.isEmpty() ? "other signals" : name, it.preview().asUtf8()));
       } else if (EntryKind.WARNINGS.matches(it.name())) {
         it.preview().asUtf8().lines().forEach(line -> console.print("warning   " + line));
-      } else {
+      } else if (!EntryKind.STACK.matches(it.name())) {
         steps.add(it.name());
       }
     }

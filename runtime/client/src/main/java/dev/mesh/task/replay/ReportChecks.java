@@ -15,6 +15,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -39,10 +40,19 @@ public final class ReportChecks {
           + Stream.of(
                   EntryKind.NOTE,
                   EntryKind.FAILURE,
+                  EntryKind.STACK,
+                  EntryKind.CALLS,
                   EntryKind.CHECKPOINTS,
                   EntryKind.NEXT_KEY_STATE)
               .mapToInt(EntryKind::maxNoteBytes)
               .sum();
+
+  /** The notes that need more than {@link Behaviour#NOTES}. */
+  private static final Map<EntryKind, Behaviour> LATER_NOTES =
+      Map.of(
+          EntryKind.WARNINGS, Behaviour.WARNINGS,
+          EntryKind.STACK, Behaviour.STACKS,
+          EntryKind.CALLS, Behaviour.FINGERPRINTS);
 
   private ReportChecks() {}
 
@@ -145,11 +155,12 @@ public final class ReportChecks {
         Behaviour.NOTES.isAt(level),
         "'%s' is a note, which peers of 0.3 cannot store; send notes only if the claimed task has 'notes'",
         note.name());
+    Behaviour needed = LATER_NOTES.getOrDefault(note.kind(), Behaviour.NOTES);
     require(
-        note.kind() != EntryKind.WARNINGS || Behaviour.WARNINGS.isAt(level),
+        needed.isAt(level),
         "'%s' is a note that peers of 0.4 cannot store; send it only if the claimed task has a 'level' of at least %s",
         note.name(),
-        Behaviour.WARNINGS.level());
+        needed.level());
     if (note.isTag()) {
       require(
           Bytes.utf8(note.value().asUtf8()).equals(note.value()),

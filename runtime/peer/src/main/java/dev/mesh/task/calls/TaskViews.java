@@ -132,8 +132,8 @@ public final class TaskViews {
   /** Returns the result of an ended task, or throws if it has none. */
   public static TaskResult result(TaskView task) {
     if (task.result().isEmpty()) {
-      throw new TasksException(
-          TasksException.Code.NOT_COMPLETED,
+      throw TasksException.notCompleted(
+          task,
           "task '%s' %s%s%s"
               .formatted(
                   task.id(),
@@ -183,12 +183,17 @@ public final class TaskViews {
         : task.tries().lastAttempt().map(Note::text);
   }
 
-  /** Leaves out the ids of signals, which the record keeps for repeated calls. */
+  /**
+   * Leaves out the ids of signals, which the record keeps for repeated calls, and a stack that
+   * explains nothing any more.
+   */
   private static List<TaskView.Step> stepsOf(TaskRecord task) {
+    boolean isCompleted = task.end().filter(it -> it.status() == Status.COMPLETED).isPresent();
     return task.history().entries().isEmpty()
         ? List.of()
         : task.history().previews(LedgerBounds.DEFAULT).stream()
             .filter(it -> !EntryKind.SENT.matches(it.name()))
+            .filter(it -> it.kind() != EntryKind.STACK || !(isCompleted || it.result().isEmpty()))
             .map(TaskViews::step)
             .toList();
   }

@@ -10,6 +10,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.spec.Trace;
+import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.Tasks;
@@ -32,7 +33,7 @@ import java.util.regex.Pattern;
  * A task that has arrived over HTTP or MCP.
  *
  * @param isPayloadJson whether the payload came as a JSON value, and not as a text or as bytes
- * @param warning names the {@link ForeignFields} that were ignored
+ * @param warning names the fields that may have no effect, such as {@link ForeignFields}
  */
 public record Submission(Task task, boolean isPayloadJson, Optional<String> warning) {
   /** No id may be zero. A later version begins like version 00, and may have more fields. */
@@ -46,6 +47,9 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
   private static final String STORED_WITHOUT =
       "the mesh already has this task without tags, a tenant and 'limits', so these are ignored; choose another id for a task that has them";
 
+  private static final String ZERO_RETRIES =
+      "0 retries without a 'backoff' leave a typed kind its own retries; to run the task only once, add \"backoff\":{\"first\":\"1s\",\"longest\":\"1s\"}";
+
   /** Parses a task. Its durations count from {@code now}. */
   public static Submission parse(byte[] json, Instant now) {
     return parse(object(json), now, TagUse.IF_VALID);
@@ -55,8 +59,14 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
   public static Submission parse(ObjectNode json, Instant now, TagUse tags) {
     Optional<String> warning = ForeignFields.removeOwn(json, tags, now);
     JsonNode payload = json.path("payload");
-    return new Submission(
-        NewTask.parse(json, now), payload.isContainerNode() || payload.isNumber(), warning);
+    Task task = NewTask.parse(json, now);
+    if (json.hasNonNull("retries")
+        && task.retries() == 0
+        && task.timing().backoff().isEmpty()
+        && !BuiltInKinds.has(task.kind())) {
+      warning = Optional.of(warning.map(it -> it + "; ").orElse("") + ZERO_RETRIES);
+    }
+    return new Submission(task, payload.isContainerNode() || payload.isNumber(), warning);
   }
 
   /** Reads the JSON of a task without checking its fields. */

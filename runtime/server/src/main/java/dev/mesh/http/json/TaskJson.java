@@ -9,6 +9,7 @@ import dev.mesh.task.TaskDetails;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.json.Answers;
+import dev.mesh.task.json.StackJson;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +53,7 @@ public final class TaskJson {
         .ifPresent(
             it -> json.set("state", parseState(it).orElseGet(() -> json.textNode(it.asUtf8()))));
     view.warnings().forEach(it -> json.withArrayProperty("warnings").add(it));
+    StackJson.toField(view, json);
     return json;
   }
 
