@@ -189,6 +189,11 @@ final class KitRun implements RunHost {
   }
 
   @Override
+  public void warn(String message, Throwable thrown) {
+    LOG.warn("Task '{}': {}", task.id(), message, thrown);
+  }
+
+  @Override
   public byte[] inStep(String name, Callable<byte[]> work) throws Exception {
     if (check.replaysBefore(name)) {
       isCutShort = true;

@@ -10,6 +10,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.service.StepCommands;
+import dev.mesh.workflow.HandledKinds;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -51,6 +52,7 @@ final class KitWorker {
   }
 
   void handle(String kind, TaskHandler handler) {
+    HandledKinds.add(kind, handler);
     handlers.put(kind, handler);
   }
 

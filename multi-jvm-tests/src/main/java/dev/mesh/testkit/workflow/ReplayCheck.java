@@ -117,6 +117,8 @@ final class ReplayCheck {
       String step = hasPrefix ? entry.split(":", 3)[1] : entry;
       if (unstored.remove(step)) {
         lastStep = Optional.of(step);
+      } else if (isOn && EntryKind.UNSEEN.matches(entry)) {
+        unstored.add(step); // it may start at most once, so a replay would lose it
       }
     }
   }

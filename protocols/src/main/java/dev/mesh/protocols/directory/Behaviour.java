@@ -95,6 +95,8 @@ public enum Behaviour {
   STACKS(LEVEL_3),
   /** Calls with one name are told apart by their arguments. Before, only their order counts. */
   FINGERPRINTS(LEVEL_3),
+  /** A parent fails at once with its failed child. Before, it uses up its retries first. */
+  LAST_ATTEMPT(LEVEL_3),
   /**
    * A result or a signal that a full history cannot hold becomes a large value. Before, it fails.
    */

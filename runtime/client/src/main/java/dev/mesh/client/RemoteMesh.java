@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -150,7 +151,10 @@ public record RemoteMesh(MeshClient client) {
   public TaskResult run(Task task, Duration timeout) {
     TransactionWarning.check(task.kind());
     long startNanos = System.nanoTime();
-    TaskView view = calls().submit(task, Optional.of(TaskCalls.nextWait(timeout, 0))).value();
+    TaskView view =
+        waitingFor(
+            task.id(),
+            () -> calls().submit(task, Optional.of(TaskCalls.nextWait(timeout, 0))).value());
     Duration rest = timeout.minusNanos(System.nanoTime() - startNanos);
     return resultOf(
         view.status().terminal() || rest.isNegative() ? view : await(task.id(), rest), timeout);
@@ -163,7 +167,16 @@ public record RemoteMesh(MeshClient client) {
 
   /** Waits for the end of a task, for at most {@code wait}, and returns its state at that time. */
   public TaskView await(String id, Duration wait) {
-    return calls().await(id, wait).value();
+    return waitingFor(id, () -> calls().await(id, wait).value());
+  }
+
+  private static TaskView waitingFor(String id, Supplier<TaskView> wait) {
+    Runnable end = TaskWaits.begin(id);
+    try {
+      return wait.get();
+    } finally {
+      end.run();
+    }
   }
 
   /**

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Divides the work of a handler into steps whose outcomes survive a failure of the handler.
@@ -87,8 +88,8 @@ public interface DurableSteps {
   }
 
   /**
-   * Runs a step without a result. If the work returns a {@code CompletionStage}, the step waits for
-   * that stage, and fails with it.
+   * Runs a step without a result. If the work returns a {@code CompletionStage}, or Reactor's
+   * {@code Mono} or {@code Flux}, the step waits for it, and fails with it.
    */
   default void step(String name, Expression work) throws Exception {
     step(name, (Action) work::evaluate);
@@ -213,6 +214,24 @@ public interface DurableSteps {
    * handler waits for it again. A try that works now goes on, but the task does not wait for it.
    */
   default void giveUp(Pending<?> step) {
+    throw unsupported();
+  }
+
+  // ---- the context of steps
+
+  /**
+   * Lets each later step see the value that a variable has when the handler starts that step, on
+   * whichever thread the step runs. The value is removed when the run ends.
+   */
+  default void carry(ThreadLocal<?> variable) {
+    throw unsupported();
+  }
+
+  /**
+   * Wraps the work of each later step when the handler starts it, as in {@code carry(work ->
+   * Context.current().wrap(work))}. SLF4J's MDC needs no such hook.
+   */
+  default void carry(UnaryOperator<Callable<byte[]>> hook) {
     throw unsupported();
   }
 

@@ -4,7 +4,8 @@ package dev.mesh.workflow;
 @FunctionalInterface
 public interface Handler<P, R> {
   /**
-   * Returns the result. An exception fails the attempt, and a {@code PermanentFailure} the task.
+   * Returns the result, or a stage, a {@code Future} or a {@code Mono} that is then awaited. An
+   * exception fails the attempt, and a {@code PermanentFailure} the task.
    */
   R run(P payload, Steps steps) throws Exception;
 }

@@ -134,6 +134,7 @@ public final class Kind<P, R> {
 
   /** Returns a task of this kind with a random id. */
   public TypedTask<R> task(P payload) {
+    HandledKinds.checkPolicy(this);
     List<String> warnings = new ArrayList<>();
     Bytes bytes =
         accept(

@@ -3,9 +3,9 @@ package dev.mesh.workflow;
 import dev.mesh.json.ResultWriter;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.usercode.Returned;
 import java.lang.reflect.Type;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apiguardian.api.API;
@@ -37,8 +37,8 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
         Values.isJson(type) && !Values.isPlainText(bytes, type) && !Values.isAbsent(bytes, type)
             ? run.payloadAs(type)
             : Values.read(bytes, type);
-    R result = handler.run(payload, run);
+    Object result = Returned.valueOf(handler.run(payload, run));
     return CompletableFuture.completedStage(
-        run.resultAs(result, Optional.of(kind.resultType.getType())));
+        run.resultAs(result, Returned.typeOfValue(kind.resultType.getType())));
   }
 }

@@ -220,9 +220,9 @@ final class TaskService {
             ledgers.orElseThrow(), this::askNearestReplica, sessions, handlers, settings.tasks());
     shards.keepAlive(EntityType.HASH).onHostedChange(actors::updateShards);
     schedules.start(tasks);
-    tasks.handle(VerifiedTask.KIND, new AgreeKind(tasks, evidence::record));
+    tasks.handleBuiltIn(VerifiedTask.KIND, new AgreeKind(tasks, evidence::record));
     if (!settings.tasks().notifications().hosts().isEmpty()) {
-      tasks.handle(
+      tasks.handleBuiltIn(
           Notification.KIND,
           InternalTasks.handler(
               Notification.class, new NotifyKind(tasks, settings.tasks().notifications())));

@@ -11,6 +11,7 @@ import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.schedule.Schedule;
+import dev.mesh.task.usercode.Returned;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
@@ -41,6 +42,8 @@ import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.MethodIntrospector.MetadataLookup;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
 
@@ -157,6 +160,7 @@ record HandlerMethod(
   public CompletionStage<byte[]> handle(TaskContext task) throws Exception {
     if (task instanceof HandlerRun run) {
       guard.watch(run);
+      warningOfAsync().ifPresent(run::warn);
     }
     Object[] arguments =
         Stream.of(method.getParameters())
@@ -165,7 +169,7 @@ record HandlerMethod(
     try {
       Object result = method.invoke(bean, arguments);
       CompletionStage<?> stage =
-          result instanceof CompletionStage<?> it ? it : completedStage(result);
+          result instanceof CompletionStage<?> it ? it : completedStage(Returned.valueOf(result));
       return stage.thenApply(
           value ->
               value instanceof byte[] raw ? raw : ResultWriter.write(task, value, resultType()));
@@ -173,6 +177,18 @@ record HandlerMethod(
       ReflectionUtils.rethrowException(e.getCause()); // also the Error with which a step waits
       throw e;
     }
+  }
+
+  private Optional<String> warningOfAsync() {
+    boolean isAsync =
+        method.getReturnType() == void.class
+            && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class));
+    return isAsync
+        ? Optional.of(
+            "the handler %s is @Async and returns nothing, so its task completes before its work is done; remove @Async, or return a CompletableFuture"
+                .formatted(method.getName()))
+        : Optional.empty();
   }
 
   private Object read(TaskContext task, Parameter parameter) {
@@ -189,8 +205,10 @@ record HandlerMethod(
     ResolvableType stage = type.as(CompletionStage.class);
     ResolvableType result = stage.equals(ResolvableType.NONE) ? type : stage.getGeneric();
     return Optional.of(result)
-        .filter(it -> !List.of(Object.class, byte[].class).contains(it.toClass()))
+        .filter(it -> it.toClass() != Object.class)
         .map(it -> GenericTypeResolver.resolveType(it.getType(), bean.getClass()))
+        .flatMap(Returned::typeOfValue)
+        .filter(it -> it != Object.class && it != byte[].class)
         .filter(it -> it instanceof Class || it instanceof ParameterizedType);
   }
 }

@@ -8,7 +8,8 @@ import java.lang.annotation.Target;
 /**
  * Marks the method of a bean that runs the tasks of one kind. The method may take the payload, and
  * a {@code TaskContext} or {@code DurableSteps}. It returns nothing, a result, or a {@code
- * CompletionStage} of the result. Payloads and results are JSON, except for {@code byte[]}.
+ * CompletionStage}, a {@code Future} or a {@code Mono} of the result. Payloads and results are
+ * JSON, except for {@code byte[]}.
  *
  * <p>A method that takes {@link dev.mesh.workflow.Steps}, or names any part of the policy, handles
  * a typed {@link dev.mesh.workflow.Kind}, and has its defaults for the other parts.

@@ -350,7 +350,8 @@ final class Results {
     } else if (outcome == Outcome.SUSPENDED) {
       suspend(task, result, Wait.fromBytes(result.output()), then);
     } else if (outcome == Outcome.FAILURE
-        && failures < attemptsOf(task, result.commands()).retries()) {
+        && failures < attemptsOf(task, result.commands()).retries()
+        && result.commands().stream().noneMatch(it -> it.kind() == EntryKind.LAST_ATTEMPT)) {
       long notBefore = desk.now() + backoff(attemptsOf(task, result.commands()), failures + 1);
       Draft draft = desk.drafts().latest(task, 0);
       draft.entry.add(

@@ -87,6 +87,8 @@ public enum EntryKind {
   CALLS("note:calls", 4 * 1024, EXACT),
   /** Says that steps of the run may still work. */
   WORKING("note:working", 270, EXACT, REQUEST),
+  /** Says that no retry can end otherwise than this failed attempt. */
+  LAST_ATTEMPT("note:last", 0, EXACT, REQUEST),
   /** Removes the entry {@code failed:VALUE}, and the pauses after it. */
   UNDO("note:undo", 270, EXACT, REQUEST),
   /** {@code note:tag:NAME} sets a tag of the task. Tags have bounds of their own. */

@@ -47,7 +47,7 @@ final class Claims {
   private final Thread thread = new Thread(this::run, "mesh-worker-claims");
 
   /** Empty if the access token has a name, which the mesh then uses. */
-  private Optional<String> name;
+  private volatile Optional<String> name;
 
   /** Whether {@link #replaceClaim} has cut the present claim short. */
   private boolean wasInterrupted;
@@ -198,14 +198,21 @@ final class Claims {
                 .toList()));
   }
 
-  /** Asks for a task by its id. The session that holds the task gets it again. */
+  /** The session that holds a task gets it again. */
   private void adopt(Strays.Stray stray) {
-    if (slots.hasRoom() && handlers.containsKey(stray.task().kind())) {
-      Slots.Room one = new Slots.Room(1, List.of());
-      ObjectNode claim =
-          request(stray.session(), Optional.of(stray.task().id()), one, Duration.ZERO);
-      start(client.post(WORK, claim), stray.session());
+    if (slots.hasRoom() && handles(stray.task().kind())) {
+      claimById(stray.task().id(), stray.session());
     }
+  }
+
+  boolean handles(String kind) {
+    return handlers.containsKey(kind);
+  }
+
+  /** Asks for one task, and runs it even if no slot is free. Any thread may call this. */
+  void claimById(String id, RemoteSession session) {
+    Slots.Room one = new Slots.Room(1, List.of());
+    start(client.post(WORK, request(session, Optional.of(id), one, Duration.ZERO)), session);
   }
 
   private void start(JsonNode tasks, RemoteSession session) {

@@ -2,6 +2,7 @@ package dev.mesh.client.worker;
 
 import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.TaskWaits;
 import dev.mesh.client.ValueCalls;
 import dev.mesh.client.WorkflowCalls;
 import dev.mesh.protocols.Bytes;
@@ -153,6 +154,12 @@ record RemoteDoor(
   @Override
   public CompletionStage<TaskView> await(String id, Duration wait) {
     return waitAt(id, wait, () -> mesh.await(id, wait));
+  }
+
+  @Override
+  public CompletionStage<TaskView> awaitEnd(String id) {
+    Runnable end = TaskWaits.begin(id);
+    return Door.super.awaitEnd(id).whenComplete((task, failure) -> end.run());
   }
 
   private <T> CompletionStage<T> waitAt(String id, Duration wait, Supplier<T> request) {

@@ -6,6 +6,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Reply;
+import dev.mesh.client.TaskWaits;
 import dev.mesh.client.ValueCalls;
 import dev.mesh.client.lock.HeldLocks;
 import dev.mesh.client.lock.RemoteSession;
@@ -62,6 +63,7 @@ final class RemoteRun implements RunHost {
   private final HandlerRun handlerRun;
   private final long startNanos = System.nanoTime();
   private final HeldLocks locks = new HeldLocks();
+  private final TaskWaits waits = new TaskWaits();
   private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
   private final AtomicReference<String> unsentProgress = new AtomicReference<>();
 
@@ -127,6 +129,19 @@ final class RemoteRun implements RunHost {
     handlerRun.stop();
   }
 
+  /** Returns the tasks that the handler waits for, if none of its threads works. */
+  List<String> awaitedTasks() {
+    return threads.stream().anyMatch(it -> it.getState() == Thread.State.RUNNABLE)
+        ? List.of()
+        : waits.ids();
+  }
+
+  /** Stops the handler, and fails its task for good. */
+  void fail(String why) {
+    refusal = Optional.of(failure(why));
+    stop();
+  }
+
   // ---- the run and its end
 
   /** Runs the handler on this thread, and reports its end. */
@@ -146,7 +161,7 @@ final class RemoteRun implements RunHost {
   private void inHandler(Runnable work) {
     threads.add(Thread.currentThread());
     try {
-      locks.recordDuring(work);
+      locks.recordDuring(() -> waits.recordDuring(work));
     } finally {
       threads.remove(Thread.currentThread());
       slots.threadLeft(this);
@@ -402,6 +417,11 @@ final class RemoteRun implements RunHost {
   @Override
   public void warn(String message) {
     LOG.log(Level.WARNING, "task ''{0}'': {1}", id(), message);
+  }
+
+  @Override
+  public void warn(String message, Throwable failure) {
+    LOG.log(Level.WARNING, "task '%s': %s".formatted(id(), message), failure);
   }
 
   @Override

@@ -5,6 +5,8 @@ import dev.mesh.client.RemoteMesh;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.usercode.WorkerThreads;
+import dev.mesh.workflow.HandledKinds;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
@@ -47,7 +49,7 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   private final ExecutorService pool = Executors.newCachedThreadPool(daemons("mesh-worker-"));
 
   private final ScheduledExecutorService checks =
-      Executors.newScheduledThreadPool(2, daemons("mesh-worker-checks-"));
+      Executors.newScheduledThreadPool(3, daemons("mesh-worker-checks-"));
 
   private RemoteWorker(RemoteMesh mesh, WorkerOptions options) {
     String name = options.name().orElseGet(RemoteWorker::uniqueName);
@@ -58,6 +60,7 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
     Supervisor supervisor = new Supervisor(client, slots, sessions, pool);
     repeat(supervisor::askMesh);
     repeat(supervisor::abandonStuck);
+    repeat(new NestedWaits(client, slots, claims)::check);
   }
 
   /** Creates a worker with {@link WorkerOptions#DEFAULT}. */
@@ -75,11 +78,7 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
 
   static ThreadFactory daemons(String prefix) {
     AtomicInteger count = new AtomicInteger();
-    return work -> {
-      Thread thread = new Thread(work, prefix + count.incrementAndGet());
-      thread.setDaemon(true);
-      return thread;
-    };
+    return new WorkerThreads(() -> prefix + count.incrementAndGet());
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the checks end with their executor
@@ -99,7 +98,8 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
       throw new IllegalStateException(
           "the worker is closed, and cannot handle '%s'; create another one".formatted(kind));
     }
-    claims.handle(Task.checkKind(kind), handler);
+    HandledKinds.add(Task.checkKind(kind), handler);
+    claims.handle(kind, handler);
   }
 
   /** Closes the worker with a grace time of 20 s. */

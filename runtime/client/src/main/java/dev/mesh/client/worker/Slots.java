@@ -115,6 +115,16 @@ final class Slots {
     return doubted.contains(session);
   }
 
+  /** Returns the runs that have a slot, if no slot is free; otherwise none. */
+  synchronized List<RemoteRun> seatedIfFull() {
+    return isClosed || seated.size() < size ? List.of() : List.copyOf(seated);
+  }
+
+  /** Returns how many runs the worker has beyond its slots. */
+  synchronized int excess() {
+    return seated.size() - size;
+  }
+
   synchronized List<RemoteRun> alive() {
     return List.copyOf(alive);
   }

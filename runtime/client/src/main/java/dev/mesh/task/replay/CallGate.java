@@ -43,6 +43,11 @@ final class CallGate {
     mayLeaveOpenSteps = true;
   }
 
+  /** Returns whether the handler may take another way in its next attempt. */
+  boolean allowsOtherWay() {
+    return mayLeaveOpenSteps;
+  }
+
   /** Runs a call of the handler. */
   <T> T call(Callable<T> body) throws Exception {
     Thread thread = Thread.currentThread();

@@ -2,47 +2,93 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.Task;
+import dev.mesh.task.usercode.Fingerprint;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Supplier;
 
 /** Gives each call of a handler the same name in every run. Used by one thread at a time. */
 final class CallNames {
   private final RunEnd end;
   private final Supplier<HandlerRules> rules;
+  private final Namesakes namesakes;
+  private final RunWarnings warnings;
   private final Set<String> used = new HashSet<>();
 
-  /** How often the handler has used each name that it has repeated. */
-  private final Map<String, Integer> repeats = new HashMap<>();
+  /** The entry of the latest use of each name. */
+  private final Map<String, String> latest = new HashMap<>();
 
   /** How many calls without a name each prefix has had. */
   private final Map<String, Integer> counts = new HashMap<>();
 
-  CallNames(RunEnd end, Supplier<HandlerRules> rules) {
+  /** The thread of the latest call, by its name and fingerprint. */
+  private final Map<String, Thread> threads = new HashMap<>();
+
+  CallNames(RunEnd end, Supplier<HandlerRules> rules, Namesakes namesakes, RunWarnings warnings) {
     this.end = end;
     this.rules = rules;
+    this.namesakes = namesakes;
+    this.warnings = warnings;
+  }
+
+  /** Returns the entry of a call that the handler has named, and that has no arguments. */
+  String unique(EntryKind kind, String name) {
+    return unique(kind, name, () -> Fingerprint.NONE);
   }
 
   /** Returns the entry of a call that the handler has named. */
-  String unique(EntryKind kind, String name) {
-    String entry = kind.entry(name);
-    if (rules.get().numbersRepeatedNames() && used.contains(entry)) {
-      return unique(kind, name + "." + repeats.merge(entry, 2, (last, any) -> last + 1));
-    } else if (!used.add(kind.entry(Task.checkStep(name)))) {
+  String unique(EntryKind kind, String name, Supplier<String> fingerprint) {
+    String first = kind.entry(Task.checkStep(name));
+    String entry = first;
+    if (rules.get().numbersRepeatedNames()) {
+      String print = fingerprint.get();
+      checkThread(first, print);
+      entry = free(namesakes.take(first, print));
+      Task.checkStep(kind.subjectOf(entry));
+    }
+    if (!used.add(entry)) {
       throw end.refuse(
           "the handler uses the step '%s' twice; give each step a name of its own"
               .formatted(entry));
     }
+    latest.put(first, entry);
     return entry;
+  }
+
+  /** Steps aside where the handler's own name {@code NAME.2} meets the second use of a name. */
+  private String free(String entry) {
+    return used.contains(entry) ? free(namesakes.take(entry, Fingerprint.NONE)) : entry;
+  }
+
+  /**
+   * Deals with calls that only their order tells apart, if they come from several threads. A
+   * parallel stream works on its caller's thread and on those of a pool. Other threads may well
+   * take turns.
+   */
+  void checkThread(String name, String print) {
+    Thread present = Thread.currentThread();
+    Thread before = threads.put(name + " " + print, present);
+    if (before == null || before.equals(present)) {
+      return;
+    }
+    String why =
+        "the handler calls '%s' on several threads, so a later run may swap the results of these calls; give each call a name of its own, or make all calls on one thread"
+            .formatted(name);
+    if ((before instanceof ForkJoinWorkerThread) != (present instanceof ForkJoinWorkerThread)
+        || rules.get().policy().filter(it -> it.kind().isStrict()).isPresent()) {
+      throw end.refuse(why);
+    }
+    warnings.add(why);
   }
 
   /** Returns the entry of the latest use of a name; empty if the handler has not used it. */
   Optional<String> latestUse(EntryKind kind, String name) {
-    Integer uses = repeats.get(kind.entry(name));
-    return Optional.of(kind.entry(uses == null ? name : name + "." + uses)).filter(used::contains);
+    return Optional.ofNullable(latest.get(kind.entry(name)))
+        .or(() -> Optional.of(kind.entry(name)).filter(used::contains));
   }
 
   /** Returns the entry of the next call of a kind that has no name. */

@@ -105,7 +105,9 @@ final class Cancellation {
     isSeen = true;
     Cancelled cancelled = exception();
     for (StepWork step : steps.all()) {
-      if (!step.isShielded && step.state != StepWork.State.RUNNING && !steps.isSettled(step)) {
+      if (!step.isShielded
+          && step.state != StepWork.State.RUNNING
+          && !history.isSettled(step.name)) {
         steps.giveUp(step);
         step.failure =
             Optional.of(

@@ -10,6 +10,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.ValueTransfers;
+import dev.mesh.task.usercode.Fingerprint;
 import dev.mesh.wire.Wire;
 import java.util.Optional;
 
@@ -65,7 +66,15 @@ final class ChildCalls {
         .quietCall(
             () ->
                 start(
-                    calls.names().unique(EntryKind.CHILD, name), child.kind(), isDetached, child));
+                    calls.names().unique(EntryKind.CHILD, name, () -> fingerprintOf(child)),
+                    child.kind(),
+                    isDetached,
+                    child));
+  }
+
+  private static String fingerprintOf(Task child) {
+    String key = child.metadata().turns().key().orElse("");
+    return Fingerprint.ofTask(child.kind() + " " + key, child.payload().toArray());
   }
 
   private Awaitable start(String entry, String check, boolean isDetached, Task child)

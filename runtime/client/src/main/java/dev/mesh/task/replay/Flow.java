@@ -76,7 +76,7 @@ final class Flow {
   void beginNew(String call) throws InterruptedException {
     checkReplayed(() -> "asks for '%s'".formatted(RunTexts.plain(call)));
     history.forgetWait();
-    waits.noteTypes();
+    waits.noteCode();
     cancels.deliver(call);
   }
 
@@ -87,7 +87,7 @@ final class Flow {
     }
     history.addTags();
     failures.storeSeen(history);
-    steps.storeUnseenFailures();
+    steps.unseen.store();
     for (Map.Entry<String, Bytes> mark : takenSignals.entrySet()) {
       history.store(mark.getKey(), mark.getValue());
     }

@@ -14,7 +14,6 @@ import java.util.Optional;
  * @param guardsSteps whether a framework may refuse a step, see {@link HandlerRun#guardSteps}
  * @param passesExceptions whether a failed child gives its parent its own exception
  * @param hasStickyCancel whether the cancel is sticky although the handler has not asked for that
- * @param warnsOfFailures whether each failed attempt and each retry of a step is logged
  * @param warnsOfSpelling whether a field of the payload that its type lacks is logged
  */
 record HandlerRules(
@@ -24,12 +23,11 @@ record HandlerRules(
     boolean guardsSteps,
     boolean passesExceptions,
     boolean hasStickyCancel,
-    boolean warnsOfFailures,
     boolean warnsOfSpelling) {
   static final HandlerRules UNTYPED =
-      new HandlerRules(Optional.empty(), false, false, false, false, false, false, false);
+      new HandlerRules(Optional.empty(), false, false, false, false, false, false);
 
   static HandlerRules typed(KindPolicy policy) {
-    return new HandlerRules(Optional.of(policy), true, true, true, true, true, true, true);
+    return new HandlerRules(Optional.of(policy), true, true, true, true, true, true);
   }
 }

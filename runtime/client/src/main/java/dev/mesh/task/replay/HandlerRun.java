@@ -14,6 +14,7 @@ import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.ValueTransfers;
+import dev.mesh.task.usercode.LogFields;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Request;
@@ -22,6 +23,7 @@ import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -32,6 +34,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * One run of a handler, and the context that the handler gets. Thread-safe.
@@ -41,15 +44,16 @@ import java.util.function.Supplier;
  * <ul>
  *   <li>which entries each call has: {@link StepCalls}, {@link WaitCalls}, {@link ChildCalls},
  *       {@link OutputCalls}; the state of a key: {@link KeyState};
+ *   <li>which use of a repeated name a call is: {@link CallNames}, with {@link Namesakes};
  *   <li>typed values: {@link RunValues}, with {@link PayloadCalls}, {@link StoredDefaults} and
  *       {@link RunWarnings};
  *   <li>what typed kinds do differently: {@link HandlerRules};
  *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
  *   <li>waits and notes: {@link Waits}; cancels: {@link Cancellation};
  *   <li>when a request leaves: {@link UnsentRequests};
- *   <li>parallel steps and their retries: {@link StepRunner};
+ *   <li>parallel steps and their retries: {@link StepRunner}, with {@link UnseenFailures};
  *   <li>failures that the handler catches: {@link StoredFailures};
- *   <li>how the run ends: {@link RunReport}.
+ *   <li>how the run ends: {@link RunReport}, with {@link FailureLog}.
  * </ul>
  */
 public final class HandlerRun implements KindHandler.Run {
@@ -66,6 +70,7 @@ public final class HandlerRun implements KindHandler.Run {
   private final RunWarnings warnings;
   private final StoredDefaults defaults;
   private final PayloadCalls payloads;
+  private final Namesakes namesakes;
   private final Flow flow;
   private final CallGate gate;
   private final CallChecks checks;
@@ -97,10 +102,12 @@ public final class HandlerRun implements KindHandler.Run {
     values = new ValueTransfers(host, end::workerFailed);
     warnings = new RunWarnings(task.kind(), host, unsent);
     failures = new StoredFailures(end, host, present, warnings);
-    steps = new StepRunner(history, unsent, host, failures, end, values, present);
+    FailureLog log = new FailureLog(host, history, unsent);
+    steps = new StepRunner(history, unsent, host, failures, end, values, log);
     cancels = new Cancellation(history, steps, end, present);
     ReadTypes types = new ReadTypes(history);
-    Waits waits = new Waits(task, host, history, unsent, steps, end, cancels, types);
+    namesakes = new Namesakes(history, host, end);
+    Waits waits = new Waits(task, host, history, unsent, steps, end, cancels, types, namesakes);
     flow = new Flow(history, steps, end, failures, cancels, waits, host);
 
     gate = new CallGate(end, history, steps, failures);
@@ -109,22 +116,32 @@ public final class HandlerRun implements KindHandler.Run {
     RunValues typed = new RunValues(host, warnings, defaults, present);
     keyState = new KeyState(history, gate, typed, end);
     Handles handles = new Handles(gate, flow, types, values, typed, end, present);
-    Calls calls = new Calls(gate, new CallNames(end, present), checks, handles, typed, flow, end);
+    CallNames names = new CallNames(end, present, namesakes, warnings);
+    Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
     stepCalls =
         new StepCalls(
-            calls, steps, new Checkpoints(history, unsent, host, calls), cancels, present);
+            calls,
+            steps,
+            new Checkpoints(history, unsent, host, calls),
+            cancels,
+            present,
+            warnings);
     waitCalls = new WaitCalls(calls, history);
     childCalls =
         new ChildCalls(calls, history, cancels, values, new ChildChecks(history, host, end));
     outputCalls = new OutputCalls(calls, history, unsent, steps.sources, this::isOnHandlerThread);
     report =
         new RunReport(
-            task, host, calls, history, unsent, steps, failures, waits, keyState, present);
+            task, host, calls, history, unsent, steps, failures, waits, keyState, log, warnings,
+            present);
   }
 
   /** Calls the handler on this thread, and waits for its stage. */
   public RunOutput run(TaskHandler handler) {
+    LogFields.Scope fields =
+        LogFields.presentWith(Map.of(LogFields.TASK, task.id(), LogFields.KIND, task.kind()))
+            .enter();
     enter();
     try {
       failures.loadClassesWith(
@@ -136,6 +153,8 @@ public final class HandlerRun implements KindHandler.Run {
     } finally {
       steps.close();
       unsent.close();
+      stepCalls.context.clear();
+      fields.leave();
       leave();
     }
   }
@@ -150,6 +169,7 @@ public final class HandlerRun implements KindHandler.Run {
             warnings.load(history);
             defaults.load();
             steps.load();
+            namesakes.load();
           });
     }
     end.checkGoesOn();
@@ -363,7 +383,7 @@ public final class HandlerRun implements KindHandler.Run {
     step(
         name,
         () -> {
-          StepWork.valueOf(work.evaluate());
+          stepCalls.valueOf(name, work.evaluate());
           return new byte[0];
         });
   }
@@ -376,6 +396,16 @@ public final class HandlerRun implements KindHandler.Run {
   @Override
   public void giveUp(Pending<?> pending) {
     stepCalls.giveUp(pending);
+  }
+
+  @Override
+  public void carry(ThreadLocal<?> variable) {
+    stepCalls.context.add(Objects.requireNonNull(variable));
+  }
+
+  @Override
+  public void carry(UnaryOperator<Callable<byte[]>> hook) {
+    stepCalls.context.add(Objects.requireNonNull(hook));
   }
 
   @Override

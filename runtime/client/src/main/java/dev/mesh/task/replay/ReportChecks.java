@@ -50,9 +50,14 @@ public final class ReportChecks {
   /** The notes that need more than {@link Behaviour#NOTES}. */
   private static final Map<EntryKind, Behaviour> LATER_NOTES =
       Map.of(
-          EntryKind.WARNINGS, Behaviour.WARNINGS,
-          EntryKind.STACK, Behaviour.STACKS,
-          EntryKind.CALLS, Behaviour.FINGERPRINTS);
+          EntryKind.WARNINGS,
+          Behaviour.WARNINGS,
+          EntryKind.STACK,
+          Behaviour.STACKS,
+          EntryKind.CALLS,
+          Behaviour.FINGERPRINTS,
+          EntryKind.LAST_ATTEMPT,
+          Behaviour.LAST_ATTEMPT);
 
   private ReportChecks() {}
 

@@ -141,6 +141,26 @@ final class RunHistory {
     return has(kind.entry());
   }
 
+  /** Returns whether the outcome of a step is stored for good. */
+  boolean isSettled(String step) {
+    return has(step) || has(EntryKind.FAILED.entry(step));
+  }
+
+  /** Returns whether an operator has retried the task after this entry was stored. */
+  boolean isBeforeRetry(String name) {
+    return positionOf(name) < positionOf(EntryKind.RETRIED.entry());
+  }
+
+  /** Returns whether an earlier run has begun this step, timer, child or decision. */
+  boolean hasTraceOf(String call) {
+    return has(call)
+        || has(EntryKind.START.entry(call))
+        || has(EntryKind.FAILED.entry(call))
+        || has(EntryKind.UNSEEN.entry(call + ":1"))
+        || has(EntryKind.START.entry(EntryKind.RETRY.entry(call + ":1")))
+        || openSteps.contains(call);
+  }
+
   boolean isEmpty() {
     return entries.isEmpty();
   }

@@ -64,6 +64,16 @@ public interface RunHost extends ValueTransfers.Store {
   /** Logs a warning about the handler's code. */
   void warn(String message);
 
+  /** Logs a failure with its stack and its causes. */
+  default void warn(String message, Throwable failure) {
+    warn(message);
+  }
+
+  /** Returns false for a handler of the mesh itself, whose error says all about a failure. */
+  default boolean isForApplication() {
+    return true;
+  }
+
   /** Returns the feature level that the mesh had when the run began. */
   int level();
 

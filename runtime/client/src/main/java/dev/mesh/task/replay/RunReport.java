@@ -1,6 +1,8 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Makes the last report of a run: its outcome, and the requests that go with it. */
 final class RunReport {
@@ -31,6 +34,8 @@ final class RunReport {
   private final CallGate gate;
   private final Flow flow;
   private final RunEnd end;
+  private final FailureLog log;
+  private final RunWarnings warnings;
 
   RunReport(
       RunInput task,
@@ -42,6 +47,8 @@ final class RunReport {
       StoredFailures failures,
       Waits waits,
       KeyState keyState,
+      FailureLog log,
+      RunWarnings warnings,
       Supplier<HandlerRules> rules) {
     this.task = task;
     this.host = host;
@@ -52,13 +59,15 @@ final class RunReport {
     this.waits = waits;
     this.keyState = keyState;
     this.rules = rules;
+    this.log = log;
+    this.warnings = warnings;
     this.gate = calls.gate();
     this.flow = calls.flow();
     this.end = calls.end();
   }
 
   RunOutput ofResult(Bytes result) {
-    return logged(report(Outcome.SUCCESS, result, Optional.empty()));
+    return logged(report(Outcome.SUCCESS, result, Optional.empty()), Optional.empty());
   }
 
   /** Returns the report of a handler that has thrown. A clean-up that throws its cancel is done. */
@@ -67,19 +76,31 @@ final class RunReport {
       try {
         return ofResult(gate.call(() -> flow.complete(Bytes.EMPTY)));
       } catch (Throwable other) {
-        return logged(fail(other));
+        return logged(fail(other), Optional.of(other));
       }
     }
-    return logged(fail(failure));
+    return logged(fail(failure), Optional.of(failure));
   }
 
-  private RunOutput logged(RunOutput report) {
-    Outcome outcome = report.outcome();
-    if (rules.get().warnsOfFailures()
-        && (outcome.isFailure() || outcome == Outcome.WRONG_VERSION)) {
-      host.warn("an attempt has failed: " + report.output().asUtf8());
+  private RunOutput logged(RunOutput report, Optional<Throwable> thrown) {
+    if (isFailure(report.outcome())) {
+      Optional<Throwable> own = thrown.filter(any -> end.decision().isEmpty());
+      log.log(
+          own.flatMap(it -> stepsBehind(it).findFirst()).map(StepWork::entry),
+          "an attempt has failed: " + report.output().asUtf8(),
+          own);
     }
     return report;
+  }
+
+  private static boolean isFailure(Outcome outcome) {
+    return outcome.isFailure() || outcome == Outcome.WRONG_VERSION;
+  }
+
+  /** Returns the steps whose failure has ended the handler. */
+  private Stream<StepWork> stepsBehind(Throwable failure) {
+    List<String> sources = failures.sourcesOf(failure);
+    return steps.all().stream().filter(it -> sources.contains(it.name));
   }
 
   private RunOutput fail(Throwable failure) {
@@ -123,12 +144,17 @@ final class RunReport {
                 : outcome;
         if (outcome != Outcome.SUCCESS) {
           boolean isRetried = outcome == Outcome.FAILURE && host.takesNotes();
-          steps.dropUnseenFailures(
+          steps.unseen.drop(
+              steps.all(),
               it ->
                   isRetried
                       && StoredFailures.withCauses(thrown.orElseThrow()).noneMatch(it::equals));
         }
       }
+      if (outcome == Outcome.FAILURE && end.decision().isEmpty()) {
+        prepareRetry(thrown.orElseThrow());
+      }
+      noteStack(outcome, thrown.filter(any -> end.decision().isEmpty()));
       if (outcome.isFailure() && rules.get().policy().isPresent()) {
         addNotesOfKind(thrown.filter(any -> end.decision().isEmpty()));
       }
@@ -151,10 +177,43 @@ final class RunReport {
     }
   }
 
-  /** Returns whether a retry would end the same way, because the failure is stored for good. */
+  /** A stored exception has lost its frames, so the stack from its step says more. */
+  private void noteStack(Outcome outcome, Optional<Throwable> thrown) {
+    if (outcome == Outcome.SUCCESS) {
+      log.note(Optional.empty());
+    } else if (isFailure(outcome)
+        && !(log.hasStack() && thrown.filter(failures::comesAgain).isPresent())) {
+      log.note(thrown);
+    }
+  }
+
+  /** Spares the task the retries that cannot help, and warns of those that nobody wants. */
+  private void prepareRetry(Throwable failure) throws InterruptedException {
+    if (failures.sourcesOf(failure).stream().anyMatch(it -> EntryKind.of(it).isChild())
+        && !gate.allowsOtherWay()
+        && Behaviour.LAST_ATTEMPT.isAt(host.level())) {
+      unsent.add(UnsentRequests.store(EntryKind.LAST_ATTEMPT.entry(), Bytes.EMPTY));
+    } else if (rules.get().policy().filter(it -> it.kind().retries() > 0).isPresent()) {
+      stepsBehind(failure)
+          .filter(it -> it.retries == 0)
+          .forEach(
+              it ->
+                  warnings.add(
+                      "step '%s' has 0 retries, but each retry of its task runs it again; to prevent that, give the step finalFailure() or atMostOnce()"
+                          .formatted(it.name)));
+    }
+  }
+
+  /** Returns whether a retry would end the same way, because the failure holds for good. */
   private boolean isFinal(Throwable failure) throws InterruptedException {
+    if (stepsBehind(failure).anyMatch(it -> it.hasFinalFailure)) {
+      return true;
+    }
+    List<String> finalSteps =
+        steps.all().stream().filter(it -> it.hasFinalFailure).map(StepWork::entry).toList();
     boolean mayUndo = host.takesNotes() && !flow.hasUnmarkedSignal();
-    return failures.comesAgain(failure) && !(mayUndo && failures.undo(failure, history));
+    return failures.comesAgain(failure)
+        && !(mayUndo && failures.undo(failure, history, finalSteps));
   }
 
   private List<StepRequest> lastRequests(Outcome outcome, Bytes output)

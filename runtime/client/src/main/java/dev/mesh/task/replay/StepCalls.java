@@ -4,23 +4,24 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.json.JsonValues;
 import dev.mesh.json.WrittenValue;
 import dev.mesh.json.WrittenValue.Classes;
-import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
+import dev.mesh.task.usercode.Fingerprint;
+import dev.mesh.task.usercode.Returned;
+import dev.mesh.task.usercode.ThreadContext;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 
 /** The calls of a handler that start and give up steps. {@link StepRunner} runs these steps. */
 final class StepCalls {
-  private static final Backoff NO_PAUSE = new Backoff(Duration.ZERO, Duration.ZERO);
-
   /** Says where the step of a typed kind must not be, for all runs in this JVM. */
   static volatile Supplier<Optional<String>> guard = Optional::empty;
 
@@ -34,13 +35,17 @@ final class StepCalls {
   private final Checkpoints checkpoints;
   private final Cancellation cancels;
   private final Supplier<HandlerRules> rules;
+  private final RunWarnings warnings;
+  final ThreadContext context = new ThreadContext();
 
   StepCalls(
       Calls calls,
       StepRunner steps,
       Checkpoints checkpoints,
       Cancellation cancels,
-      Supplier<HandlerRules> rules) {
+      Supplier<HandlerRules> rules,
+      RunWarnings warnings) {
+    this.warnings = warnings;
     this.calls = calls;
     this.steps = steps;
     this.checkpoints = checkpoints;
@@ -54,17 +59,31 @@ final class StepCalls {
     }
     return calls
         .gate()
-        .call(() -> calls.valueOf(add(name, (entry, checkpoint) -> work.call(), 0, NO_PAUSE)));
+        .call(
+            () ->
+                calls.valueOf(
+                    add(Step.of(name, byte[].class, work), (entry, checkpoint) -> work.call())));
   }
 
   <T> Pending<T> start(Step<T> given) {
     Step<T> step = rules.get().policy().map(it -> it.withRetries(given)).orElse(given);
     Body work =
-        (entry, checkpoint) -> bytesOf(entry, StepWork.valueOf(step.run(checkpoint)), step.type());
-    Backoff backoff = new Backoff(step.firstPause(), step.longestPause());
-    StepWork added = calls.gate().quietCall(() -> add(step.name(), work, step.retries(), backoff));
-    added.timeout = step.timeout();
-    return calls.handles().typed(added, step.type());
+        (entry, checkpoint) -> bytesOf(entry, valueOf(entry, step.run(checkpoint)), step.type());
+    return calls.handles().typed(calls.gate().quietCall(() -> add(step, work)), step.type());
+  }
+
+  /**
+   * Awaits what the work of a step has returned. A plain {@code Future} is not awaited, because
+   * programs start work in the background like that.
+   */
+  Object valueOf(String step, Object returned) throws Exception {
+    if (returned instanceof Future && !(returned instanceof CompletionStage)) {
+      warnings.add(
+          "step '%s' has returned a Future, and counts as done whatever becomes of that work; wait for the Future inside the step"
+              .formatted(step));
+      return returned;
+    }
+    return Returned.valueOf(returned);
   }
 
   private byte[] bytesOf(String step, Object result, Type type) {
@@ -89,26 +108,33 @@ final class StepCalls {
    * @param call the name of the handler's call, like {@code now}
    */
   JsonNode draw(String call, Supplier<Object> value) {
-    Body work = (entry, checkpoint) -> JsonValues.write(value.get()).toArray();
+    Callable<byte[]> work = () -> JsonValues.write(value.get()).toArray();
     byte[] json =
         calls
             .gate()
             .quietCall(
-                () ->
-                    calls.valueOf(
-                        add(calls.names().next("mesh." + call + "."), work, 0, NO_PAUSE)));
+                () -> {
+                  calls.names().checkThread(call, Fingerprint.NONE);
+                  String name = calls.names().next("mesh." + call + ".");
+                  return calls.valueOf(
+                      add(Step.of(name, byte[].class, work), (entry, checkpoint) -> work.call()));
+                });
     return JsonValues.read(Bytes.wrap(json), JsonNode.class);
   }
 
-  private StepWork add(String name, Body body, int retries, Backoff backoff) {
+  private StepWork add(Step<?> given, Body body) {
     cancels.checkMayStart();
     Optional<String> obstacle = rules.get().guardsSteps() ? guard.get() : Optional.empty();
     if (obstacle.isPresent()) {
-      throw calls.end().refuse("the step '%s' is %s".formatted(name, obstacle.get()));
+      throw calls.end().refuse("the step '%s' is %s".formatted(given.name(), obstacle.get()));
     }
-    String entry = calls.names().unique(EntryKind.STEP, name);
+    String entry =
+        calls
+            .names()
+            .unique(EntryKind.STEP, given.name(), () -> Fingerprint.ofCaptures(given.code()));
     Checkpoint checkpoint = checkpoints.of(entry);
-    StepWork step = new StepWork(entry, () -> body.run(entry, checkpoint), retries, backoff);
+    StepWork step =
+        new StepWork(entry, context.wrap(entry, () -> body.run(entry, checkpoint)), given);
     step.isShielded = cancels.isShielded();
     steps.add(step);
     return step;

@@ -5,7 +5,6 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.StepWork.State;
-import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.task.transfer.ValueTransfers;
@@ -28,7 +27,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Runs the steps of one run, and retries them. Other threads only do the work of parallel steps:
@@ -53,18 +51,15 @@ final class StepRunner {
   private final RunHistory history;
   private final UnsentRequests unsent;
   private final RunHost host;
-  private final StoredFailures failures;
+  private final FailureLog log;
+  final UnseenFailures unseen;
   private final RunEnd runEnd;
   private final ValueTransfers values;
-  private final Supplier<HandlerRules> rules;
   final ChunkSources sources = new ChunkSources();
   private final List<StepWork> all = new ArrayList<>();
   private final Deque<StepWork> queued = new ArrayDeque<>();
   private final List<StepWork> paused = new ArrayList<>();
   private final Set<StepWork> running = new LinkedHashSet<>();
-
-  /** The steps whose failure is in no entry. */
-  private final List<StepWork> failed = new ArrayList<>();
 
   private final BlockingQueue<Done> done = new LinkedBlockingQueue<>();
 
@@ -82,13 +77,13 @@ final class StepRunner {
       StoredFailures failures,
       RunEnd runEnd,
       ValueTransfers values,
-      Supplier<HandlerRules> rules) {
-    this.rules = rules;
+      FailureLog log) {
+    this.log = log;
     this.values = values;
     this.history = history;
     this.unsent = unsent;
     this.host = host;
-    this.failures = failures;
+    this.unseen = new UnseenFailures(history, failures);
     this.runEnd = runEnd;
   }
 
@@ -115,62 +110,11 @@ final class StepRunner {
     history.replay(step.name);
     while (history.has(EntryKind.START.entry(step.retryTimer(step.retried + 1)))) {
       history.replay(step.retryTimer(++step.retried));
-      step.forgiven += isBeforeRetry(EntryKind.START.entry(step.retryTimer(step.retried))) ? 1 : 0;
+      step.forgiven +=
+          history.isBeforeRetry(EntryKind.START.entry(step.retryTimer(step.retried))) ? 1 : 0;
     }
-    while (history.has(step.unseenEntry(step.unseen + 1))) {
-      history.replay(step.unseenEntry(++step.unseen));
-    }
-    step.failure =
-        unseenFailure(step)
-            .map(it -> new StepWork.Failure(failures.read(step.name, it.value()), it.position()));
+    unseen.replay(step);
     want(step);
-  }
-
-  private boolean isBeforeRetry(String entry) {
-    return history.positionOf(entry) < history.positionOf(EntryKind.RETRIED.entry());
-  }
-
-  /** Returns whether the outcome of a step is stored for good. */
-  boolean isSettled(StepWork step) {
-    return history.has(step.name) || history.has(EntryKind.FAILED.entry(step.name));
-  }
-
-  private Optional<RunHistory.Entry> unseenFailure(StepWork step) {
-    return step.unseen == 0 || isSettled(step) || isBeforeRetry(step.unseenEntry(step.unseen))
-        ? Optional.empty()
-        : history.find(step.unseenEntry(step.unseen)).filter(it -> !it.value().isEmpty());
-  }
-
-  /**
-   * Stores the failures that the handler has not got, so that no wait lets their steps run again.
-   */
-  void storeUnseenFailures() throws InterruptedException {
-    for (StepWork step : failed) {
-      Throwable failure = step.failure.orElseThrow().thrown();
-      if (!step.isSeen && !(failure instanceof Cancelled)) {
-        history.store(step.unseenEntry(++step.unseen), failures.toJson(failure));
-      }
-    }
-    failed.clear();
-  }
-
-  /**
-   * Lets the next attempt run each step again whose failure the handler has not acted on.
-   *
-   * @param stays says which permanent failures hold until a manual retry
-   */
-  void dropUnseenFailures(Predicate<Throwable> stays) throws InterruptedException {
-    for (StepWork step : all) {
-      Optional<Throwable> kept =
-          step.failure
-              .map(StepWork.Failure::thrown)
-              .filter(it -> StoredFailures.unwrap(it) instanceof PermanentFailure)
-              .filter(it -> !isSettled(step) && stays.test(it));
-      if (kept.isPresent() != unseenFailure(step).isPresent()) {
-        history.store(
-            step.unseenEntry(++step.unseen), kept.map(failures::toJson).orElse(Bytes.EMPTY));
-      }
-    }
   }
 
   /** Lets a step run, unless it has ended. */
@@ -181,7 +125,10 @@ final class StepRunner {
   }
 
   private void enqueue(StepWork step) {
-    if (step.state == State.IDLE && !step.isGivenUp && step.failure.isEmpty() && !isSettled(step)) {
+    if (step.state == State.IDLE
+        && !step.isGivenUp
+        && step.failure.isEmpty()
+        && !history.isSettled(step.name)) {
       boolean isDue = step.retried == 0 || history.has(step.retryTimer(step.retried));
       step.state = isDue ? State.QUEUED : State.PAUSED;
       (isDue ? queued : paused).add(step);
@@ -294,6 +241,10 @@ final class StepRunner {
           : inTime(step, new FutureTask<>(work), step.timeout.get());
     } finally {
       source.end();
+      // An interrupt that is not meant for the run is the step's own, and has ended with it.
+      if (Thread.interrupted() && isClosed) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 
@@ -389,16 +340,16 @@ final class StepRunner {
       throw runEnd.refuse("step '%s' has run, but %s".formatted(step.name, failure.getMessage()));
     } else if (step.retried - step.forgiven >= step.retries
         || isFinal(StoredFailures.unwrap(failure))) {
-      step.failure = Optional.of(new StepWork.Failure(failure, history.nextPosition()));
-      failed.add(step);
+      unseen.add(step, failure);
       return;
     }
     Duration pause = step.backoff.after(++step.retried - step.forgiven);
     String note = RunTexts.shortenProgress("'%s': %s".formatted(step.name, host.describe(failure)));
     history.startTimer(step.retryTimer(step.retried), pause.toMillis(), note);
-    if (rules.get().warnsOfFailures()) {
-      host.warn("a step has failed, and is retried in %d ms: %s".formatted(pause.toMillis(), note));
-    }
+    log.ofTry(
+        step.name,
+        "a step has failed, and is retried in %d ms: %s".formatted(pause.toMillis(), note),
+        failure);
     enqueue(step);
   }
 

@@ -2,11 +2,10 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.steps.Step;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 
 /** A step of one run. {@link StepRunner} changes its state. */
 final class StepWork implements Awaitable {
@@ -26,8 +25,9 @@ final class StepWork implements Awaitable {
   final Callable<byte[]> body;
   final int retries;
   final Backoff backoff;
-
-  Optional<Duration> timeout = Optional.empty();
+  final Optional<Duration> timeout;
+  final boolean hasFinalFailure;
+  final boolean isAtMostOnce;
 
   /** Whether a cancel does not keep the step from running. */
   boolean isShielded;
@@ -57,11 +57,14 @@ final class StepWork implements Awaitable {
   /** The number of the step's entries {@link EntryKind#UNSEEN}. */
   int unseen;
 
-  StepWork(String name, Callable<byte[]> body, int retries, Backoff backoff) {
+  StepWork(String name, Callable<byte[]> body, Step<?> policy) {
     this.name = name;
     this.body = body;
-    this.retries = retries;
-    this.backoff = backoff;
+    this.retries = policy.retries();
+    this.backoff = new Backoff(policy.firstPause(), policy.longestPause());
+    this.timeout = policy.timeout();
+    this.hasFinalFailure = policy.hasFinalFailure();
+    this.isAtMostOnce = policy.isAtMostOnce();
   }
 
   @Override
@@ -76,14 +79,5 @@ final class StepWork implements Awaitable {
 
   String unseenEntry(int number) {
     return EntryKind.UNSEEN.entry(name + ":" + number);
-  }
-
-  /** Returns what the work of a step has returned, or the value of that stage when it has one. */
-  static Object valueOf(Object returned) throws Exception {
-    try {
-      return returned instanceof CompletionStage<?> it ? it.toCompletableFuture().get() : returned;
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof Exception cause ? cause : e;
-    }
   }
 }

@@ -67,6 +67,15 @@ final class StoredFailures {
     return seen.containsValue(failure) || stored.containsValue(failure);
   }
 
+  /** Returns the steps and the other tasks whose failure this exception is, or has as a cause. */
+  List<String> sourcesOf(Throwable failure) {
+    List<Throwable> chain = withCauses(failure).toList();
+    return Stream.concat(seen.entrySet().stream(), stored.entrySet().stream())
+        .filter(it -> chain.contains(it.getValue()) || chain.contains(unwrap(it.getValue())))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
   void storeSeen(RunHistory history) throws InterruptedException {
     for (Map.Entry<String, Throwable> it : seen.entrySet()) {
       history.store(EntryKind.FAILED.entry(it.getKey()), toJson(it.getValue()));
@@ -110,8 +119,11 @@ final class StoredFailures {
   /**
    * Removes a stored failure that ends the attempt, if the handler has done nothing since but
    * pause. Returns whether the next attempt will run its step again.
+   *
+   * @param finalSteps the steps whose failures must stay
    */
-  boolean undo(Throwable failure, RunHistory history) throws InterruptedException {
+  boolean undo(Throwable failure, RunHistory history, List<String> finalSteps)
+      throws InterruptedException {
     List<Throwable> chain = withCauses(failure).toList();
     String step =
         stored.keySet().stream()
@@ -122,7 +134,8 @@ final class StoredFailures {
     List<String> since = history.names((name, entry) -> entry.position() >= from && isTrace(name));
     boolean hasOnlyPaused =
         history.isReplayed()
-            && since.stream().allMatch(it -> EntryKind.FAILED.kindOfSubject(it) == EntryKind.STEP);
+            && since.stream().allMatch(it -> EntryKind.FAILED.kindOfSubject(it) == EntryKind.STEP)
+            && since.stream().map(EntryKind.FAILED::subjectOf).noneMatch(finalSteps::contains);
     if (hasOnlyPaused) {
       history.undo(step, since);
     }

@@ -347,7 +347,7 @@ final class UnsentRequests {
     synchronized (this) {
       List<StepRequest> rest = queued();
       riders.values().stream()
-          .filter(it -> mayRunAgain || EntryKind.WARNINGS.matches(it.entry()))
+          .filter(it -> mayRunAgain || EntryKind.of(it.entry()).has(EntryKind.Trait.SHOWN))
           .forEach(rest::add);
       return rest;
     }

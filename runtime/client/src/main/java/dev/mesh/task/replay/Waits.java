@@ -29,6 +29,7 @@ final class Waits {
   private final RunEnd end;
   private final Cancellation cancels;
   private final ReadTypes types;
+  private final Namesakes namesakes;
 
   /** The call of the latest note. */
   private String noted = "";
@@ -43,7 +44,9 @@ final class Waits {
       StepRunner steps,
       RunEnd end,
       Cancellation cancels,
-      ReadTypes types) {
+      ReadTypes types,
+      Namesakes namesakes) {
+    this.namesakes = namesakes;
     this.task = task;
     this.host = host;
     this.history = history;
@@ -63,7 +66,11 @@ final class Waits {
     return hasRunStep && !unsent.isBegunStored();
   }
 
-  void noteTypes() {
+  /** Notes what later runs must know about this code. */
+  void noteCode() {
+    namesakes
+        .takeNote()
+        .ifPresent(it -> unsent.addRider(UnsentRequests.store(EntryKind.CALLS.entry(), it)));
     if (host.takesNotes()) {
       types
           .takeNote(Behaviour.VALUE_ADDITIONS.isAt(host.level()))
@@ -130,6 +137,7 @@ final class Waits {
     if (due.isEmpty()) {
       return;
     }
+    steps.unseen.markStarts(due);
     history.flush();
     hasRunStep = true;
     end.checkGoesOn();

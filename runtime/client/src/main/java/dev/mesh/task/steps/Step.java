@@ -33,6 +33,13 @@ public final class Step<T> {
 
   private record Pauses(Duration first, Duration longest) {}
 
+  /** The reasons for which the work may start again, after the step's own retries. */
+  private enum Repeats {
+    AFTER_FAILURE_OR_CRASH,
+    AFTER_CRASH,
+    NEVER
+  }
+
   private final String name;
   private final Type type;
   private final Callable<T> work;
@@ -40,6 +47,7 @@ public final class Step<T> {
   private final Optional<Integer> retries;
   private final Optional<Pauses> pauses;
   private final Optional<Duration> timeout;
+  private final Repeats repeats;
 
   private Step(String name, Type type, Callable<T> work, Optional<Resumable<T>> resumable) {
     this.name = name;
@@ -49,13 +57,20 @@ public final class Step<T> {
     this.retries = Optional.empty();
     this.pauses = Optional.empty();
     this.timeout = Optional.empty();
+    this.repeats = Repeats.AFTER_FAILURE_OR_CRASH;
   }
 
   private Step(
       Step<T> other,
       Optional<Integer> retries,
       Optional<Pauses> pauses,
-      Optional<Duration> timeout) {
+      Optional<Duration> timeout,
+      Repeats repeats) {
+    if (repeats == Repeats.NEVER && retries.orElse(0) > 0) {
+      throw new IllegalArgumentException(
+          "step '%s' has %d retries, but may start at most once; leave out one of the two"
+              .formatted(other.name, retries.get()));
+    }
     this.name = other.name;
     this.type = other.type;
     this.work = other.work;
@@ -63,6 +78,7 @@ public final class Step<T> {
     this.retries = retries;
     this.pauses = pauses;
     this.timeout = timeout;
+    this.repeats = repeats;
   }
 
   /** Returns a step that has the retries of its typed kind, or else none. */
@@ -87,7 +103,8 @@ public final class Step<T> {
 
   /**
    * Lets the work run again after a failure, up to {@code count} times. The task's own retries are
-   * not used for that. A {@code PermanentFailure} is never retried.
+   * not used for that, and each of them runs the work once more, unless the step has a {@link
+   * #finalFailure}. A {@code PermanentFailure} is never retried.
    *
    * @param count 0 to 1,000
    */
@@ -96,7 +113,7 @@ public final class Step<T> {
       throw new IllegalArgumentException(
           "step '%s' has %d retries; choose 0 to %d".formatted(name, count, MAX_RETRIES));
     }
-    return new Step<>(this, Optional.of(count), pauses, timeout);
+    return new Step<>(this, Optional.of(count), pauses, timeout, repeats);
   }
 
   /**
@@ -109,7 +126,7 @@ public final class Step<T> {
           "step '%s' has a back-off from %s to %s; choose 0 to 365 days, the shorter pause first"
               .formatted(name, first, longest));
     }
-    return new Step<>(this, retries, Optional.of(new Pauses(first, longest)), timeout);
+    return new Step<>(this, retries, Optional.of(new Pauses(first, longest)), timeout, repeats);
   }
 
   /**
@@ -121,7 +138,25 @@ public final class Step<T> {
       throw new IllegalArgumentException(
           "step '%s' has the time-out %s; choose 1 ms to 365 days".formatted(name, limit));
     }
-    return new Step<>(this, retries, pauses, Optional.of(limit));
+    return new Step<>(this, retries, pauses, Optional.of(limit), repeats);
+  }
+
+  /**
+   * Lets no retry of the task run the work again after it has failed. The step has only the retries
+   * that it names itself. If its failure ends the handler, the task fails for good. The work still
+   * runs again after a crash, and after a retry by hand.
+   */
+  public Step<T> finalFailure() {
+    return isAtMostOnce() ? this : new Step<>(this, retries, pauses, timeout, Repeats.AFTER_CRASH);
+  }
+
+  /**
+   * Lets the work start at most once, also across a crash, after which the handler gets {@link
+   * OutcomeUnknown}. Its failure is {@linkplain #finalFailure final}, and only an operator's repair
+   * runs it again.
+   */
+  public Step<T> atMostOnce() {
+    return new Step<>(this, retries, pauses, timeout, Repeats.NEVER);
   }
 
   /** Returns this step with these retries and pauses, as far as it names none of its own. */
@@ -129,15 +164,30 @@ public final class Step<T> {
   public Step<T> withDefaults(int count, Duration first, Duration longest) {
     return new Step<>(
         this,
-        retries.or(() -> Optional.of(count)),
+        retries.or(() -> Optional.of(hasFinalFailure() ? 0 : count)),
         pauses.or(() -> Optional.of(new Pauses(first, longest))),
-        timeout);
+        timeout,
+        repeats);
   }
 
   /** Does the work once. */
   @API(status = API.Status.INTERNAL)
   public T run(Checkpoint checkpoint) throws Exception {
     return resumable.isPresent() ? resumable.get().run(checkpoint) : work.call();
+  }
+
+  /** Returns the application's object that does the work. */
+  @API(status = API.Status.INTERNAL)
+  public Object code() {
+    return resumable.isPresent() ? resumable.get() : work;
+  }
+
+  public boolean hasFinalFailure() {
+    return repeats != Repeats.AFTER_FAILURE_OR_CRASH;
+  }
+
+  public boolean isAtMostOnce() {
+    return repeats == Repeats.NEVER;
   }
 
   public Optional<Duration> timeout() {

@@ -30,14 +30,15 @@ public final class Builtins {
       TaskSettings settings,
       Function<String, Memory> memory,
       Consumer<AwardId> giveBackIfStopping) {
-    handlers.put("echo", context -> CompletableFuture.completedFuture(context.payload()));
-    handlers.put("sleep", Builtins::sleep);
+    handlers.putBuiltIn("echo", context -> CompletableFuture.completedFuture(context.payload()));
+    handlers.putBuiltIn("sleep", Builtins::sleep);
     FileKinds files = new FileKinds(settings.readableFolders());
-    handlers.put("sha256", files::sha256);
-    handlers.put("wordcount", files::wordCount);
+    handlers.putBuiltIn("sha256", files::sha256);
+    handlers.putBuiltIn("wordcount", files::wordCount);
     if (!settings.exec().allowed().isEmpty()) {
       int maxResult = Math.min(settings.maxPayload(), LargeValue.PIECE_BYTES);
-      handlers.put("exec", new ExecKind(settings.exec(), maxResult, memory, giveBackIfStopping));
+      handlers.putBuiltIn(
+          "exec", new ExecKind(settings.exec(), maxResult, memory, giveBackIfStopping));
     }
   }
 

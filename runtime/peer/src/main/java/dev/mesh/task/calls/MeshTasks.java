@@ -31,6 +31,7 @@ import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.RunCalls;
 import dev.mesh.task.service.TaskSettings;
+import dev.mesh.workflow.HandledKinds;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
 import java.util.List;
@@ -107,7 +108,16 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
 
   @Override
   public void handle(String kind, TaskHandler handler) {
-    HandlerRegistry registry = handlers::put;
+    HandledKinds.add(Task.checkKind(kind), handler);
+    register(kind, handler, handlers::put);
+  }
+
+  /** Registers a handler of the mesh itself. */
+  public void handleBuiltIn(String kind, TaskHandler handler) {
+    register(kind, handler, handlers::putBuiltIn);
+  }
+
+  private void register(String kind, TaskHandler handler, HandlerRegistry registry) {
     boolean needsSticky = settings.isCancelSticky() && !(handler instanceof KindHandler);
     (needsSticky ? registry.stickyCancel() : registry).handle(kind, handler);
   }

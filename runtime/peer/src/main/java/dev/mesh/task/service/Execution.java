@@ -355,6 +355,16 @@ final class Execution implements RunHost, Runnable {
   }
 
   @Override
+  public void warn(String message, Throwable failure) {
+    LOG.warn("Task '{}': {}", id(), message, failure);
+  }
+
+  @Override
+  public boolean isForApplication() {
+    return !executions.handlers.isBuiltIn(run.kind());
+  }
+
+  @Override
   public void progress(String note) {
     listener.progressed(run.id(), note);
   }

@@ -56,7 +56,7 @@ public final class Executions implements AutoCloseable {
   final HandlerHeap heap = new HandlerHeap(VALUE_BYTES, MeshClock::monotonicMillis);
   private final Map<String, KindForecast> forecasts = new ConcurrentHashMap<>();
   final DeclaredRetentions retentions;
-  private final Handlers handlers;
+  final Handlers handlers;
   private final Slots slots;
   private final Map<String, Slots> ownSlots = new ConcurrentHashMap<>();
   private final int maxResult;

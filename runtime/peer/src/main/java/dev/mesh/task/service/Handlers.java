@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 /** The registered handlers of this peer, by kind. Thread-safe. */
 public final class Handlers {
   private final Map<String, TaskHandler> byKind = new ConcurrentHashMap<>();
+  private final Set<String> builtIn = ConcurrentHashMap.newKeySet();
   private final Runnable changed;
   private volatile Set<String> kinds = Set.of();
   private volatile Map<String, Integer> ownSlots = Map.of();
@@ -33,6 +34,7 @@ public final class Handlers {
    */
   public synchronized void put(String kind, TaskHandler handler) {
     byKind.put(Task.checkKind(kind), handler);
+    builtIn.remove(kind);
     kinds = Set.copyOf(byKind.keySet());
     ownSlots =
         byKind.values().stream()
@@ -40,6 +42,16 @@ public final class Handlers {
                 it -> it instanceof KindHandler<?, ?> typed ? Stream.of(typed.kind()) : Stream.of())
             .collect(Collectors.toUnmodifiableMap(Kind::name, Kind::concurrency));
     changed.run();
+  }
+
+  /** Registers a handler of the mesh itself. */
+  public synchronized void putBuiltIn(String kind, TaskHandler handler) {
+    put(kind, handler);
+    builtIn.add(kind);
+  }
+
+  boolean isBuiltIn(String kind) {
+    return builtIn.contains(kind);
   }
 
   public Optional<TaskHandler> of(String kind) {

@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import dev.mesh.task.usercode.WorkerThreads;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -11,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -42,7 +44,7 @@ public final class Slots {
   private final int spareThreads;
   private final Deadlock deadlock;
   private final ThreadPoolExecutor threads;
-  private final ExecutorService stepThreads = Executors.newCachedThreadPool(Slots::thread);
+  private final ExecutorService stepThreads = Executors.newCachedThreadPool(newThreads());
 
   /** The runs whose threads should end, and the ends of their grace periods. */
   private final Map<Execution, Long> ending = new LinkedHashMap<>();
@@ -63,7 +65,7 @@ public final class Slots {
             IDLE_SECONDS,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            Slots::thread);
+            newThreads());
   }
 
   /** Returns further slots, for one kind. Their threads end when they have no work. */
@@ -82,10 +84,8 @@ public final class Slots {
     return use;
   }
 
-  private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "mesh-task");
-    thread.setDaemon(true);
-    return thread;
+  private static ThreadFactory newThreads() {
+    return new WorkerThreads(() -> "mesh-task");
   }
 
   /** Queues a run for a slot. */

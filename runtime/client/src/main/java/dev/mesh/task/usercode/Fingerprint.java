@@ -1,0 +1,135 @@
+package dev.mesh.task.usercode;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.temporal.TemporalAccessor;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
+
+/**
+ * A hash of the arguments of a call, which is the same in every process.
+ *
+ * <p>The arguments of a step are the values that its lambda has captured. Only immutable ones
+ * count, because a replay skips the steps that have changed the others.
+ */
+public final class Fingerprint {
+  /** The fingerprint of a call without arguments. */
+  public static final String NONE = "";
+
+  private static final int MAX_FIELDS = 200;
+  private static final int MAX_CHARS = 1_000;
+
+  private static final Set<Class<?>> SIMPLE =
+      Set.of(
+          String.class,
+          Boolean.class,
+          Character.class,
+          Byte.class,
+          Short.class,
+          Integer.class,
+          Long.class,
+          Float.class,
+          Double.class,
+          BigInteger.class,
+          BigDecimal.class,
+          UUID.class,
+          URI.class);
+
+  /**
+   * The fields of a record, or those in which a lambda or an anonymous class keeps its captures.
+   */
+  private static final ClassValue<List<Field>> FIELDS =
+      new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+          return type.isRecord() || type.isSynthetic() || type.isAnonymousClass()
+              ? Stream.of(type.getDeclaredFields())
+                  .filter(it -> !Modifier.isStatic(it.getModifiers()))
+                  .filter(it -> Modifier.isFinal(it.getModifiers()) && it.trySetAccessible())
+                  .sorted(Comparator.comparing(Field::getName))
+                  .toList()
+              : List.of();
+        }
+      };
+
+  private final CRC32 high = new CRC32();
+  private final CRC32C low = new CRC32C();
+  private int fields;
+  private boolean hasValue;
+
+  private Fingerprint() {}
+
+  /** Returns the fingerprint of the work of a step. */
+  public static String ofCaptures(Object work) {
+    Fingerprint print = new Fingerprint();
+    print.addValue(work);
+    return print.text();
+  }
+
+  /** Returns the fingerprint of a child. */
+  public static String ofTask(String kindAndKey, byte[] payload) {
+    Fingerprint print = new Fingerprint();
+    print.addText(kindAndKey);
+    print.addBytes(payload);
+    return print.text();
+  }
+
+  private void addValue(Object value) {
+    if (value instanceof Enum<?> constant) {
+      addText(constant.name());
+    } else if (value != null && isSimple(value)) {
+      addText(value.toString());
+    } else if (value != null) {
+      for (Field field : FIELDS.get(value.getClass())) {
+        if (++fields <= MAX_FIELDS) {
+          addValue(read(field, value));
+        }
+      }
+    }
+  }
+
+  private static boolean isSimple(Object value) {
+    return SIMPLE.contains(value.getClass())
+        || value instanceof Path
+        || (value instanceof TemporalAccessor
+            && value.getClass().getPackageName().equals("java.time"));
+  }
+
+  private static Object read(Field field, Object owner) {
+    try {
+      return field.get(owner);
+    } catch (IllegalAccessException e) {
+      throw new LinkageError("the field %s was made accessible".formatted(field), e);
+    }
+  }
+
+  private void addText(String text) {
+    String start = text.substring(0, Math.min(text.length(), MAX_CHARS));
+    addBytes(start.getBytes(StandardCharsets.UTF_8));
+    addBytes(ByteBuffer.allocate(Integer.BYTES).putInt(text.hashCode()).array());
+  }
+
+  private void addBytes(byte[] bytes) {
+    hasValue = true;
+    high.update(bytes);
+    low.update(bytes);
+  }
+
+  private String text() {
+    return hasValue
+        ? HexFormat.of().toHexDigits((high.getValue() << 16) ^ low.getValue(), 12)
+        : NONE;
+  }
+}

@@ -1,0 +1,58 @@
+package dev.mesh.workflow;
+
+import dev.mesh.json.WrittenValue;
+import dev.mesh.task.BuiltInKinds;
+import dev.mesh.task.TaskHandler;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apiguardian.api.API;
+
+/** The kinds that this JVM handles. Warns where a handler or a policy will be passed over. */
+@API(status = API.Status.INTERNAL)
+public final class HandledKinds {
+  private static final System.Logger LOG = System.getLogger(Kind.class.getName());
+  private static final int MAX_KINDS = 10_000;
+  private static final List<Object> DEFAULTS = policyOf(Kind.of("any", Void.class, Void.class));
+
+  /** The policy of each kind's latest handler; empty for a handler without a typed kind. */
+  private static final Map<String, List<Object>> POLICIES = new ConcurrentHashMap<>();
+
+  private HandledKinds() {}
+
+  /** Notes that the application has registered a handler. */
+  public static void add(String kind, TaskHandler handler) {
+    if (BuiltInKinds.has(kind)) {
+      LOG.log(
+          Level.WARNING,
+          "''{0}'' is a built-in kind, so peers may run its tasks without your handler; choose another name",
+          kind);
+    }
+    if (POLICIES.size() < MAX_KINDS || POLICIES.containsKey(kind)) {
+      POLICIES.put(kind, handler instanceof KindHandler<?, ?> it ? policyOf(it.kind()) : List.of());
+    }
+  }
+
+  /** Warns once of a submitter's kind that names a policy which its handler does not have. */
+  static void checkPolicy(Kind<?, ?> kind) {
+    List<Object> handled = POLICIES.get(kind.name());
+    List<Object> named = policyOf(kind);
+    for (int i = 0; handled != null && i < named.size(); i++) {
+      boolean isIgnored =
+          !named.get(i).equals(DEFAULTS.get(i))
+              && (handled.isEmpty() || !named.get(i).equals(handled.get(i)));
+      if (isIgnored && WrittenValue.isNew("the policy of " + kind.name())) {
+        LOG.log(
+            Level.WARNING,
+            "a task of kind ''{0}'' is made with a Kind whose policy is ignored, because only that of its handler counts; set the policy where the handler is registered, as in @MeshHandler(retries = 0), or on the task",
+            kind.name());
+      }
+    }
+  }
+
+  private static List<Object> policyOf(Kind<?, ?> kind) {
+    return List.of(
+        kind.retries(), kind.backoff(), kind.timeout(), kind.concurrency(), kind.retention());
+  }
+}
