@@ -5,6 +5,7 @@ import dev.mesh.task.TaskContext;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Checkpoint;
+import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Vote;
@@ -36,6 +37,7 @@ final class Interpreter {
   static final String NOT_COMPLETED = "not completed";
   static final String GIVES_UP = "gives up";
   static final String TIMED_OUT = "timed out";
+  static final String UNKNOWN = "declined or done ";
   static final String OVER = "over";
   static final String REPLIED = "replied";
   static final List<String> VOTERS = List.of("ada", "bob", "eve");
@@ -222,7 +224,10 @@ final class Interpreter {
       return Step.resumable(
           name, String.class, it -> outcomeOf(op, world.resume(op, steps::emit, it)));
     }
-    return Step.of(name, Value.class, () -> new Value(work(op), 1));
+    Step<Value> step = Step.of(name, Value.class, () -> new Value(work(op), 1));
+    return op.flag() == Flag.FINAL
+        ? step.finalFailure()
+        : op.flag() == Flag.ONCE ? step.atMostOnce() : step;
   }
 
   private String work(Op op) throws Declined {
@@ -262,6 +267,8 @@ final class Interpreter {
     } else if (failure instanceof PermanentFailure
         && failure.getMessage().matches("declined .*|" + GIVES_UP)) {
       return Optional.of(failure.getMessage());
+    } else if (failure instanceof OutcomeUnknown) {
+      return Optional.of(UNKNOWN + failure.getMessage().split("'", 3)[1]);
     } else if (failure instanceof Cancelled) {
       return Optional.of(CANCELLED);
     }

@@ -65,6 +65,10 @@ record Op(
   enum Flag {
     /** The failure of a step is permanent. */
     PERMANENT,
+    /** The step has a final failure. */
+    FINAL,
+    /** The step starts at most once. */
+    ONCE,
     /** The type of a step's result has another name for its field. */
     RENAMED,
     /** The result of a step is a {@code byte[]}. */
@@ -116,6 +120,11 @@ record Op(
   /** Returns the name that the handler gives to this call. */
   String callName() {
     return id.replaceFirst("\\.\\d+$", "");
+  }
+
+  /** Returns whether no automatic retry of the task may run this step again after its failure. */
+  boolean failsForGood() {
+    return flag == Flag.PERMANENT || flag == Flag.FINAL || flag == Flag.ONCE;
   }
 
   /** Returns whether the body is the program of another task, or of a fresh start. */

@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -239,7 +240,7 @@ final class Oracle {
                 .allMatch(
                     it ->
                         Set.of(Verb.STEP, Verb.TIMER).contains(it.op().op())
-                            && it.op().flag() != Flag.PERMANENT)
+                            && !it.op().failsForGood())
             && run.all(Entered.class)
                 .noneMatch(
                     it ->
@@ -262,7 +263,8 @@ final class Oracle {
         earlier.stream().allMatch(it -> it.code > 0 || it.isInDoubt),
         "a finished step has run again",
         work);
-    boolean isForGood = hasNotes && work.step.flag() == Flag.PERMANENT;
+    require(earlier.isEmpty() || work.step.flag() != Flag.ONCE, "a step has started twice", work);
+    boolean isForGood = hasNotes && work.step.failsForGood();
     long lostAttempts =
         story.runsOf(work.run.part).stream()
             .takeWhile(it -> !it.equals(work.run))
@@ -313,8 +315,19 @@ final class Oracle {
     long atMost = earlier.stream().filter(it -> it.isStopped() || it.hasEnded(End.FAILED)).count();
     int retries = promises.retriesOfTasks();
     require(
-        !failed.isLast || atMost >= retries, "a task has failed with retries left", failed.id());
+        !failed.isLast || atMost >= retries || mayHaveDeadChild(failed),
+        "a task has failed with retries left",
+        failed.id());
     require(failed.isLast || sinceRetry < retries, "a task has had too many retries", failed.id());
+  }
+
+  /** From level 3 on, the failure of a child ends its parent at once. */
+  private boolean mayHaveDeadChild(Run run) {
+    return plan.level() > 2
+        && run.all(Saw.class)
+            .filter(it -> run.thrown.equals(Optional.of(it.outcome())))
+            .flatMap(it -> it.awaited().stream())
+            .anyMatch(it -> it.hasOwnPart() || it.op() == Verb.VOTE);
   }
 
   // ---- cancels

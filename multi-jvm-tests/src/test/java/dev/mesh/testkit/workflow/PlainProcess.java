@@ -283,7 +283,9 @@ final class PlainProcess {
   private Optional<Outcome> outcomeOfStep(Op step, When now) {
     List<Work> works =
         story.worksOf(run.part, step).stream().filter(it -> it.at.isBefore(now)).toList();
-    if (works.isEmpty()) {
+    if (isUnknown(step, works)) {
+      return Optional.of(new Outcome(Interpreter.UNKNOWN + step.id(), 0, true));
+    } else if (works.isEmpty()) {
       return Optional.empty();
     }
     Work last = works.get(works.size() - 1);
@@ -291,6 +293,25 @@ final class PlainProcess {
     String text = last.code == 0 ? step.id() : "declined " + last.code;
     return Optional.of(new Outcome(text, last.end.orElseThrow().millis(), last.code > 0))
         .filter(any -> !hasRetries);
+  }
+
+  /**
+   * The outcome of a step that starts at most once may be lost with the run that has started it.
+   */
+  private boolean isUnknown(Op step, List<Work> works) {
+    boolean mayBeLost =
+        step.flag() == Op.Flag.ONCE
+            && works.stream().allMatch(it -> it.run.isStopped() && (it.isInDoubt || it.code > 0))
+            && story.runsOf(run.part).stream()
+                .anyMatch(
+                    it ->
+                        it.isStopped()
+                            && it.all(Started.class).anyMatch(start -> start.op().equals(step)));
+    return mayBeLost
+        && (works.isEmpty()
+            || story.runs.stream()
+                .flatMap(it -> it.all(Saw.class))
+                .anyMatch(it -> it.outcome().equals(Interpreter.UNKNOWN + step.id())));
   }
 
   private Optional<Outcome> outcomeOfVote(Op vote, When now) {
@@ -384,6 +405,7 @@ final class PlainProcess {
 
   void checkStartedStepsHaveBegun() {
     steps()
+        .filter(it -> !isUnknown(it, story.worksOf(run.part, it)))
         .forEach(
             it ->
                 require(

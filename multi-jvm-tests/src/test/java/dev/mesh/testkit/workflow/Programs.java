@@ -43,8 +43,8 @@ final class Programs {
   /** Whether programs may use what only typed kinds have. */
   private final boolean isTyped;
 
-  /** Whether programs may ask for the time, a UUID or a random number. */
-  private final boolean hasDraws;
+  /** Whether programs may draw values, and have steps that must not be repeated. */
+  private final boolean hasCallsOf05;
 
   /** Few programs have large values, because those take time. */
   private final boolean hasLargeValues;
@@ -57,8 +57,8 @@ final class Programs {
 
   private int ids;
 
-  Programs(SplittableRandom random, boolean isForJava, boolean isTyped, boolean hasDraws) {
-    this.hasDraws = hasDraws;
+  Programs(SplittableRandom random, boolean isForJava, boolean isTyped, boolean hasCallsOf05) {
+    this.hasCallsOf05 = hasCallsOf05;
     this.isTyped = isTyped;
     this.random = random;
     this.isForJava = isForJava;
@@ -100,7 +100,7 @@ final class Programs {
         case 1, 2 -> ops.add(op(Verb.TAG).named("t" + random.nextInt(2)));
         default -> {}
       }
-      if (hasDraws && random.nextInt(3) == 0) {
+      if (hasCallsOf05 && random.nextInt(3) == 0) {
         ops.add(op(Verb.DRAW).named(oneOf(new String[] {"now", "uuid", "random"}, random)));
       }
       ops.addAll(
@@ -243,7 +243,11 @@ final class Programs {
 
   private Op step() {
     Op step = op(Verb.STEP).sending(Math.max(0, random.nextInt(6) - 2), isLarge());
-    if (isTyped && random.nextInt(3) == 0) {
+    if (hasCallsOf05 && random.nextInt(4) == 0) {
+      return random.nextBoolean()
+          ? step.failing(random.nextInt(3), random.nextInt(2)).with(Flag.FINAL)
+          : step.failing(random.nextInt(3) / 2, 0).with(Flag.ONCE);
+    } else if (isTyped && random.nextInt(3) == 0) {
       return step.failing(Math.max(0, random.nextInt(8) - 3), Op.OF_KIND)
           .with(oneOf(new Flag[] {null, Flag.BYTES, Flag.RESUMABLE}, random));
     }

@@ -74,6 +74,39 @@ class WorkflowsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"peer", "outside"})
+  void theExceptionOfAResultShowsTheHandlersStack(String door) {
+    Kind<Void, Void> book = Kind.of("book-" + door, Void.class, Void.class).retries(0);
+    doors
+        .get(door)
+        .handle(
+            book,
+            (none, steps) -> {
+              throw new IllegalStateException("cannot book", new OutOfStock(1));
+            });
+    TaskHandle<Void> task = doors.get(door).start(book.task(null));
+
+    String shown = assertThrows(TasksException.class, task::result).getSuppressed()[0].toString();
+    assertTrue(shown.contains("Caused by: " + OutOfStock.class.getName() + "\n\tat "), shown);
+  }
+
+  @Test
+  void anOutsideWorkerRunsTheTaskThatItsOnlySlotWaitsFor() throws Exception {
+    Workflows workflows = doors.get("outside");
+    Kind<Integer, Integer> sum = Kind.of("sum", Integer.class, Integer.class).concurrency(1);
+    workflows.handle(
+        sum,
+        (last, steps) ->
+            last == 0
+                ? 0
+                : last
+                    + steps.step(
+                        "rest", Integer.class, () -> workflows.start(sum.task(last - 1)).result()));
+
+    assertEquals(3, workflows.start(sum.task(2)).result(TIMEOUT));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"peer", "outside"})
   void aParentGetsItsChildsExceptionAndASignal(String door) throws Exception {
     Workflows workflows = doors.get(door);
     Kind<Integer, Void> pack = Kind.of("pack-" + door, Integer.class, Void.class).retries(1);

@@ -26,6 +26,16 @@ class ExtraFieldsTest extends RouteTest {
   }
 
   @Test
+  void warnsOfZeroRetriesThatATypedKindWouldIgnore() throws Exception {
+    String pauses = ",\"backoff\":{\"first\":\"1s\",\"longest\":\"1s\"}";
+    String task = "{\"kind\":\"pay\",\"retries\":0%s}";
+
+    String warning = json(send("POST", "/v1/tasks", task.formatted(""))).path("warning").asText();
+    assertTrue(warning.startsWith("0 retries without a 'backoff'"), warning);
+    assertFalse(json(send("POST", "/v1/tasks", task.formatted(pauses))).has("warning"));
+  }
+
+  @Test
   void warnsOnlyInTheLineThatHasAnExtraField() throws Exception {
     String lines = TASK + "\n{\"kind\":\"echo\"}\n{\"kind\":\"echo\",\"comment\":1,\"retrys\":1}";
     List<JsonNode> answers =

@@ -25,6 +25,7 @@ import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
@@ -59,6 +60,8 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.scheduling.annotation.Async;
+import reactor.core.publisher.Mono;
 
 class StarterTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -146,6 +149,15 @@ class StarterTest {
           new Line(lines.stream().mapToInt(Line::unitPrice).sum()));
     }
 
+    @MeshHandler("reactive")
+    Mono<List<Entry>> reactive() {
+      return Mono.fromCallable(() -> List.of(new Debit(5)));
+    }
+
+    @Async
+    @MeshHandler("forgetful")
+    void forgetful() {}
+
     @MeshHandler("invoice")
     String invoice(String id, Steps steps) {
       return "booked " + id;
@@ -216,6 +228,20 @@ class StarterTest {
   }
 
   @Test
+  void awaitsAMonoAndWritesItsValueByItsType() {
+    assertEquals(
+        List.of(new Debit(5)), run(Task.of("reactive")).as(new TypeReference<List<Entry>>() {}));
+  }
+
+  @Test
+  void warnsOfAnAsyncHandlerThatReturnsNothing() {
+    Kind<Void, Void> kind = Kind.of("forgetful", Void.class, Void.class);
+    TaskHandle<Void> task = context.getBean(Workflows.class).start(kind.task(null));
+    task.result();
+    assertTrue(task.view().warnings().get(0).contains("forgetful is @Async"));
+  }
+
+  @Test
   void aStrictHandlerRefusesAResultThatWouldChange() {
     String error =
         assertThrows(CompletionException.class, () -> run(Task.of("loose"))).getMessage();
@@ -260,7 +286,17 @@ class StarterTest {
     MeshHandlers.register((kind, handler) -> kinds.add(kind), new Advised(), new Application());
     assertEquals(
         Set.of(
-            "advised", "flaky", "invoice", "entries", "loose", "sticky", "sum", "bytes", "refuse"),
+            "advised",
+            "flaky",
+            "invoice",
+            "entries",
+            "loose",
+            "sticky",
+            "sum",
+            "bytes",
+            "refuse",
+            "reactive",
+            "forgetful"),
         kinds);
   }
 

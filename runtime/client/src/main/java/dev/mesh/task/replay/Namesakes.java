@@ -14,14 +14,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Tells the calls of one name apart by their {@link Fingerprint}s, so that each gets its own
  * outcome in any order. Used by one thread at a time.
  *
- * <p>The note has a line for each name, with a word for each of its uses. A use is <i>loose</i>
- * once a call with another fingerprint has taken it: its arguments differ between runs, so only its
- * place counts.
+ * <p>The note has a line for each name, with a word for each of its uses: the fingerprints of the
+ * calls from which its outcome may have come. A use is <i>loose</i> once a call with another
+ * fingerprint has taken it: its arguments differ between runs, so only its place counts.
  */
 final class Namesakes {
   private static final String FIRM = "=";
@@ -72,22 +73,32 @@ final class Namesakes {
         next < words.size() && !words.get(next).startsWith(LOOSE)
             ? find(name, print, uses).orElse(next)
             : next;
-    boolean isTraced = history.hasTraceOf(entryOf(name, use));
-    String stored = isTraced && use < words.size() ? words.get(use).substring(1) : Fingerprint.NONE;
-    boolean differs = !stored.isEmpty() && !stored.equals(print);
-    boolean isMatch = !stored.isEmpty() && !differs;
+    String entry = entryOf(name, use);
+    boolean isTraced = history.hasTraceOf(entry);
+    List<String> owners = isTraced && use < words.size() ? printsOf(words.get(use)) : List.of();
+    boolean differs = !owners.stream().allMatch(print::equals);
+    boolean isMatch = !owners.isEmpty() && !differs;
     if ((!isMatch && uses.displaced.contains(print)) || (differs && uses.taken.length() > use)) {
       throw end.wrongVersion(
           "the handler makes the calls named '%s' in another order than an earlier run, and with other arguments, so that one would get the result of another; give each call a name of its own, or let a step return the list that decides their order"
               .formatted(name));
     } else if (differs) {
-      uses.displaced.add(stored);
-      note(name, use, LOOSE + stored);
+      owners.stream().filter(it -> !it.equals(print)).forEach(uses.displaced::add);
+      // The outcome of an unfinished step may yet come from this call.
+      boolean joins =
+          !owners.contains(print)
+              && !history.isSettled(entry)
+              && !history.has(EntryKind.START.entry(entry));
+      note(name, use, LOOSE + String.join(",", owners) + (joins ? "," + print : ""));
     } else if (!isTraced) {
       note(name, use, FIRM + print);
     }
     uses.taken.set(use);
-    return entryOf(name, use);
+    return entry;
+  }
+
+  private static List<String> printsOf(String word) {
+    return Stream.of(word.substring(1).split(",", -1)).filter(it -> !it.isEmpty()).toList();
   }
 
   private Optional<Integer> find(String name, String print, Uses uses) {

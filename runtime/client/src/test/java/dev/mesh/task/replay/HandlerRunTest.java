@@ -136,6 +136,19 @@ class HandlerRunTest {
         steps -> CompletableFuture.completedStage(Bytes.utf8("" + script.run(steps)).toArray()));
   }
 
+  @Test
+  void aStepThatReturnsWithItsInterruptFlagIsDone() {
+    RunOutput end =
+        runHere(
+            steps -> {
+              steps.step("mail", () -> Thread.currentThread().interrupt());
+              return Thread.currentThread().isInterrupted();
+            });
+
+    assertEquals(Outcome.SUCCESS, end.outcome());
+    assertEquals("false", end.output().asUtf8());
+  }
+
   private Future<RunOutput> begin(Script script) {
     return threads.submit(() -> runHere(script));
   }
@@ -373,7 +386,7 @@ class HandlerRunTest {
     assertEquals(List.of("begun:", "note:"), reports.poll(WAIT_SECONDS, TimeUnit.SECONDS));
     mayFail.release();
     assertEquals(
-        List.of("start:retry:flaky:1", "note:working"),
+        List.of("start:retry:flaky:1", "note:stack", "note:working"),
         reports.poll(WAIT_SECONDS, TimeUnit.SECONDS));
     run.stop();
     endOf(running);

@@ -1,0 +1,315 @@
+package dev.mesh.testkit.workflow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
+import dev.mesh.task.steps.OutcomeUnknown;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Steps;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+
+/**
+ * Draws handlers that fetch a token for each user, in an order and on threads that differ between
+ * runs, and kills their worker. Each task ends with the tokens and the effects of a run without a
+ * crash, or fails with a reason. {@code mesh.sim.seeds} sets the number of seeds.
+ */
+class OrdinaryCodeSimulationTest {
+  private static final int SEEDS = 600;
+  private static final List<String> USERS = List.of("ada", "bob", "eve", "joe");
+  private static final Kind<Void, String[]> JOB = Kind.of("job", Void.class, String[].class);
+  private static final Kind<String, String> TOKEN = Kind.of("token", String.class, String.class);
+  private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+  /** The order of the calls: always the same, that of a lookup, or that of racing threads. */
+  private enum Order {
+    FIXED,
+    LOOKUP,
+    THREADS
+  }
+
+  private enum Call {
+    STEP,
+    STAGE,
+    MONO,
+    CHILD,
+    FINAL,
+    AT_MOST_ONCE
+  }
+
+  /** An argument that says nothing about the user. */
+  private enum Noise {
+    NONE,
+    OF_HOST,
+    OF_CALL
+  }
+
+  /**
+   * A loop over some users.
+   *
+   * @param isParallel whether the loop only starts its calls
+   * @param failing the user whose first try fails, if any
+   */
+  private record Loop(
+      String name,
+      Order order,
+      Call call,
+      Noise noise,
+      int users,
+      boolean isParallel,
+      boolean sleeps,
+      String failing) {
+    static Loop draw(String name, Random random) {
+      Order order = oneOf(List.of(Order.values()), random);
+      return new Loop(
+          name,
+          order,
+          oneOf(List.of(Call.values()), random),
+          order == Order.FIXED ? oneOf(List.of(Noise.values()), random) : Noise.NONE,
+          2 + random.nextInt(USERS.size() - 1),
+          random.nextBoolean(),
+          random.nextInt(4) == 0,
+          random.nextInt(3) == 0 ? oneOf(USERS, random) : "");
+    }
+  }
+
+  private static <T> T oneOf(List<T> values, Random random) {
+    return values.get(random.nextInt(values.size()));
+  }
+
+  @Test
+  void aTaskEndsAsWithoutACrashOrSaysWhy() {
+    Set<String> ends = new TreeSet<>();
+    int count = Integer.getInteger("mesh.sim.seeds", SEEDS);
+    for (int seed = 1; seed <= count; seed++) {
+      Trial trial = new Trial(new Random(new SplittableRandom(seed).nextLong()));
+      try {
+        ends.add(trial.judge(trial.play()));
+      } catch (AssertionError e) {
+        throw new AssertionError(
+            "seed %d fails: %s %s".formatted(seed, trial.loops, trial.starts), e);
+      }
+    }
+    assertEquals(
+        Set.of("completed", "completed in another order", "stopped", "outcome unknown"), ends);
+  }
+
+  private static final class Trial {
+    private final Random random;
+    private final List<Loop> loops;
+    private final KillingLedger ledger = new KillingLedger();
+    private final WorkflowKit kit = new WorkflowKit(ledger, false, 1_000_000);
+
+    /** The world: how often each piece of work has started. */
+    private final Map<String, Integer> starts = new TreeMap<>();
+
+    private final Set<String> tenants = new TreeSet<>();
+    private int crashes;
+    private int runs;
+
+    Trial(Random random) {
+      this.random = random;
+      this.loops =
+          Stream.of("a", "b")
+              .limit(1 + random.nextInt(2))
+              .map(it -> Loop.draw(it, random))
+              .toList();
+    }
+
+    TaskView play() {
+      kit.workflows().handle(TOKEN, (work, steps) -> work(work, false));
+      kit.workflows().handle(JOB, (none, steps) -> handle(steps));
+      kit.workflows().start(JOB.task(null).id("t"));
+      kit.runFor(Duration.ofDays(10));
+      return kit.view("t");
+    }
+
+    private String[] handle(Steps steps) throws Exception {
+      runs++;
+      steps.carry(TENANT);
+      assertNull(TENANT.get(), "the context of an earlier run");
+      TENANT.set("acme");
+      List<String> got = new ArrayList<>();
+      for (Loop loop : loops) {
+        List<String> users = new ArrayList<>(USERS.subList(0, loop.users()));
+        if (loop.order() != Order.FIXED) {
+          Collections.shuffle(users, random);
+        }
+        Map<String, Pending<String>> started = new TreeMap<>();
+        for (String user : users) {
+          started.put(
+              user,
+              loop.order() == Order.THREADS
+                  ? startOnThread(steps, loop, user)
+                  : start(steps, loop, user));
+          if (!loop.isParallel()) {
+            outcomeOf(started.get(user));
+            if (loop.sleeps()) {
+              steps.sleep(Duration.ofMinutes(1));
+            }
+          }
+          mayCrash();
+        }
+        for (Map.Entry<String, Pending<String>> it : started.entrySet()) {
+          got.add(loop.name() + " " + it.getKey() + "=" + outcomeOf(it.getValue()));
+        }
+        steps.sleep(Duration.ofHours(1));
+      }
+      return got.toArray(String[]::new);
+    }
+
+    private Pending<String> startOnThread(Steps steps, Loop loop, String user) throws Exception {
+      try {
+        return OrdinaryCodeTest.onOwnThread(
+            () -> {
+              TENANT.set("acme");
+              return start(steps, loop, user);
+            });
+      } catch (ExecutionException e) {
+        if (e.getCause() instanceof Error ending) {
+          throw ending;
+        }
+        throw e;
+      }
+    }
+
+    private Pending<String> start(Steps steps, Loop loop, String user) {
+      String work = loop.name() + " " + user;
+      boolean fails = user.equals(loop.failing());
+      long noise =
+          switch (loop.noise()) {
+            case NONE -> 0;
+            case OF_HOST -> runs % 2;
+            case OF_CALL -> random.nextLong();
+          };
+      Callable<String> call =
+          () -> {
+            tenants.add(String.valueOf(TENANT.get()));
+            return work(work, fails) + Long.toString(noise).substring(0, 0);
+          };
+      Step<String> step = Step.of(loop.name(), String.class, call);
+      return switch (loop.call()) {
+        case STEP -> steps.start(step);
+        case STAGE ->
+            steps
+                .start(
+                    Step.of(
+                        loop.name(),
+                        Object.class,
+                        () -> CompletableFuture.completedStage(call.call())))
+                .as(String.class);
+        case MONO ->
+            steps
+                .start(Step.of(loop.name(), Object.class, () -> Mono.fromCallable(call)))
+                .as(String.class);
+        case CHILD -> steps.start(loop.name(), TOKEN.task(work));
+        case FINAL -> steps.start(step.finalFailure());
+        case AT_MOST_ONCE -> steps.start(step.atMostOnce());
+      };
+    }
+
+    private static String outcomeOf(Pending<String> call) throws Exception {
+      try {
+        return call.get();
+      } catch (IOException declined) {
+        return declined.getMessage();
+      } catch (OutcomeUnknown e) {
+        return "unknown";
+      }
+    }
+
+    private String work(String work, boolean fails) throws IOException {
+      int number = starts.merge(work, 1, Integer::sum);
+      mayCrash();
+      if (fails && number == 1) {
+        throw new IOException("declined " + work);
+      }
+      return "token " + work;
+    }
+
+    private void mayCrash() {
+      if (crashes < 2 && random.nextInt(12) == 0) {
+        crashes++;
+        ledger.killWorker();
+      }
+    }
+
+    // ---- the oracle
+
+    String judge(TaskView task) {
+      assertTrue(Set.of("acme").containsAll(tenants), "a step has seen the tenants " + tenants);
+      boolean isOrderCertain = loops.stream().allMatch(it -> it.order() == Order.FIXED);
+      if (task.status() != TaskStatus.COMPLETED) {
+        assertEquals(TaskStatus.FAILED, task.status(), task::toString);
+        assertTrue(
+            !isOrderCertain && (crashes > 0 || loops.stream().anyMatch(this::mayWaitMidway)),
+            "the task has failed without need: " + task.error());
+        assertTrue(task.error().orElseThrow().startsWith("the handler "), task.error()::toString);
+        checkStartsAtMostOnce();
+        return "stopped";
+      }
+      Map<String, String> got = new HashMap<>();
+      for (String line : kit.workflows().task(JOB, "t").result()) {
+        got.put(line.split("=", 2)[0], line.split("=", 2)[1]);
+      }
+      for (Loop loop : loops) {
+        USERS
+            .subList(0, loop.users())
+            .forEach(user -> check(loop, user, got.get(loop.name() + " " + user)));
+      }
+      checkStartsAtMostOnce();
+      return got.containsValue("unknown")
+          ? "outcome unknown"
+          : isOrderCertain ? "completed" : "completed in another order";
+    }
+
+    private boolean mayWaitMidway(Loop loop) {
+      return !loop.isParallel()
+          && (loop.sleeps() || loop.call() == Call.CHILD || !loop.failing().isEmpty());
+    }
+
+    private void check(Loop loop, String user, String outcome) {
+      String work = loop.name() + " " + user;
+      int count = starts.getOrDefault(work, 0);
+      boolean fails = user.equals(loop.failing()) && loop.call() != Call.CHILD;
+      boolean isFinal = loop.call() == Call.FINAL || loop.call() == Call.AT_MOST_ONCE;
+      if (outcome.equals("unknown")) {
+        assertTrue(loop.call() == Call.AT_MOST_ONCE && crashes > 0, work + " is unknown");
+        return;
+      }
+      assertEquals((fails && isFinal && count == 1 ? "declined " : "token ") + work, outcome);
+      int least = fails && !isFinal ? 2 : 1;
+      assertTrue(
+          count >= least && count <= least + crashes, work + " has started too often, or never");
+    }
+
+    private void checkStartsAtMostOnce() {
+      loops.stream()
+          .filter(it -> it.call() == Call.AT_MOST_ONCE)
+          .flatMap(loop -> USERS.stream().map(user -> loop.name() + " " + user))
+          .forEach(
+              work -> assertTrue(starts.getOrDefault(work, 0) <= 1, work + " has started twice"));
+    }
+  }
+}

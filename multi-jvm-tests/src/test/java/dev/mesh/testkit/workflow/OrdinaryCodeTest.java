@@ -1,0 +1,331 @@
+package dev.mesh.testkit.workflow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.task.TasksException;
+import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.steps.OutcomeUnknown;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Handler;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.TaskHandle;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.slf4j.MDC;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Handlers as people write them. {@link OrdinaryCodeSimulationTest} combines these with crashes.
+ */
+class OrdinaryCodeTest extends KitFixture {
+  private static final Kind<Void, Object> JOB = Kind.of("job", Void.class, Object.class).retries(3);
+  private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+  private final KillingLedger ledger = new KillingLedger();
+  private final AtomicInteger runs = new AtomicInteger();
+
+  OrdinaryCodeTest() {
+    kit = new WorkflowKit(ledger, false, 1_000_000);
+  }
+
+  private TaskHandle<Object> start(Handler<Void, Object> handler) {
+    kit.workflows()
+        .handle(
+            JOB,
+            (none, steps) -> {
+              runs.incrementAndGet();
+              return handler.run(none, steps);
+            });
+    return kit.workflows().start(JOB.task(null).id("t"));
+  }
+
+  // ---- calls with one name
+
+  private static String tokenOf(Steps steps, String user) throws Exception {
+    return user + ":" + steps.step("token", String.class, () -> user);
+  }
+
+  @Test
+  void aCallGetsItsOwnResultInAnyOrder() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              List<String> tokens = new ArrayList<>();
+              for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
+                tokens.add(tokenOf(steps, user));
+              }
+              steps.sleep(HOUR);
+              return tokens;
+            });
+    assertEquals(List.of("bob:bob", "ada:ada"), task.result());
+  }
+
+  @Test
+  void aSwapThatNoArgumentCouldPreventStopsTheTask() {
+    start(
+        (none, steps) -> {
+          for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
+            tokenOf(steps, user);
+            steps.sleep(HOUR);
+          }
+          return "done";
+        });
+    assertContains("calls named 'token' in another order", error("t"));
+  }
+
+  @Test
+  void argumentsThatDifferBetweenRunsLeaveTheOrder() {
+    AtomicInteger polls = new AtomicInteger();
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              String host = "host " + runs.get() % 2;
+              List<Integer> seen = new ArrayList<>();
+              for (int i = 0; i < 5; i++) {
+                seen.add(
+                    steps.step(
+                        "poll", Integer.class, () -> host.isEmpty() ? 0 : polls.incrementAndGet()));
+                steps.sleep(HOUR);
+              }
+              return seen;
+            });
+    assertEquals(List.of(1, 2, 3, 4, 5), task.result());
+  }
+
+  @Test
+  void callsBeyondTheRoomOfTheNoteKeepTheirOrder() {
+    List<Integer> all = IntStream.range(0, 1_000).boxed().toList();
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              List<Integer> seen = new ArrayList<>();
+              for (int number : all) {
+                seen.add(steps.step("count", Integer.class, () -> number));
+              }
+              steps.sleep(HOUR);
+              return seen;
+            });
+    assertEquals(all, task.result());
+  }
+
+  @Test
+  void equalCallsFromAParallelStreamFailAndThoseOfThreadsInTurnWarn() throws Exception {
+    ForkJoinPool pool = new ForkJoinPool(1);
+    try {
+      start(
+          (none, steps) -> {
+            steps.uuid();
+            return CompletableFuture.supplyAsync(steps::uuid, pool).get();
+          });
+      assertContains("calls 'uuid' on several threads", error("t"));
+    } finally {
+      pool.shutdown();
+    }
+    kit.workflows()
+        .handle(JOB, (none, steps) -> !onOwnThread(steps::uuid).equals(onOwnThread(steps::uuid)));
+    kit.retry("t");
+    assertEquals("true", result("t"));
+    assertContains("on several threads", kit.view("t").warnings().toString());
+  }
+
+  static <T> T onOwnThread(Callable<T> work) throws Exception {
+    FutureTask<T> task = new FutureTask<>(work);
+    new Thread(task).start();
+    return task.get();
+  }
+
+  // ---- work that is returned
+
+  @Test
+  void returnedWorkIsAwaited() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              steps.step("mono", () -> Mono.fromRunnable(() -> effects.add("mono")));
+              steps.step("flux", () -> Flux.just("a", "b").doOnNext(effects::add));
+              return Mono.fromCallable(() -> effects.add("handler"));
+            });
+    assertEquals(true, task.result());
+    assertEffects("mono", "a", "b", "handler");
+    assertEquals(List.of(), task.view().warnings());
+  }
+
+  @Test
+  void aHandlersFutureIsAwaitedAndAStepsFutureGetsAWarning() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              steps.step("forgotten", () -> new FutureTask<>(() -> "never"));
+              FutureTask<String> result = new FutureTask<>(() -> "later");
+              new Thread(result).start();
+              return result;
+            });
+    assertEquals("later", task.result());
+    assertContains("step 'forgotten' has returned a Future", task.view().warnings().toString());
+  }
+
+  // ---- context
+
+  @Test
+  void aStepSeesTheContextOfItsStartAndTheNextTaskNone() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              steps.carry(TENANT);
+              TENANT.set("acme");
+              MDC.put("user", "ada");
+              Pending<String> seen =
+                  steps.start(
+                      Step.of(
+                          "look",
+                          String.class,
+                          () -> TENANT.get() + new TreeMap<>(MDC.getCopyOfContextMap())));
+              TENANT.set("other");
+              return seen.get() + TENANT.get();
+            });
+    assertEquals("acme{mesh.kind=job, mesh.step=look, mesh.task=t, user=ada}other", task.result());
+    assertNull(TENANT.get());
+    assertEquals(Map.of(), MDC.getCopyOfContextMap());
+  }
+
+  // ---- "do not repeat this"
+
+  @Test
+  void zeroRetriesWarnWhereTheTaskRepeatsTheStep() {
+    TaskHandle<Object> task = start((none, steps) -> steps.step(failing("pay", 1).retries(0)));
+    assertEquals("pay", task.result());
+    assertContains("step 'pay' has 0 retries", task.view().warnings().toString());
+  }
+
+  @Test
+  void aFinalFailureEndsTheTaskUntilItIsRetriedByHand() {
+    start(
+        (none, steps) -> {
+          try {
+            return steps.step(failing("pay", 1).finalFailure());
+          } catch (IOException e) {
+            throw new IllegalStateException("not paid", e);
+          }
+        });
+    assertEquals("not paid", error("t"));
+    assertEffects("pay");
+    kit.retry("t");
+    assertEquals("\"pay\"", result("t"));
+  }
+
+  @Test
+  void aFinalFailureOutlastsTheRetriesThatAnotherFailureCauses() {
+    start(
+        (none, steps) -> {
+          try {
+            return steps.step(failing("pay", 1).finalFailure());
+          } catch (IOException e) {
+            throw new IllegalStateException("without its cause");
+          }
+        });
+    assertEquals("without its cause", error("t"));
+    assertEquals(4, runs.get());
+    assertEffects("pay");
+  }
+
+  @Test
+  void aStepThatStartsAtMostOnceRunsAgainOnlyAfterARepair() {
+    Callable<String> pay =
+        () -> {
+          effects.add("pay");
+          if (runs.get() == 1) {
+            ledger.killWorker();
+          }
+          return "paid";
+        };
+    TaskHandle<Object> task =
+        start((none, steps) -> steps.step(Step.of("pay", String.class, pay).atMostOnce()));
+    assertContains("may start at most once", error("t"));
+    assertContains(OutcomeUnknown.class.getName(), task.view().stack().orElseThrow());
+    kit.retry("t");
+    assertContains("may start at most once", error("t"));
+    assertEffects("pay");
+
+    task.repair(TaskRepair.rerunFrom("pay"));
+    assertEquals("paid", task.result());
+    assertEffects("pay", "pay");
+    assertThrows(IllegalArgumentException.class, () -> failing("pay", 0).atMostOnce().retries(1));
+  }
+
+  @Test
+  void theKitsReplaysSpareAStepThatStartsAtMostOnce() {
+    kit = WorkflowKit.replayingEveryStep();
+    TaskHandle<Object> task =
+        start(
+            (none, steps) ->
+                effect(steps, "a") + steps.step(failing("b", 0).atMostOnce()) + effect(steps, "c"));
+    assertEquals("abc", task.result());
+  }
+
+  @Test
+  void aParentFailsAtOnceWithItsChildAndCanBeRetried() {
+    Kind<Void, String> child = Kind.of("child", Void.class, String.class).retries(0);
+    kit.workflows().handle(child, (none, steps) -> steps.step(failing("pay", 1)));
+    start((none, steps) -> steps.run(child.task(null)));
+    assertContains("pay is down", error("t"));
+    assertEquals(2, runs.get());
+    assertFalse(ledger.state().find("t").orElseThrow().record().end().orElseThrow().isPermanent());
+    kit.retry("t:child");
+    kit.retry("t");
+    assertEquals("\"pay\"", result("t"));
+  }
+
+  // ---- stacks
+
+  private static void insertRow() throws IOException {
+    throw new IOException("no such column");
+  }
+
+  @Test
+  void aFailureKeepsItsClassItsCausesAndItsFramesUntilTheTaskCompletes() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              try {
+                if (runs.get() < 5) {
+                  insertRow();
+                }
+                return "booked";
+              } catch (IOException e) {
+                throw new IllegalStateException("cannot book", e);
+              }
+            });
+    StringWriter printed = new StringWriter();
+    assertThrows(TasksException.class, task::result).printStackTrace(new PrintWriter(printed));
+    String stack = task.view().stack().orElseThrow();
+    assertTrue(stack.startsWith("java.lang.IllegalStateException: cannot book\n\tat "), stack);
+    assertContains("Caused by: java.io.IOException: no such column\n\tat ", stack);
+    assertContains("insertRow", stack);
+    assertContains(stack, printed.toString());
+
+    kit.retry("t");
+    assertEquals("booked", task.result());
+    assertEquals(Optional.empty(), task.view().stack());
+    assertEquals(List.of(), task.view().output().steps());
+  }
+}
