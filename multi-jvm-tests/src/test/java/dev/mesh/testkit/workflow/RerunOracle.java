@@ -19,13 +19,22 @@ import java.util.Set;
 record RerunOracle(Story story, Play.Plan plan, Rerun rerun) {
   void check() {
     List<Work> chosen = worksBefore(rerun.step());
+    // A step that starts at most once has its place before the steps that start with it.
+    Story.When begin =
+        rerun.step().flag() != Op.Flag.ONCE
+            ? chosen.get(0).at
+            : chosen
+                .get(0)
+                .run
+                .all(Story.Started.class)
+                .filter(it -> it.op().equals(rerun.step()))
+                .findFirst()
+                .orElseThrow()
+                .at();
     for (Work work : story.works) {
       if (work.run.part.equals(Interpreter.ROOT) && work.code == 0 && !work.isInDoubt) {
         boolean isListed = work.at.isBefore(rerun.at()) && rerun.preview().contains(work.step.id());
-        require(
-            !isListed || !work.at.isBefore(chosen.get(0).at),
-            "the preview has an earlier step",
-            work);
+        require(!isListed || !work.at.isBefore(begin), "the preview has an earlier step", work);
         require(
             isListed
                 || work.at.isBefore(chosen.get(chosen.size() - 1).at)

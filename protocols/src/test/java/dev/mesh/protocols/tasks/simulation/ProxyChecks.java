@@ -44,14 +44,22 @@ final class ProxyChecks {
     return needsHeldKey || !spec.after().isEmpty();
   }
 
-  /** Returns the keys of a task, and of the open ancestors that wait for it. */
-  private static List<String> keysHeldFor(ModelTask task) {
+  /** Returns the keys of a task, and of the ancestors that wait for it, also in their clean-ups. */
+  private List<String> keysHeldFor(ModelTask task) {
     if (task.spec.serial().isPresent()) {
       Serial serial = task.spec.serial().get();
       return Stream.concat(serial.heldKeys().stream(), Stream.of(serial.key())).toList();
     }
-    boolean isAwaited = task.parent != null && task.parent.isOpen() && !task.plan.isDetached;
+    boolean isAwaited =
+        task.parent != null
+            && !task.plan.isDetached
+            && (task.parent.isOpen() || isCleaningUp(task.parent));
     return isAwaited ? keysHeldFor(task.parent) : List.of();
+  }
+
+  private boolean isCleaningUp(ModelTask task) {
+    return task.hasCleanup
+        && model.find(task.id + ":cleanup").filter(ModelTask::isOpen).isPresent();
   }
 
   /** Notes which child a task names, if that task is a proxy. */

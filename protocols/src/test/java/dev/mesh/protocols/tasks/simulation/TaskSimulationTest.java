@@ -18,6 +18,12 @@ class TaskSimulationTest {
     Seeds.run(USUAL_SEEDS, seed -> run(seed, new Coverage()));
   }
 
+  /** A child asks for the key that the clean-up of its grandparent holds. */
+  @Test
+  void aRareSeedPasses() {
+    assertEquals(run(2_292, new Coverage()), run(2_292, new Coverage()));
+  }
+
   @Test
   @Tag("lane2")
   void drawsEveryCallCommandAndBound() {
