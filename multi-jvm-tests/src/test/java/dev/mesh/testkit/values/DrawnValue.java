@@ -22,9 +22,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -58,6 +62,51 @@ final class DrawnValue {
 
   record Credit(long cents) implements Entry {}
 
+  /** An entity that is equal by its id, with a field that JSON does not get. */
+  static final class Account {
+    public int id;
+    private long cents;
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Account it && id == it.id;
+    }
+
+    @Override
+    public int hashCode() {
+      return id;
+    }
+
+    @Override
+    public String toString() {
+      return id + " has " + cents;
+    }
+  }
+
+  /** A value that caches its hash code and its text. */
+  static final class Host {
+    public String name = "";
+    private int hash;
+    private String text;
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Host it && name.equals(it.name);
+    }
+
+    @Override
+    public int hashCode() {
+      hash = hash == 0 ? name.hashCode() : hash;
+      return hash;
+    }
+
+    @Override
+    public String toString() {
+      text = text == null ? "//" + name : text;
+      return text;
+    }
+  }
+
   private record Source(JavaType type, Supplier<Object> values) {}
 
   private static final TypeFactory TYPES = TypeFactory.defaultInstance();
@@ -85,7 +134,7 @@ final class DrawnValue {
   private Source draw(int depth) {
     int choice = depth == 0 ? 0 : random.nextInt(7);
     if (choice == 0) {
-      return leaf(random.nextInt(KINDS_OF_KEYS + 8));
+      return leaf(random.nextInt(KINDS_OF_KEYS + 13));
     }
     Source inner = draw(depth - 1);
     return switch (choice) {
@@ -157,6 +206,27 @@ final class DrawnValue {
         mayBeLossy = true;
         yield generic(SortedSet.class, leaf(0), this::sortedTexts);
       }
+      case 14 -> of(Host.class, this::host);
+      case 15 -> {
+        mayBeLossy = true;
+        yield of(Account.class, this::account);
+      }
+      case 16 -> {
+        mayBeLossy = true;
+        yield generic(Queue.class, leaf(1), () -> new PriorityQueue<>(List.of(cents())));
+      }
+      case 17 -> {
+        mayBeLossy = true;
+        yield generic(Set.class, leaf(1), () -> new TreeSet<>(Set.of(cents())));
+      }
+      case 18 -> {
+        boolean isDeclared = random.nextBoolean();
+        mayBeLossy |= !isDeclared;
+        yield new Source(
+            TYPES.constructMapType(
+                isDeclared ? SortedMap.class : Map.class, String.class, Long.class),
+            () -> new TreeMap<>(Map.of(text(), cents())));
+      }
       default -> {
         mayBeLossy = true;
         yield of(Object.class, leaf(random.nextInt(13)).values());
@@ -177,6 +247,20 @@ final class DrawnValue {
         new TreeSet<>(random.nextBoolean() ? Comparator.<String>reverseOrder() : null);
     texts.add(text());
     return texts;
+  }
+
+  private Host host() {
+    Host host = new Host();
+    host.name = text();
+    var unused = random.nextBoolean() ? host.toString() : host.hashCode();
+    return host;
+  }
+
+  private Account account() {
+    Account account = new Account();
+    account.id = random.nextInt(99);
+    account.cents = cents();
+    return account;
   }
 
   private Depot depot() {
@@ -209,7 +293,12 @@ final class DrawnValue {
     } else {
       return value == null ? "null" : value.getClass().getSimpleName() + ":" + value;
     }
-    String kind = value instanceof List ? "List" : value instanceof Set ? "Set" : "Map";
+    String kind = value instanceof List ? "List" : value instanceof Map ? "Map" : "Set";
+    if (value instanceof SortedSet
+        || value instanceof SortedMap
+        || value instanceof PriorityQueue) {
+      kind = "Sorted" + kind;
+    }
     if (value instanceof SortedSet<?> it && it.comparator() != null) {
       kind = "Reversed" + kind;
     }

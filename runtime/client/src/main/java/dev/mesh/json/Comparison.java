@@ -119,14 +119,7 @@ final class Comparison {
       return;
     }
     if (checksOrder && sent != null && arrived != null) {
-      OrderRules.findLost(sent, arrived)
-          .ifPresent(
-              it ->
-                  add(
-                      at,
-                      Weight.CHANGE,
-                      "its %s would be lost; store a list or a plain map, and build this one from it",
-                      it));
+      OrderRules.findLost(sent, arrived).ifPresent(it -> add(at, Weight.CHANGE, "%s", it));
     }
     if (sent == null) {
       if (!EMPTY.contains(arrived) && !(arrived instanceof JsonNode it && it.isNull())) {
@@ -212,11 +205,8 @@ final class Comparison {
     return type.getSimpleName().isEmpty() ? type.getName() : type.getSimpleName();
   }
 
-  /** If a class says that both are equal, a hidden field that differs is taken for a cache. */
   private void compareFields(Object sent, Object arrived, At at) {
-    Members members = Members.of(sent.getClass());
-    boolean hasCaches = members.shown().size() < members.stored().size() && sent.equals(arrived);
-    for (Field field : hasCaches ? members.shown() : members.stored()) {
+    for (Field field : fieldsThatCount(sent, arrived)) {
       Object one = Members.get(field, sent);
       Object other = Members.get(field, arrived);
       if (!field.getType().isPrimitive()) {
@@ -224,6 +214,35 @@ final class Comparison {
       } else if (!one.equals(other)) {
         add(at.field(field.getName()), Weight.CHANGE, "the value would be lost; %s", FIELD_REMEDY);
       }
+    }
+  }
+
+  /** Does not trust {@code equals} with the hidden fields, because it may compare only an id. */
+  private List<Field> fieldsThatCount(Object sent, Object arrived) {
+    Members members = Members.of(sent.getClass());
+    if (!members.differsInHiddenField(sent, arrived) || !sent.equals(arrived)) {
+      return members.stored();
+    }
+    // Without the check of order, both values come from JSON, so only that can tell them apart.
+    if (isOfScala(sent) || (!checksOrder && jsonOf(sent).equals(jsonOf(arrived)))) {
+      return members.shown();
+    }
+    fillCaches(sent);
+    fillCaches(arrived);
+    return members.stored();
+  }
+
+  /** Equal collections of Scala may have different structures inside. */
+  private static boolean isOfScala(Object value) {
+    return value.getClass().getName().startsWith("scala.collection.");
+  }
+
+  /** Lets an object compute its JSON, hash code and text, so that its caches are no difference. */
+  private static void fillCaches(Object value) {
+    try {
+      var unused = List.of(jsonOf(value), value.hashCode(), String.valueOf(value));
+    } catch (RuntimeException | StackOverflowError hasNone) {
+      // The fields are compared as they are.
     }
   }
 

@@ -11,14 +11,30 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Finds the stored element behind each seen one of an array. A set has them in another order. */
 final class Elements {
   private static final int MAX_SEARCHED = 200;
 
-  private Elements() {}
+  private static final int MAX_SHAPES = 16;
 
-  /** Pairs equal elements first, and then the others by their plain fields or in turn. */
+  private final JsonNode stored;
+
+  /** The indexes of the stored elements without a partner. */
+  private final Set<Integer> free;
+
+  /**
+   * Has the free indexes by the names of some plain fields, and then by the hash of their values.
+   */
+  private final Map<List<String>, Map<Long, Deque<Integer>>> byShape = new HashMap<>();
+
+  private Elements(JsonNode stored, Set<Integer> free) {
+    this.stored = stored;
+    this.free = free;
+  }
+
+  /** Pairs equal elements first, and then the others by the fields that both have, or in turn. */
   static List<Views> of(Views array) {
     JsonNode stored = array.stored();
     JsonNode seen = array.seen();
@@ -42,8 +58,8 @@ final class Elements {
         partners[i] = stored.get(equal.remove());
       }
     }
-    Arrays.setAll(
-        partners, i -> partners[i] == null ? take(free, stored, seen.get(i)) : partners[i]);
+    Elements rest = new Elements(stored, free);
+    Arrays.setAll(partners, i -> partners[i] == null ? rest.take(seen.get(i)) : partners[i]);
     List<Views> pairs = new ArrayList<>();
     for (int i = 0; i < partners.length; i++) {
       pairs.add(new Views(partners[i], seen.get(i)));
@@ -51,12 +67,12 @@ final class Elements {
     return pairs;
   }
 
-  private static JsonNode take(Set<Integer> free, JsonNode stored, JsonNode seen) {
+  private JsonNode take(JsonNode seen) {
     if (free.isEmpty()) {
       return MissingNode.getInstance();
     }
     Integer index =
-        free.stream()
+        Stream.concat(withPlainFieldsOf(seen).stream().filter(free::contains), free.stream())
             .limit(MAX_SEARCHED)
             .filter(it -> agrees(stored.get(it), seen))
             .findFirst()
@@ -65,10 +81,41 @@ final class Elements {
     return stored.get(index);
   }
 
+  private Deque<Integer> withPlainFieldsOf(JsonNode seen) {
+    List<String> shape =
+        Trees.fieldsOf(seen).stream().filter(it -> seen.get(it).isValueNode()).toList();
+    if (!byShape.containsKey(shape) && byShape.size() < MAX_SHAPES) {
+      Map<Long, Deque<Integer>> byHash = new HashMap<>();
+      free.forEach(
+          it ->
+              byHash
+                  .computeIfAbsent(hashOf(stored.get(it), shape), any -> new ArrayDeque<>())
+                  .add(it));
+      byShape.put(shape, byHash);
+    }
+    Deque<Integer> found =
+        byShape.getOrDefault(shape, Map.of()).getOrDefault(hashOf(seen, shape), new ArrayDeque<>());
+    while (!found.isEmpty() && !free.contains(found.peek())) {
+      found.remove();
+    }
+    return found;
+  }
+
+  /** Compares the fields that both objects have, also in the objects inside them. */
   private static boolean agrees(JsonNode stored, JsonNode seen) {
     return seen.propertyStream()
-        .filter(it -> it.getValue().isValueNode() && stored.has(it.getKey()))
-        .allMatch(it -> hashOf(it.getValue()) == hashOf(stored.get(it.getKey())));
+        .filter(it -> !it.getValue().isArray() && stored.has(it.getKey()))
+        .allMatch(
+            it ->
+                it.getValue().isObject()
+                    ? agrees(stored.get(it.getKey()), it.getValue())
+                    : hashOf(it.getValue()) == hashOf(stored.get(it.getKey())));
+  }
+
+  private static long hashOf(JsonNode node, List<String> fields) {
+    return fields.stream()
+        .mapToLong(it -> hashOf(node.path(it)))
+        .reduce(0, (all, it) -> mix(all) + it);
   }
 
   /** Returns a hash that depends neither on any order, nor on the spelling of a number. */

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
 
 /**
  * Finds the type of a value for the calls that declare none. That is the value's class, or for a
@@ -25,16 +28,24 @@ final class InferredTypes {
    * @param allowsObject whether mixed elements count as {@code Object}
    */
   static Optional<Type> of(Object value, boolean allowsObject) {
+    boolean sorts = OrderRules.sortsNaturally(value);
     if (value instanceof Map<?, ?> map) {
       return shared(map.keySet(), allowsObject)
           .flatMap(
               key ->
                   shared(map.values(), allowsObject)
-                      .map(it -> TYPES.constructMapType(Map.class, key, it)));
+                      .map(
+                          it ->
+                              TYPES.constructMapType(
+                                  sorts ? SortedMap.class : Map.class, key, it)));
     } else if (value instanceof Collection<?> all) {
       return shared(all, allowsObject)
           .map(
-              it -> TYPES.constructCollectionType(all instanceof Set ? Set.class : List.class, it));
+              it ->
+                  all instanceof Set
+                      ? TYPES.constructCollectionType(sorts ? SortedSet.class : Set.class, it)
+                      : TYPES.constructCollectionType(
+                          sorts ? PriorityQueue.class : List.class, it));
     }
     return Optional.ofNullable(value).map(Object::getClass).filter(it -> isWhole(it)).map(it -> it);
   }

@@ -34,6 +34,11 @@ public record Loss(String path, String change, Weight weight) {
     return key instanceof String it && NAME.matcher(it).matches() ? field(path, it) : path + "[]";
   }
 
+  /** Returns the path of the keys of a map. */
+  static String key(String path) {
+    return field(path, "(key)");
+  }
+
   /** Returns words that follow "the mesh". */
   public String describe(String place) {
     return "cannot keep %s as it is: %s%s"

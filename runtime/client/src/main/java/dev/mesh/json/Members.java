@@ -8,6 +8,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -15,7 +16,8 @@ import java.util.stream.Stream;
  * What reflection says about a class.
  *
  * @param fields the fields of an instance, except those that the JDK or a module hides
- * @param stored those of the fields that are not marked as transient or ignored
+ * @param stored those of the fields that are not marked as transient, as ignored, or with the
+ *     {@code @LazyInit} of Guava's caches
  * @param shown those of the stored fields that are public or have a public accessor
  * @param hasGeneratedHashCode whether the class is a record with the compiler's hash code
  */
@@ -63,9 +65,19 @@ record Members(
         type.isRecord() && Modifier.isFinal(method(type, "hashCode").orElseThrow().getModifiers()));
   }
 
+  /** Returns whether two instances differ in a field that is stored, but not shown. */
+  boolean differsInHiddenField(Object one, Object other) {
+    return shown.size() < stored.size()
+        && stored.stream()
+            .anyMatch(
+                it -> !shown.contains(it) && !Objects.deepEquals(get(it, one), get(it, other)));
+  }
+
   private static boolean isLeftOut(Class<?> type, Field field) {
     JsonIgnoreProperties ignored = type.getAnnotation(JsonIgnoreProperties.class);
     return Modifier.isTransient(field.getModifiers())
+        || Stream.of(field.getAnnotations())
+            .anyMatch(it -> it.annotationType().getSimpleName().equals("LazyInit"))
         || (ignored != null && List.of(ignored.value()).contains(field.getName()))
         || Stream.<AnnotatedElement>concat(Stream.of(field), accessors(type, field).stream())
             .anyMatch(it -> it.isAnnotationPresent(JsonIgnore.class));

@@ -14,17 +14,31 @@ import java.util.concurrent.PriorityBlockingQueue;
 final class OrderRules {
   private OrderRules() {}
 
-  /** Returns the name of a rule that a container has not kept on its way. */
+  /** Describes a rule that a container has not kept on its way, and the remedy. */
   static Optional<String> findLost(Object sent, Object arrived) {
-    Comparator<?> one = comparatorOf(sent);
-    Comparator<?> other = comparatorOf(arrived);
+    String rebuild = "would be lost; store a list or a plain map, and build this one from it";
     // A class may make its comparator again, and few comparators have an equals of their own.
-    if (one.getClass() != other.getClass()) {
-      return Optional.of("comparator");
+    if (comparatorOf(sent).getClass() != comparatorOf(arrived).getClass()) {
+      return Optional.of("its comparator " + rebuild);
+    } else if (sorts(sent) && !sorts(arrived)) {
+      return Optional.of(
+          "it would stop sorting; declare a SortedMap, a SortedSet or a PriorityQueue, or store a plain copy");
     }
     return isInAccessOrder(sent) && !isInAccessOrder(arrived)
-        ? Optional.of("access order")
+        ? Optional.of("its access order " + rebuild)
         : Optional.empty();
+  }
+
+  /** Returns whether a container sorts what is added to it, and needs no comparator for that. */
+  static boolean sortsNaturally(Object container) {
+    return sorts(container) && comparatorOf(container).equals(Comparator.<String>naturalOrder());
+  }
+
+  private static boolean sorts(Object container) {
+    return container instanceof SortedMap
+        || container instanceof SortedSet
+        || container instanceof PriorityQueue
+        || container instanceof PriorityBlockingQueue;
   }
 
   private static Comparator<?> comparatorOf(Object container) {

@@ -8,7 +8,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,8 +21,10 @@ import java.util.stream.Stream;
  *   <li>It is the very object that was read.
  *   <li>It is the top object, or it has the same key in a map and the same class.
  *   <li>Its content is unchanged, and all stored objects with that content have the same fields.
- *   <li>It has the same property and the same class. This rule alone is uncertain.
+ *   <li>It has the same property and the same class. This rule is always uncertain.
  * </ol>
+ *
+ * <p>{@link Moves} then checks each object that only its place has decided, or that has no origin.
  */
 final class Origins {
   /** An unknown field, and the object of the next value that it belongs to. */
@@ -55,6 +56,10 @@ final class Origins {
       return Optional.ofNullable(part.fields.get(field)).map(it -> new Origin(reading, it));
     }
 
+    Optional<Origin> atKey(String name) {
+      return Optional.ofNullable(part.keys.get(name)).map(it -> new Origin(reading, it));
+    }
+
     Origin at(int index) {
       return new Origin(reading, part.elements.get(index));
     }
@@ -71,10 +76,12 @@ final class Origins {
   private final Map<Content, Deque<Origin>> byContent = new HashMap<>();
   private final Set<Content> ambiguous = new HashSet<>();
   private final Set<Part> taken = new HashSet<>();
-  private final List<Origin> storedElements = new ArrayList<>();
 
-  /** The paths of the objects without an origin, by their classes. */
-  private final Map<Class<?>, Set<String>> strangers = new LinkedHashMap<>();
+  /** Those of the taken objects that live on for certain. */
+  private final Set<Part> survivors = new HashSet<>();
+
+  private final List<Moves.NewObject> newObjects = new ArrayList<>();
+  private final List<String> possibleCopies;
 
   /**
    * Finds the origins.
@@ -87,29 +94,20 @@ final class Origins {
     present.stream().flatMap(Origins::allOf).forEach(this::addContent);
     next.withAllInside().forEach(it -> identical(it).ifPresent(same -> take(same, present)));
     Optional<Origin> top = present.filter(any -> isSameTop).map(it -> new Origin(it, it.top));
-    follow(next, identical(next).or(() -> top), false, true, "");
+    survivors.addAll(taken);
+    follow(next, survive(identical(next).or(() -> top)), false, true, "");
+    Optional<Moves> moves = present.map(it -> new Moves(it, survivors, newObjects));
+    moves.ifPresent(it -> fields.removeIf(field -> it.isMisplaced(field.owner())));
+    possibleCopies = moves.map(Moves::doubts).orElse(List.of());
   }
 
   List<Field> fields() {
     return fields;
   }
 
-  /** Returns the paths of new objects that may be changed copies of a list's lost elements. */
+  /** Returns the paths of new objects that may be changed copies of objects from other places. */
   List<String> possibleCopies() {
-    return storedElements.stream()
-        .filter(this::loses)
-        .map(it -> it.part().kind())
-        .distinct()
-        .flatMap(it -> strangers.getOrDefault(it, Set.of()).stream().sorted())
-        .toList();
-  }
-
-  private boolean loses(Origin origin) {
-    return !taken.contains(origin.part())
-        && origin
-            .part()
-            .withAllInside()
-            .anyMatch(it -> !taken.contains(it) && !origin.reading().viewsOf(it).lost().isEmpty());
+    return possibleCopies;
   }
 
   private static Stream<Origin> allOf(Reading reading) {
@@ -163,16 +161,32 @@ final class Origins {
     if (identical(next).isPresent()) {
       follow(next, identical(next), false, true, path);
     } else if (unchanged.isPresent() && staysInPlace) {
-      follow(next, unchanged, true, true, path);
+      follow(next, survive(unchanged), true, true, path);
     } else if (same.isPresent() && place == Place.KEY) {
+      addNew(next, same, path);
       follow(next, same, false, true, path);
     } else {
       boolean isContainer = next.json.isArray() || next.kind() == Map.class;
       Optional<Origin> equal = isContainer && same.isPresent() ? Optional.empty() : takeEqual(next);
-      if (equal.isEmpty() && same.isEmpty() && place != Place.KEY) {
-        strangers.computeIfAbsent(next.kind(), any -> new HashSet<>()).add(path);
+      if (equal.isEmpty()) {
+        addNew(next, same, path);
       }
-      follow(next, equal.or(() -> same), equal.isPresent(), equal.isPresent(), path);
+      follow(next, survive(equal).or(() -> same), equal.isPresent(), equal.isPresent(), path);
+    }
+  }
+
+  private Optional<Origin> survive(Optional<Origin> origin) {
+    origin.ifPresent(it -> survivors.add(it.part()));
+    return origin;
+  }
+
+  private void addNew(Part next, Optional<Origin> inPlace, String path) {
+    if (inPlace.isPresent() && byIdentity.isEmpty()) {
+      survivors.add(inPlace.get().part());
+    } else if (next.json.isObject()) {
+      newObjects.add(
+          new Moves.NewObject(
+              next, inPlace.map(it -> new Moves.Stored(it.part(), it.views())), path));
     }
   }
 
@@ -197,6 +211,8 @@ final class Origins {
         isUnchanged ? Place.UNCHANGED : next.kind() == Map.class ? Place.KEY : Place.PROPERTY;
     next.fields.forEach(
         (name, it) -> find(it, origin.flatMap(own -> own.at(name)), place, Loss.entry(path, name)));
+    next.keys.forEach(
+        (name, it) -> find(it, origin.flatMap(own -> own.atKey(name)), place, Loss.key(path)));
     for (int i = 0; i < next.elements.size(); i++) {
       if (next.elements.get(i).json.isContainerNode()) {
         Optional<Origin> inPlace =
@@ -212,9 +228,6 @@ final class Origins {
   }
 
   private void collect(Part next, Origin origin, boolean isCertain, String path) {
-    for (int i = 0; i < origin.part().elements.size(); i++) {
-      storedElements.add(origin.at(i));
-    }
     Views old = origin.views();
     if (next.json.isObject() && old.seen().isObject()) {
       old.unknown().stream()

@@ -2,6 +2,7 @@ package dev.mesh.json;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.ArrayDeque;
@@ -32,6 +33,9 @@ final class Part {
   /** Has only the fields that are objects or containers. */
   final Map<String, Part> fields = new LinkedHashMap<>();
 
+  /** The keys of a map that are objects, by their names in the JSON. */
+  final Map<String, Part> keys = new LinkedHashMap<>();
+
   final List<Part> elements = new ArrayList<>();
 
   Part(Object value, JsonNode json) {
@@ -52,6 +56,35 @@ final class Part {
             }
           });
     }
+    if (this.value instanceof Map<?, ?> map) {
+      map.keySet().stream()
+          .filter(it -> it != null && !Members.isOfJdk(it.getClass()))
+          .forEach(this::addKey);
+    }
+  }
+
+  private void addKey(Object key) {
+    for (String name : namesOf(key)) {
+      Trees.readKey(name)
+          .filter(any -> json.has(name))
+          .ifPresent(it -> keys.put(name, new Part(key, it)));
+    }
+  }
+
+  /** Returns the JSON with the fields that were added to the parts, also to those that are keys. */
+  JsonNode toJson() {
+    if (json.isArray()) {
+      return Trees.MAPPER.createArrayNode().addAll(elements.stream().map(Part::toJson).toList());
+    } else if (fields.isEmpty() && keys.isEmpty()) {
+      return json;
+    }
+    ObjectNode whole = Trees.MAPPER.createObjectNode();
+    json.forEachEntry(
+        (name, it) ->
+            whole.set(
+                keys.containsKey(name) ? keys.get(name).toJson().toString() : name,
+                fields.containsKey(name) ? fields.get(name).toJson() : it));
+    return whole;
   }
 
   /** Returns the class, which is the same for all maps and for all collections. */
@@ -67,7 +100,9 @@ final class Part {
   Stream<Part> withAllInside() {
     return Stream.concat(
         Stream.of(this),
-        Stream.concat(fields.values().stream(), elements.stream()).flatMap(Part::withAllInside));
+        Stream.of(fields.values(), keys.values(), elements)
+            .flatMap(Collection::stream)
+            .flatMap(Part::withAllInside));
   }
 
   private List<?> elementsInOrder() {

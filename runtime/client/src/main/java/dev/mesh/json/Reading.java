@@ -1,14 +1,17 @@
 package dev.mesh.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The objects of a stored value as they were read, each with the fields that it does not know. */
 final class Reading {
@@ -19,9 +22,12 @@ final class Reading {
   /** Keeps the order of the JSON. */
   private final Map<Part, Views> views = new LinkedHashMap<>();
 
+  /** The paths of the sets and maps in which the type takes different elements or keys for one. */
+  final List<String> collapsed = new ArrayList<>();
+
   private Reading(Object value, Views whole) {
     top = new Part(value, whole.seen());
-    add(top, whole);
+    add(top, whole, "");
   }
 
   /** Returns the reading; empty if the type knows all fields. */
@@ -32,15 +38,59 @@ final class Reading {
   }
 
   private static boolean hasUnknown(Views views) {
-    return !views.unknown().isEmpty() || views.parts().anyMatch(Reading::hasUnknown);
+    return !views.unknown().isEmpty()
+        || views.stored().size() > views.seen().size()
+        || views.parts().anyMatch(Reading::hasUnknown);
   }
 
-  private void add(Part part, Views own) {
+  private void add(Part part, Views own, String path) {
     views.put(part, own);
-    part.fields.forEach((name, it) -> add(it, own.at(name)));
+    if (!part.keys.isEmpty() && own.stored() instanceof ObjectNode stored) {
+      addKeys(part, stored, path);
+    }
+    part.fields.forEach((name, it) -> add(it, own.at(name), Loss.entry(path, name)));
     List<Views> elements = part.elements.isEmpty() ? List.of() : Elements.of(own);
     for (int i = 0; i < elements.size(); i++) {
-      add(part.elements.get(i), elements.get(i));
+      add(part.elements.get(i), elements.get(i), path + "[]");
+    }
+    if (part.value instanceof Set) {
+      noteCollapse(own, path);
+    }
+  }
+
+  /**
+   * Pairs the keys like the elements of a set, and gives the stored map the names that are seen.
+   */
+  private void addKeys(Part map, ObjectNode stored, String path) {
+    ArrayNode storedKeys = stored.arrayNode();
+    IdentityHashMap<JsonNode, JsonNode> values = new IdentityHashMap<>();
+    for (String name : Trees.fieldsOf(stored)) {
+      Trees.readKey(name)
+          .ifPresent(
+              it -> {
+                storedKeys.add(it);
+                values.put(it, stored.remove(name));
+              });
+    }
+    List<String> names = Trees.fieldsOf(map.json).stream().filter(map.keys::containsKey).toList();
+    Views keys =
+        new Views(
+            storedKeys,
+            stored.arrayNode().addAll(names.stream().map(it -> map.keys.get(it).json).toList()));
+    List<Views> pairs = Elements.of(keys);
+    for (int i = 0; i < names.size(); i++) {
+      add(map.keys.get(names.get(i)), pairs.get(i), Loss.key(path));
+      if (values.containsKey(pairs.get(i).stored())) {
+        stored.set(names.get(i), values.get(pairs.get(i).stored()));
+      }
+    }
+    noteCollapse(keys, path);
+  }
+
+  private void noteCollapse(Views set, String path) {
+    if (set.stored().valueStream().filter(JsonNode::isContainerNode).distinct().count()
+        > set.seen().size()) {
+      collapsed.add(path);
     }
   }
 

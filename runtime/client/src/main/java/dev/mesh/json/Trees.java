@@ -9,8 +9,10 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Reads and writes JSON as trees, without changing a number. */
 final class Trees {
@@ -49,6 +51,17 @@ final class Trees {
     @Override
     public String toString() {
       return text;
+    }
+  }
+
+  /** Returns the object that the key of a map spells, see {@link MapKeys}. */
+  static Optional<JsonNode> readKey(String name) {
+    try {
+      return name.startsWith("{")
+          ? Optional.of(read(name.getBytes(StandardCharsets.UTF_8)))
+          : Optional.empty();
+    } catch (IOException isText) {
+      return Optional.empty();
     }
   }
 

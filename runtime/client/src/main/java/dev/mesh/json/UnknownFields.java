@@ -120,16 +120,7 @@ public final class UnknownFields {
     Type type = declared.or(() -> InferredTypes.of(next, true)).orElse(next.getClass());
     byte[] json = plain.bytes().toArray();
     Merged merged = merge(stored, readAs.orElse(type), next, type, json);
-    List<Loss> doubts = new ArrayList<>();
-    merged
-        .possibleCopies()
-        .forEach(
-            it ->
-                doubts.add(
-                    lossAt(
-                        it,
-                        "a changed element would lose the fields that this code does not know",
-                        "use a map")));
+    List<Loss> doubts = new ArrayList<>(merged.doubts());
     for (Field field : merged.fields()) {
       if (!mayKeep && !isUnset(field.value())) {
         losses.add(
@@ -199,7 +190,7 @@ public final class UnknownFields {
         && !(next instanceof Collection || next instanceof Map);
   }
 
-  private record Merged(Bytes bytes, List<Field> fields, List<String> possibleCopies) {
+  private record Merged(Bytes bytes, List<Field> fields, List<Loss> doubts) {
     byte[] json() {
       return bytes.toArray();
     }
@@ -216,20 +207,39 @@ public final class UnknownFields {
       }
       boolean isSameTop =
           present.filter(it -> readAs.equals(type) && isOtherSubtype(it.top.value, next)).isEmpty();
-      JsonNode tree = Trees.read(plain);
-      Origins origins = new Origins(present, handedOut, new Part(next, tree), isSameTop);
-      List<Field> kept = add(origins.fields(), tree, type);
-      byte[] json = kept.isEmpty() ? plain : Trees.MAPPER.writeValueAsBytes(tree);
-      return new Merged(Bytes.wrap(json), kept, origins.possibleCopies());
+      Part top = new Part(next, Trees.read(plain));
+      Origins origins = new Origins(present, handedOut, top, isSameTop);
+      List<Field> kept = add(origins.fields(), top, type);
+      byte[] json = kept.isEmpty() ? plain : Trees.MAPPER.writeValueAsBytes(top.toJson());
+      return new Merged(Bytes.wrap(json), kept, doubtsOf(present, origins));
     } catch (IOException | IllegalArgumentException isOtherType) {
       return new Merged(Bytes.wrap(plain), List.of(), List.of());
     }
   }
 
+  private static List<Loss> doubtsOf(Optional<Reading> present, Origins origins) {
+    List<Loss> doubts = new ArrayList<>();
+    for (String path : present.map(it -> it.collapsed).orElse(List.of())) {
+      doubts.add(
+          lossAt(
+              path,
+              "of two elements or keys that differ only in fields that this code does not know, one would be lost",
+              "use a list"));
+    }
+    for (String path : origins.possibleCopies()) {
+      doubts.add(
+          lossAt(
+              path,
+              "a changed copy may lose the fields that this code does not know, or get those of another object",
+              "keep each object under one key of a map"));
+    }
+    return doubts;
+  }
+
   /** Adds and returns the fields that do not change what the type reads, as an alias would. */
-  private static List<Field> add(List<Field> fields, JsonNode tree, Type type) throws IOException {
-    byte[] without = Trees.MAPPER.writeValueAsBytes(tree);
-    if (fields.isEmpty() || tryToAdd(fields, tree, without, type)) {
+  private static List<Field> add(List<Field> fields, Part top, Type type) throws IOException {
+    byte[] without = Trees.MAPPER.writeValueAsBytes(top.json);
+    if (fields.isEmpty() || tryToAdd(fields, top, without, type)) {
       return fields;
     }
     Map<List<Object>, List<Field>> byName = new LinkedHashMap<>();
@@ -240,17 +250,17 @@ public final class UnknownFields {
                 .add(it));
     List<Field> kept = new ArrayList<>();
     for (List<Field> named : byName.values()) {
-      if (tryToAdd(named, tree, without, type)) {
+      if (tryToAdd(named, top, without, type)) {
         kept.addAll(named);
       }
     }
     return kept;
   }
 
-  private static boolean tryToAdd(List<Field> fields, JsonNode tree, byte[] without, Type type)
+  private static boolean tryToAdd(List<Field> fields, Part top, byte[] without, Type type)
       throws IOException {
     fields.forEach(Field::add);
-    boolean isSame = ReadValue.isSame(Trees.MAPPER.writeValueAsBytes(tree), without, type);
+    boolean isSame = ReadValue.isSame(Trees.MAPPER.writeValueAsBytes(top.toJson()), without, type);
     if (!isSame) {
       fields.forEach(Field::remove);
     }

@@ -53,6 +53,7 @@ record Views(JsonNode stored, JsonNode seen) {
   List<String> missing() {
     return Trees.fieldsOf(seen).stream()
         .filter(it -> !stored.has(it) && UnknownFields.isUnset(seen.get(it)))
+        .filter(it -> Trees.readKey(it).isEmpty())
         .toList();
   }
 }

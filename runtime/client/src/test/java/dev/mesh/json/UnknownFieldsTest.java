@@ -2,6 +2,7 @@ package dev.mesh.json;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonCreator;
@@ -19,6 +20,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -78,14 +80,85 @@ class UnknownFieldsTest {
   void fieldsFollowAKeyAndTheElementOfASet() {
     assertEquals(
         "{'m':{'2':{'a':5,'x':2}}}",
-        update(
-            "{'m':{'1':{'a':1,'x':1},'2':{'a':1,'x':2}}}",
-            ByKey.class,
-            it -> new ByKey(Map.of(2, new A(5)))));
+        update("{'m':{'2':{'a':1,'x':2}}}", ByKey.class, it -> new ByKey(Map.of(2, new A(5)))));
     assertEquals(
         "{'s':[{'a':1,'x':1},{'a':2,'x':2}]}",
         update(
             "{'s':[{'a':2,'x':2},{'a':1,'x':1}]}", Bag.class, it -> new Bag(Set.copyOf(it.s()))));
+  }
+
+  record Line(String sku, int n) {}
+
+  record Lines(Map<String, Line> m) {}
+
+  private static String put(String stored, Map<String, Line> next) {
+    return update("{'m':{%s}}".formatted(stored), Lines.class, it -> new Lines(next));
+  }
+
+  @Test
+  void aKeyDecidesOnlyIfNoOtherObjectResemblesTheNewOneAsMuch() {
+    String both = "'a':{'sku':'x','n':1,'off':5},'b':{'sku':'y','n':2,'off':7}";
+    assertEquals("{'m':{'a':{'sku':'x','n':3,'off':5}}}", put(both, Map.of("a", new Line("x", 3))));
+    assertEquals("{'m':{'a':{'sku':'y','n':3}}} m.a", put(both, Map.of("a", new Line("y", 3))));
+    assertEquals(
+        "{'m':{'a':{'sku':'x','n':2,'off':5}}} m.a", put(both, Map.of("a", new Line("x", 2))));
+    assertEquals("{'m':{'c':{'sku':'x','n':3}}} m.c", put(both, Map.of("c", new Line("x", 3))));
+    assertEquals(
+        "{'m':{'a':{'sku':'y','n':3,'off':5}}}",
+        put(both.replace('7', '5'), Map.of("a", new Line("y", 3))));
+  }
+
+  @Test
+  void aNewObjectUnderTheKeyOfOneThatHasMovedIsUncertain() {
+    String stored = "{'m':{'a':{'sku':'x','n':1,'off':5}}}";
+    Line other = new Line("z", 9);
+    String moved =
+        update(stored, Lines.class, it -> new Lines(Map.of("a", other, "b", it.m().get("a"))));
+    assertTrue(moved.endsWith(" m.a"), moved);
+    String copied =
+        update(stored, Lines.class, it -> new Lines(Map.of("a", other, "b", new Line("x", 2))));
+    assertTrue(copied.endsWith(" m.b"), copied);
+  }
+
+  record ByLine(Map<A, A> m) {}
+
+  record Counts(Map<A, Integer> m) {}
+
+  @Test
+  void aRecordAsAKeyKeepsItsFieldsAndThoseOfItsValue() {
+    String stored = "{'m':{'{\\'a\\':1,\\'x\\':5.10}':{'a':%d,'x':2}}}";
+    assertEquals(
+        stored.formatted(3),
+        update(stored.formatted(2), ByLine.class, it -> new ByLine(Map.of(new A(1), new A(3)))));
+    byte[] zero =
+        MeshJson.write(Map.of("m", Map.of("{\"a\":1,\"x\":1}", 1, "{\"a\":2,\"x\":1}", 0)));
+    assertEquals(Optional.empty(), ReadValue.of(zero, Counts.class).mismatch());
+  }
+
+  @Test
+  void elementsThatDifferOnlyInAnUnknownFieldAreUncertain() {
+    assertEquals("{'s':[{'a':1}]} s", update("{'s':[{'a':1},{'a':1,'x':2}]}", Bag.class, it -> it));
+    assertEquals(
+        "{'s':[{'a':1,'x':2}]}",
+        update("{'s':[{'a':1,'x':2},{'a':1,'x':2}]}", Bag.class, it -> it));
+  }
+
+  record Boxes(Set<Two> s) {}
+
+  @Test
+  void eachElementOfALargeOrNestedSetKeepsItsOwnFields() {
+    String large = update(setOf(1_000, "{'a':%1$d,'x':%1$d}"), Bag.class, it -> it);
+    IntStream.range(0, 1_000)
+        .forEach(it -> assertTrue(large.contains("{'a':%1$d,'x':%1$d}".formatted(it))));
+    String nested = update(setOf(9, "{'f':{'a':%1$d},'t':null,'x':%1$d}"), Boxes.class, it -> it);
+    IntStream.range(0, 9)
+        .forEach(it -> assertTrue(nested.contains("{'a':%1$d},'t':null,'x':%1$d}".formatted(it))));
+  }
+
+  private static String setOf(int size, String element) {
+    return IntStream.range(0, size)
+        .mapToObj(it -> element.formatted(size - 1 - it))
+        .collect(Collectors.joining(",", "{'s':[", "]}"));
   }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME)

@@ -2,10 +2,12 @@ package dev.mesh.json;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -33,6 +35,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -308,6 +312,61 @@ class WrittenValueTest {
     assertEquals("[a, b, c]", recent.keySet().toString());
     assertEquals(
         "{'all':{'c':1,'b':1,'a':1}}", whole(new Ranks(new TreeMap<>(recent)), Ranks.class));
+  }
+
+  record Asks(Queue<Integer> prices) {}
+
+  @Test
+  void aContainerThatWouldStopSortingIsAChange() {
+    assertEquals("CHANGE all", lossOf(new Bids(new TreeMap<>())));
+    assertEquals("CHANGE prices", lossOf(new Asks(new PriorityQueue<>())));
+    whole(
+        new PriorityQueue<>(List.of(5, 9, 1)),
+        new TypeReference<PriorityQueue<Integer>>() {}.getType());
+    // Without a declared type, the reader may declare the sorted one.
+    for (Object it :
+        List.of(
+            new TreeMap<>(Map.of("a", 1)),
+            new TreeSet<>(Set.of(1)),
+            new PriorityQueue<>(Set.of(1)))) {
+      assertEquals(
+          Optional.empty(),
+          WrittenValue.of(it, Optional.empty(), WrittenValue.Classes.KEPT).loss());
+    }
+  }
+
+  /** Compares only its id. */
+  static final class Entity {
+    public int id;
+    @JsonProperty private int version;
+    private long cents;
+    private String text;
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Entity it && id == it.id;
+    }
+
+    @Override
+    public int hashCode() {
+      return id;
+    }
+
+    @Override
+    public String toString() {
+      text = text == null ? "#" + id : text;
+      return text + " " + version + " " + cents;
+    }
+  }
+
+  @Test
+  void aHiddenFieldCountsUnlessItIsACache() {
+    Entity entity = new Entity();
+    assertEquals("#0 0 0", entity.toString());
+    whole(entity, Entity.class);
+    entity.cents = 100;
+    assertEquals("CHANGE cents", lossOf(entity));
+    assertFalse(ReadValue.isSame(json("{'version':1}"), json("{'version':2}"), Entity.class));
   }
 
   @Test
