@@ -10,6 +10,7 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
@@ -389,6 +390,27 @@ class ValuesTest extends KitFixture {
     List<String> warnings = update(Plan.class, null, it -> it).view().warnings();
     assertTrue(warnings.toString().contains("Trial arrives as"), warnings::toString);
     assertEquals(List.of(), update(Plan.class, null, it -> it).view().warnings());
+  }
+
+  @Test
+  void belowItsLevelAWorkerStoresNoAdditions() {
+    KitLedger older =
+        new KitLedger(0, DAY.toMillis()) {
+          @Override
+          int level() {
+            return Build.LEVEL_2;
+          }
+        };
+    Workflows old = new WorkflowKit(older, false, 10_000).workflows();
+    old.handle(
+        JOB,
+        (none, steps) -> {
+          Loose row = steps.step("find", Loose.class, () -> new Loose(new UUID(1, 1)));
+          steps.setKeyState(new Trial());
+          return row.item().getClass().getSimpleName();
+        });
+    assertEquals("String", old.start(JOB.task(null).key("k")).result());
+    assertEquals("{\"fee\":100}", old.key("k").state().orElseThrow().asUtf8());
   }
 
   @Test

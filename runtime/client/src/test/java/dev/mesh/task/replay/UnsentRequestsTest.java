@@ -72,6 +72,16 @@ class UnsentRequestsTest {
   }
 
   @Test
+  void theStepOfTheAdditionsLeavesInTheReportOfItsResult() throws Exception {
+    unsent.addResult("a", WORD);
+    unsent.expectAdditions("b");
+    unsent.addResult("b", Bytes.wrap(new byte[200_000]));
+    duringNextReport = () -> sent.add("next report");
+    unsent.sendResults();
+    assertEquals(List.of("a", "next report", "mesh.additions", "b"), sent);
+  }
+
+  @Test
   void aSendingTakesOnlyTheChunksFromBeforeItsStart() throws Exception {
     unsent.addChunk("a", WORD);
     duringNextReport = () -> unsent.addChunk("a", WORD);
