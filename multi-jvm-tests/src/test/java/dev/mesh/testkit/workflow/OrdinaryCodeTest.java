@@ -54,7 +54,7 @@ class OrdinaryCodeTest extends KitFixture {
             JOB,
             (none, steps) -> {
               runs.incrementAndGet();
-              return handler.run(none, steps);
+              return handler.run(null, steps);
             });
     return kit.workflows().start(JOB.task(null).id("t"));
   }
@@ -171,6 +171,7 @@ class OrdinaryCodeTest extends KitFixture {
   }
 
   @Test
+  @SuppressWarnings("FutureReturnValueIgnored") // the mesh awaits it
   void aHandlersFutureIsAwaitedAndAStepsFutureGetsAWarning() {
     TaskHandle<Object> task =
         start(

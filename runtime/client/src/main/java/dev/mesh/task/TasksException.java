@@ -86,11 +86,6 @@ public class TasksException extends MeshException {
     HandlerStack(String stack) {
       super(stack, null, false, false);
     }
-
-    @Override
-    public String toString() {
-      return "in the handler: " + getMessage();
-    }
   }
 
   public Code code() {
