@@ -242,9 +242,15 @@ public final class WorkflowKit implements HandlerRegistry {
     try {
       return TaskViews.result(task);
     } catch (TasksException e) {
-      worker.lastFailure(id).ifPresent(e::addSuppressed);
-      throw e;
+      throw worker.lastFailure(id).map(it -> withException(e, it)).orElse(e);
     }
+  }
+
+  /** Puts the handler's own exception in the place of its stored stack. */
+  private static TasksException withException(TasksException end, Throwable thrown) {
+    TasksException copy = new TasksException(end.code(), end.getMessage());
+    copy.addSuppressed(thrown);
+    return copy;
   }
 
   /** Runs the tasks until one has ended, for at most {@code wait}. */

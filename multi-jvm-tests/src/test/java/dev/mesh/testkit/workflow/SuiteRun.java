@@ -198,6 +198,12 @@ record SuiteRun(
     @Override
     public void later(long millis, Runnable action) {}
 
+    /** The suite says nothing about logs, and this host takes any warning for a fault. */
+    @Override
+    public boolean isForApplication() {
+      return false;
+    }
+
     @Override
     public int level() {
       return notes ? Build.LEVEL_2 : Build.BASE_LEVEL;

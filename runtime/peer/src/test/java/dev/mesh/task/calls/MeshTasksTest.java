@@ -213,7 +213,7 @@ class MeshTasksTest {
 
   @Test
   void takesASignalWithTypesForARepeatOfItsJson() throws Exception {
-    get(tasks.submit(Task.of("nobody").id("signalled")));
+    get(tasks.enqueue(Task.of("nobody").id("signalled")));
     get(tasks.queueSignal("signalled", "go", "1", Bytes.utf8("[1]").toArray()));
     get(tasks.queueSignal("signalled", "go", "1", Bytes.utf8("[1] \t").toArray()));
 
