@@ -70,6 +70,40 @@ test("unknown fields follow their objects through drawn changes", async () => {
   }
 });
 
+test("a changed copy keeps its own unknown fields wherever it moves, or the run is a wrong version", async () => {
+  const Item = N.extend({ id: z.int() });
+  const State = z.object({ list: z.array(Item), slot: Item.optional(), last: N.extend({ id: z.int() }).optional(), map: z.record(z.string(), Item) });
+  type State = z.infer<typeof State>;
+  type Item = z.infer<typeof Item>;
+  const under = (key: string) => ({
+    take: (it: State) => [it.map[key], delete it.map[key]][0] as Item | undefined,
+    put: (it: State, item: Item): unknown => (it.map[key] = item),
+  });
+  const property = (name: "slot" | "last") => ({
+    take: (it: State) => [it[name], delete it[name]][0] as Item | undefined,
+    put: (it: State, item: Item) => (it[name] = item),
+  });
+  const list = { take: (it: State) => it.list.shift(), put: (it: State, item: Item) => it.list.push(item) };
+  const places = [under("a"), under("b"), under("c"), property("slot"), property("last"), list];
+  const [first = 0, count = 300] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
+  for (let seed = first; seed < first + count; seed++) {
+    const chance = random(`copy ${seed}`);
+    const item = (id: number) => ({ id, n: chance(2), ...(chance(4) > 0 && { owner: id }) });
+    const whole = { list: [item(1), item(2)], slot: item(3), map: { a: item(4), b: item(5) } };
+    const moves = Array.from({ length: 1 + chance(3) }, () => ({ from: chance(6), to: chance(7) }));
+    const change = (state: State): State => {
+      for (const { from, to } of moves) {
+        const taken = places[from]!.take(state);
+        if (taken) places[to]?.put(state, { ...taken, n: taken.n + 2 });
+      }
+      return state;
+    };
+    const { text, isWrongVersion } = await update(whole, State, change);
+    const isOrdinary = moves.every(({ from, to }) => to === 6 || (from === to && to < 3));
+    if (isOrdinary || !isWrongVersion) assert.deepEqual([seed, JSON.parse(text)], [seed, change(whole)]);
+  }
+});
+
 test("a field that the schema consumes is dropped, and the others stay", async () => {
   const Renamed = z.preprocess((it: { balance?: number }) => ({ ...it, ...(it.balance && { n: it.balance }) }), N);
   for (const old of [{ balance: 100 }, { balance: 100, n: 100 }]) await gives(update({ ...old, x: 1 }, Renamed, () => ({ n: 70 })), { n: 70, x: 1 });
@@ -82,7 +116,7 @@ test("a field that the schema consumes is dropped, and the others stay", async (
 test("a copy is certain under the key of a map, or if it is unchanged", async () => {
   const [a, b] = [{ n: 1, x: "a" }, { n: 2, x: "b" }];
   for (const schema of [z.record(z.string(), N), v.record(v.string(), v.object({ n: v.number() }))]) {
-    await gives(update<unknown>({ a, b }, schema, () => ({ a: { n: 5 } })), { a: { n: 5, x: "a" } });
+    await gives(update<unknown>({ a, b }, schema, () => ({ a: { n: 5 }, b: { n: 2 }, c: { n: 9 } })), { a: { n: 5, x: "a" }, b, c: { n: 9 } });
   }
   await gives(update({ a, b }, z.object({ a: N, b: N }), () => ({ a: { n: 2 }, b: { n: 1 } })), { a: b, b: a });
   await gives(update([a, b], z.array(N), (it) => [{ n: 2 }, it[0], { n: 1 }]), [b, a, { n: 1 }]);
@@ -104,6 +138,7 @@ test("another variant of a union gets no unknown fields", async () => {
 test("an uncertain copy is a warning, and with strict a wrong version", async () => {
   const cases: [Schema<unknown>, unknown, unknown, unknown, RegExp][] = [
     [z.object({ a: N }), { a: { n: 1, x: 1 } }, { a: { n: 2 } }, { a: { n: 2, x: 1 } }, /at 'a.x'/],
+    [z.object({ a: N, b: N }), { a: { n: 1, x: 1 }, b: { n: 2 } }, { a: { n: 2 }, b: { n: 2 } }, { a: { n: 2 }, b: { n: 2 } }, /at 'a.x'/],
     [z.array(N), [{ n: 1, x: 1 }], [{ n: 2 }], [{ n: 2 }], /at '\*.x'/],
     [z.array(N), [{ n: 1, x: 1 }, { n: 1, x: 2 }], [{ n: 1 }], [{ n: 1 }], /at '\*.x'/],
   ];

@@ -12,6 +12,7 @@ export interface Part {
   readonly known: unknown;
   /** The prototype that the schema gives the part, if it has a class. */
   readonly type: unknown;
+  readonly declaration: object | undefined;
   /** The path, with `*` for each position in a list and each key of a map. */
   readonly place: readonly string[];
   readonly unknown: readonly Field[];
@@ -36,7 +37,7 @@ export function partOf(stored: unknown, known: unknown, read: Trace | undefined,
   }
   const left = isRecord(stored) && isRecord(known) ? [...all].filter(([name]) => !own.has(name)) : [];
   const unknown = left.map(([name, value]) => ({ name, value, id: JSON.stringify([...place, name]) }));
-  return { stored, known, type: read?.type, place, unknown, members };
+  return { stored, known, type: read?.type, declaration: shape.declaration, place, unknown, members };
 }
 
 export function partsIn(part: Part): Part[] {

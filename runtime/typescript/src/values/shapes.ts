@@ -12,6 +12,8 @@ export interface Shape {
   readonly variant: string;
   /** Whether the keys are data, as in a record. */
   readonly isMap: boolean;
+  /** The same object wherever one schema of an object is used; undefined for other schemas. */
+  readonly declaration: object | undefined;
   readonly schemaOf: (key: string) => unknown;
 }
 
@@ -32,7 +34,8 @@ export function shapeOf(schema: unknown, value: unknown): Shape {
   const { shape, entries, items, element, item, type, valueType, value: mapped } = definition;
   const fields: unknown = typeof shape === "function" ? (shape as () => unknown)() : (shape ?? entries ?? items);
   const others = [element, item, type, valueType, mapped].find(isSchema);
-  return { variant, isMap: isSchema(valueType ?? mapped), schemaOf: (key) => (isObject(fields) ? fields[key] : others) };
+  const declaration = isObject(fields) ? definition : undefined;
+  return { variant, declaration, isMap: isSchema(valueType ?? mapped), schemaOf: (key) => (isObject(fields) ? fields[key] : others) };
 }
 
 function definitionOf(schema: unknown): Record<string, unknown> {

@@ -1,15 +1,17 @@
 /**
  * Keeps what other code has stored in a state: the fields that this code's schema leaves out, and a foreign library's types.
  *
- * parts.ts finds the unknown fields, origins.ts follows the objects that were read, and merger.ts joins the two.
+ * parts.ts finds the unknown fields, origins.ts follows the objects that were read, merger.ts joins the two, and
+ * doubts.ts says where that is uncertain.
  */
 
 import { type Data, textOf } from "./data.js";
 import { differences, isSameJson } from "./differences.js";
+import type { Doubt } from "./doubts.js";
 import { encode, parse, reportLosses, type Rules, validate } from "./encoding.js";
 import { InvalidValue } from "./errors.js";
 import { placeOf } from "./losses.js";
-import { type Doubt, Merger } from "./merger.js";
+import { Merger } from "./merger.js";
 import { Origins, type Trace } from "./origins.js";
 import { type Part, partOf, partsIn, withFields, withoutFields } from "./parts.js";
 import { bytes, type Schema } from "./schema.js";
