@@ -237,7 +237,7 @@ test("a handler without steps keeps its defaults, and gets new ones when it cont
 });
 
 test("an added field stops no task, and is stored only if it is generated and the level is 3", async () => {
-  for (const [level, fill, entries, warnings] of [[3, () => "x", 0, 0], [3, randomUUID, 1, 0], [2, randomUUID, 0, 1]] as const) {
+  for (const [level, fill, entries, warnings] of [[3, () => "x", 0, 0], [3, randomUUID, 1, 1], [2, randomUUID, 0, 1]] as const) {
     const ledger = Object.assign(new Ledger(), { level });
     const run = (result?: Schema<unknown>) =>
       ledger.run(kind("job"), async (_, task) => [await task.step("a", () => ({}), { result }), await task.sleep(1), await task.sleep(1)]);
@@ -246,6 +246,19 @@ test("an added field stops no task, and is stored only if it is generated and th
     assert.deepEqual((await run(z.object({ id: z.string().default(() => fill()) })))?.waitFor, ["sleep:2"]);
     assert.deepEqual([ledger.entries.filter((it) => it.name === "mesh.defaults.1").length, ledger.warnings.length], [entries, warnings]);
   }
+});
+
+test("a payload's generated default keeps workers of 0.4 from the steps, and warns if it comes after one", async () => {
+  const order = kind("order", { payload: z.object({ ref: z.string().default(() => randomUUID()) }) });
+  const [fresh, old, plain] = [0, 1, 2].map(() => Object.assign(new Ledger(), { level: 3 })) as [Ledger, Ledger, Ledger];
+  const handler: ContextHandler = async (_, task) => [await task.step("reserve", () => fresh.has("mesh.additions")), await task.signal("go")];
+  await fresh.run(order, handler, "{}");
+  assert.deepEqual([fresh.entries.find((it) => it.name === "reserve")?.value, fresh.warnings], ["true", []]);
+  await old.run(kind("order"), handler, "{}");
+  await old.run(order, handler, "{}");
+  assert.match(old.warnings.join(), /the payload gets a generated default at 'ref', but an earlier run/);
+  await plain.run(order, () => 1, "{}");
+  assert.deepEqual(plain.entries, []);
 });
 
 test("old code keeps the fields of a key's state that it does not know", async () => {

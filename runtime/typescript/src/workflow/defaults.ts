@@ -54,6 +54,11 @@ export class Defaults {
     for (const data of this.unstored.splice(0)) this.history.store(`${STEP}${++this.steps}`, data);
   }
 
+  /** Keeps workers of release 0.4, which ignore the note, from a handler that is about to use steps. */
+  markNote(): void {
+    if (this.kept.has(PAYLOAD)) this.history.markAdditions();
+  }
+
   /** Returns the value that a schema has read, with the defaults of the first run that has read it. */
   apply<T>(what: string, of: string, data: Data, schema: Schema<T>, value: T): Soon<T> {
     const filled = filledIn(parse(data), value);
@@ -77,6 +82,10 @@ export class Defaults {
     }
     const data = defaults.length > 0 && exactly({ of, defaults } satisfies Kept);
     if (!data) return;
+    if (!history.isAtEnd) {
+      const place = placeOf(defaults[0]?.[0] ?? []);
+      this.warnings.add(`${what} gets a generated default${place}, but an earlier run has gone on without this one; send that field, or let a step return it`);
+    }
     this.remember(of, data);
     const isNote = of === PAYLOAD && !history.has(NOTE) && sizeOf(data) <= MAX_NOTE_BYTES;
     if (!isNote) return void this.unstored.push(data);

@@ -150,6 +150,7 @@ export class Flow {
 
   beginNew(call: string): void {
     this.checkReplayed(`asks for '${call.replace(/^start:/, "")}'`);
+    this.values.defaults.markNote();
     this.history.waitAhead.clear();
     this.cancels.deliver(call);
   }

@@ -178,7 +178,7 @@ export class History {
     return isLate;
   }
 
-  /** Keeps workers of release 0.4 from going on with this task. The result that has tags must follow at once. */
+  /** Keeps workers of release 0.4 from going on with this task. A result that has tags must follow at once. */
   markAdditions(): void {
     if (!this.hasAdditions) this.outbox.addAhead(storing(ADDITIONS, "true"));
     this.hasAdditions = true;
