@@ -167,6 +167,14 @@ test("where a schema admits anything, a type travels only in a step's result, wi
   }
 });
 
+test("a client that signals without a kind is not strict", async () => {
+  const meta = signal("meta", { value: z.unknown() });
+  const kit = kitWith(strict, async (_, task) => typeof (await task.signal(meta)));
+  const task = await kit.client.start(strict, null);
+  await kit.client.task(task.id).signal(meta, new Date(0));
+  assert.equal(await task.result(), "string");
+});
+
 test("the first result with tags follows the step mesh.additions, which every run meets", async () => {
   for (const [level, names] of [[3, "plain coerced mesh.additions a b c"], [2, "plain coerced a b c"]] as const) {
     const ledger = Object.assign(new Ledger(), { level });
