@@ -1,25 +1,58 @@
 /** The thread that renews sessions while the event loop of their owner is blocked. */
-import { parentPort } from "node:worker_threads";
-import { type Access, Peers } from "../http/peers.js";
-import { Lease } from "./lease.js";
 
+import { Worker as Thread } from "node:worker_threads";
+import type { Access } from "../http/peers.js";
+import { IS_OVER, type Lease, MONOTONIC, TRUSTED, WALL } from "./lease.js";
+
+/** A message to the thread. The message null only says that the owner's event loop turns. */
 export interface Kept extends Pick<Lease, "session" | "timeoutMillis" | "cells"> {
   readonly access: Access;
 }
 
 /** An endless loop must not hold tasks and locks for ever. */
 const LONGEST_BLOCK_MILLIS = 600_000;
+/** The part of the time-out after which the owner's own renewal is overdue. */
+const OVERDUE = 0.35;
 
+/** A text without imports of the package, because a bundler would leave a file behind, and would rewrite a function. */
+const PROGRAM = String.raw`
+const now = () => [process.hrtime.bigint() / 1000000n, BigInt(Date.now())];
 let heardAt = 0;
 
-// A message without a session only says that the owner's event loop turns.
-parentPort?.on("message", (kept: Kept | null) => {
+function put(address, { session, timeoutMillis, access: { token, ca } }) {
+  const url = new URL(address.replace(/\/*$/, "/v1/sessions/") + encodeURIComponent(session));
+  const headers = { "content-type": "application/json", ...(token && { authorization: "Bearer " + token }) };
+  const options = { method: "PUT", headers, ca, agent: false, signal: AbortSignal.timeout(Math.ceil(Math.min(timeoutMillis / 4, 3000))) };
+  const { request } = require("node:" + url.protocol.slice(0, -1));
+  return new Promise((resolve) => request(url, options, (it) => resolve(it.resume().statusCode)).on("error", () => resolve(0)).end());
+}
+
+async function keep(kept) {
+  const { cells, timeoutMillis, access: { urls } } = kept;
+  for (let failures = 0; Atomics.load(cells, ${IS_OVER}) === 0n; ) {
+    await new Promise((resolve) => setTimeout(resolve, Math.min(timeoutMillis / 20, 1000)));
+    const sentAt = now();
+    const used = Math.max(...sentAt.map((millis, cell) => Number(millis - Atomics.load(cells, cell)))) / timeoutMillis;
+    if (used >= ${TRUSTED}) break;
+    if (used < ${OVERDUE} || performance.now() - heardAt >= ${LONGEST_BLOCK_MILLIS}) continue;
+    let status = 0;
+    for (let left = urls.length; left > 0 && status !== 200 && status !== 404; left--) {
+      status = await put(urls[failures % urls.length], kept);
+      if (status !== 200) failures++;
+    }
+    if (status === 404) break;
+    if (status !== 200 || sentAt[${MONOTONIC}] < Atomics.load(cells, ${MONOTONIC})) continue;
+    for (const cell of [${MONOTONIC}, ${WALL}]) Atomics.store(cells, cell, sentAt[cell]);
+  }
+  Atomics.store(cells, ${IS_OVER}, 1n);
+}
+
+require("node:worker_threads").parentPort.on("message", (kept) => {
   heardAt = performance.now();
-  if (!kept) return;
-  const lease = new Lease(kept.session, kept.timeoutMillis, kept.cells);
-  const peers = new Peers(kept.access);
-  const timer = setInterval(() => {
-    if (!lease.isValid) clearInterval(timer);
-    else if (performance.now() - heardAt < LONGEST_BLOCK_MILLIS) void lease.renewAfter(0.35, peers);
-  }, Math.min(lease.timeoutMillis / 20, 1_000));
+  if (kept) keep(kept);
 });
+`;
+
+export function startKeeper(): Thread {
+  return new Thread(PROGRAM, { eval: true, execArgv: [] });
+}

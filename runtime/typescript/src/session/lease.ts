@@ -2,12 +2,12 @@ import { route } from "../http/routes.js";
 import type { Transport } from "../http/transport.js";
 
 // The cells of a lease. The wall clock notices a suspended machine, which the monotonic clock may not.
-const MONOTONIC = 0;
-const WALL = 1;
-const IS_OVER = 2;
+export const MONOTONIC = 0;
+export const WALL = 1;
+export const IS_OVER = 2;
 
 /** The part of the time-out that the holder trusts, so that the speeds of clocks may differ. */
-const TRUSTED = 0.9;
+export const TRUSTED = 0.9;
 
 export type Moment = readonly [monotonicMillis: bigint, wallMillis: bigint];
 

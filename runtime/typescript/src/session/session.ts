@@ -1,11 +1,11 @@
-import { Worker as Thread } from "node:worker_threads";
+import type { Worker as Thread } from "node:worker_threads";
 import type { Api } from "../http/api.js";
 import { Peers } from "../http/peers.js";
 import { route } from "../http/routes.js";
 import { durationText } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";
 import { MeshError } from "../workflow/errors.js";
-import type { Kept } from "./keeper.js";
+import { type Kept, startKeeper } from "./keeper.js";
 import { Lease, now } from "./lease.js";
 
 const CHECK_MILLIS = 100;
@@ -33,7 +33,7 @@ export class Session {
   private constructor(private readonly api: Api, private readonly lease: Lease) {
     this.#timer = setInterval(() => void this.#renew(), CHECK_MILLIS).unref();
     if (api.transport instanceof Peers) {
-      if (keeper === undefined) startKeeper(api);
+      if (keeper === undefined) openKeeper(api);
       keeper?.postMessage({ ...lease, access: api.transport.access } satisfies Kept);
     }
   }
@@ -78,13 +78,13 @@ export class Session {
   }
 }
 
-function startKeeper(api: Api): void {
+function openKeeper(api: Api): void {
   const giveUp = (error: unknown): void => {
     keeper = null;
-    api.warn(`no thread renews leases while the event loop is blocked (${messageOf(error)}); allow threads, and leave this package out of bundles`);
+    api.warn(`no thread renews leases while the event loop is blocked (${messageOf(error)}); allow threads`);
   };
   try {
-    keeper = new Thread(new URL("./keeper.js", import.meta.url), { execArgv: [] }).on("error", giveUp);
+    keeper = startKeeper().on("error", giveUp);
     keeper.unref();
   } catch (error) {
     giveUp(error);
