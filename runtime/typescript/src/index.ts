@@ -9,6 +9,6 @@ export type { Change, Entry, Memory, ReadOptions, Transaction, WriteOptions } fr
 export type { ScheduleOptions, Schedules } from "./client/schedules.js";
 export { type StreamEvent, withdraws } from "./client/streams.js";
 export type * from "./client/views.js";
-export { OutcomeUnknown } from "./http/transport.js";
+export type { LogFields } from "./http/api.js";
 export { Worker, type WorkerOptions } from "./worker/worker.js";
 export * from "./workflow/index.js";

@@ -211,7 +211,7 @@ async function carryOut(given: Given, ops: Op[]): Promise<{ trace: string[]; end
     download: async (name) => values.get(name)!,
     later: () => () => {},
     progress: () => {},
-    warn: (message) => message.startsWith("peers of 0.3 ignore") || trace.push(message),
+    warn: (message) => /^peers of 0.3 ignore|has 0 retries/.test(message) || trace.push(message),
   };
   const report = await execute(run, program, async (part, task) => {
     const interpreter = new Interpreter(task, (id) => {

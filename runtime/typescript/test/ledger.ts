@@ -7,6 +7,8 @@ export class Ledger {
   readonly entries: WireEntry[] = [];
   /** The outcomes of the timers and children that are under way. A child echoes its payload, unless its kind is "fail". */
   readonly coming: WireEntry[] = [];
+  /** The notes that a library reads again. */
+  readonly notes = new Map<string, string>();
   readonly warnings: string[] = [];
   /** Called before and after each request. It may take time, add events, or throw. */
   onWire: () => Promise<void> = async () => {};
@@ -20,7 +22,7 @@ export class Ledger {
   }
 
   start(kind: Kind, handler: ContextHandler, payload = ""): Execution {
-    const steps = [...this.entries, { name: "note:", value: this.note }];
+    const steps = [...this.entries, ...Array.from(this.notes, ([name, value]) => ({ name, value })), { name: "note:", value: this.note }];
     const overWire = async <T>(request: () => T): Promise<T> => {
       await this.onWire();
       const answer = request();
@@ -30,7 +32,7 @@ export class Ledger {
     const unused = (): never => {
       throw new Error("this ledger has no such route");
     };
-    const noted = this.entries.length > 0 ? 1 : 0;
+    const noted = this.entries.length + this.notes.size > 0 ? 1 + this.notes.size : 0;
     return execute(
       {
         claimed: { id: "t", kind: kind.name, token: 1, attempt: 1, notes: this.takesNotes, level: this.level, payload, steps: noted ? steps : [] },
@@ -61,6 +63,7 @@ export class Ledger {
     for (const { name, value = "", timerMillis, task, check } of requests) {
       const entry = task || timerMillis !== undefined ? `start:${name}` : name;
       if (name === "note:") this.note = value;
+      if (/^note:(calls|stack|warnings)$/.test(name)) this.notes.set(name, value);
       if (name.startsWith("note:") || this.has(entry)) continue;
       this.entries.push({ name: entry, value: task ? `t:${name} ${check} attached` : value });
       if (check === "fail") this.coming.push({ name: `ended:${name}`, value: JSON.parse(task?.["payload"] as string) as string });

@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { describe, it } from "node:test";
-import { Cancelled, type Task, Worker } from "../src/index.js";
-import { atPeer, direct, random, seed, serve, through, unique, until } from "./peer.js";
+import { fileURLToPath } from "node:url";
+import { build } from "esbuild";
+import { Cancelled, Client, kind, type LogFields, type NotCompleted, type Task, Worker } from "../src/index.js";
+import { atPeer, direct, random, seed, serve, through, unique, until, url } from "./peer.js";
 
 const NUMBERS = Array.from({ length: 40 }, (_, index) => index);
 
@@ -112,18 +114,21 @@ describe("a worker", atPeer, () => {
     assert.deepEqual(warnings.filter((it) => !it.includes("cannot claim tasks")), ["the worker can claim tasks again"]);
   });
 
-  it("keeps its task and its lock while a step blocks the event loop, and finishes it after SIGTERM", async (t) => {
+  it("keeps its task and its lock in a bundle while a step blocks the event loop, and finishes it after SIGTERM", async (t) => {
     const name = unique();
     const program = `
-      import { Client, Worker } from "${new URL("../src/index.js", import.meta.url).href}";
+      import { Client, Worker } from "../src/index.js";
       const client = new Client();
-      await new Worker(client, { lease: "3s" }).handle("${name}", (_, task) => task.step("block", async () => {
+      new Worker(client, { lease: "3s" }).handle("${name}", (_, task) => task.step("block", async () => {
         const lock = await client.lock("${name}", { lease: "3s" });
         process.kill(process.pid, "SIGTERM");
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6000);
         return [task.attempt, lock.isHeld, await client.tryLock("${name}") ?? "held"];
       })).run();`;
-    const child = spawn(process.execPath, ["--input-type=module", "-e", program], { stdio: ["ignore", "ignore", "inherit"] });
+    const stdin = { contents: program, resolveDir: fileURLToPath(new URL(".", import.meta.url)) };
+    const { outputFiles } = await build({ stdin, bundle: true, minify: true, keepNames: true, platform: "node", write: false });
+    const child = spawn(process.execPath, { stdio: ["pipe", "ignore", "inherit"] });
+    child.stdin.end(outputFiles[0]!.text);
     t.after(() => child.kill("SIGKILL"));
     const [task, exit] = await Promise.all([direct.start(name, null), once(child, "exit")]);
     assert.deepEqual([exit, (await task.describe()).result], [[0, null], [1, true, "held"]]);
@@ -142,6 +147,44 @@ describe("a worker", atPeer, () => {
   it("fails a task whose last report is invalid", async (t) => {
     const [served] = serve(t, (_, task) => task.child("c", "echo", 1, { priority: 1000 }));
     await assert.rejects(direct.run(served, null), /priority/);
+  });
+
+  it("runs the tasks for which the steps in all its slots wait", async (t) => {
+    const inner = unique();
+    const ways = [(n: number) => direct.run(inner, n), async (n: number) => (await direct.start(inner, n)).result()];
+    const [outer, worker] = serve(t, (n: number, task) => task.step("ask", () => ways[n % 2]!(n)), direct, { concurrency: 2 });
+    worker.handle(inner, (n) => n);
+    assert.deepEqual(await Promise.all([0, 1, 2, 3, 4].map((n) => direct.run(outer, n))), [0, 1, 2, 3, 4]);
+  });
+
+  it("goes on under its name after a brief 403", async (t) => {
+    let refusals = 0;
+    const forbidden = { status: 403, json: { error: "forbidden", message: "not now" } };
+    const [client] = await through(t, (line) => (line === "POST /v1/work" && refusals > 0 && refusals-- ? forbidden : undefined));
+    const [served] = serve(t, async (_, task) => (await direct.task(task.id).describe()).peer, client);
+    const name = await direct.run(served, null);
+    refusals = 3;
+    await direct.run(served, null);
+    await until(() => refusals === 0);
+    assert.equal(await direct.run(served, null), name);
+  });
+
+  it("logs each failure with its error and its step, and shows the stack to the client", async () => {
+    const logged: [unknown, LogFields | undefined][] = [];
+    const failing = kind(unique(), { retries: 0, retention: "7d" });
+    const error = new RangeError("far");
+    await using worker = new Worker(new Client({ urls: url, log: (_, ...rest) => logged.push([String(rest[0]), rest[1]]) }));
+    worker.handle(failing, (_, task) => task.step("reach", () => Promise.reject(error), { retries: 1 })).start();
+    const task = await direct.start(failing, null);
+    await assert.rejects(task.result(), (it: NotCompleted) => /^RangeError: far\n +at /.test(it.taskStack ?? ""));
+    assert.deepEqual(logged, Array(2).fill([String(error), { task: task.id, kind: failing.name, step: "reach" }]));
+  });
+
+  it("declares the retention of a kind", async () => {
+    const kept = kind(unique(), { retention: "7d" });
+    await using worker = new Worker(direct).handle(kept, () => 1);
+    await worker.start().client.run(kept, null);
+    assert.match(await (await fetch(`${url}/v1/retentions`)).text(), new RegExp(`${kept.name}[^}]*(7d|168H|604800)`));
   });
 
   it("ends with a final refusal", async (t) => {

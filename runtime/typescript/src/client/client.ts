@@ -10,7 +10,9 @@ import { bytes, type Schema } from "../values/schema.js";
 import { withoutTags } from "../values/tags.js";
 import { checkName, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../workflow/options.js";
+import { checkPolicy } from "../workflow/policies.js";
 import { type Abortable, checked } from "./arguments.js";
+import { blocking } from "./blocking.js";
 import { type ClientOptions, connect } from "./connect.js";
 import { awaitResult, type SignalOptions, TaskHandle } from "./handle.js";
 import { acquire, type Lock, type LockOptions } from "./lock.js";
@@ -67,13 +69,14 @@ export class Client {
 
   /** Returns once a majority has stored the task. A task that is started again under its id does not run again. */
   async start<P, R>(kind: Kind<P, R> | string, payload: NoInfer<P>, options: StartOptions = {}): Promise<TaskHandle<R>> {
-    return this.task((await this.#submit(kindOf(kind), payload, options)).id, kind);
+    return this.task((await this.#submit(this.#kindToSubmit(kind), payload, options)).id, kind);
   }
 
   /** Starts a task and waits for its result, in one request if the task is quick. Throws NotCompleted. */
   async run<P, R>(kind: Kind<P, R> | string, payload: NoInfer<P>, options: StartOptions = {}): Promise<R> {
-    const declared = kindOf(kind);
-    return awaitResult(this.#api, await this.#submit(declared, payload, options, POLL), declared.result, options.signal);
+    const declared = this.#kindToSubmit(kind);
+    const wait = async (): Promise<R> => awaitResult(this.#api, await this.#submit(declared, payload, options, POLL), declared.result, options.signal);
+    return blocking(() => declared.name, wait);
   }
 
   /** Queues a signal, and first starts its task unless that is open. */
@@ -89,11 +92,17 @@ export class Client {
     if (!taskOptions.id) throw new InvalidValue("signalOrStart() has no id of a task; name the task that gets the signal, like { id: 'cart-ada' }");
     const declared = signalOf(name);
     const data = await encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(kindOf(kind).strict));
-    const [task, own] = await this.#newTask(kindOf(kind), payload, taskOptions);
+    const [task, own] = await this.#newTask(this.#kindToSubmit(kind), payload, taskOptions);
     const packed = field("payload", await this.#api.pack(task.id, task.kind, own, signal));
     const body = JSON.stringify({ task: { ...task, ...packed }, ...field("value", await this.#api.pack(task.id, task.kind, data, signal)) });
     await this.#api.json({ method: "POST", path: route`/v1/tasks/${task.id}/signals/${declared.name}/start` + query({ id }), body, signal });
     return this.task(task.id, kind);
+  }
+
+  #kindToSubmit<P, R>(given: Kind<P, R> | string): Kind<P, R> {
+    const declared = kindOf(given);
+    checkPolicy(given, this.#api.warn);
+    return declared;
   }
 
   async #submit(kind: Kind, payload: unknown, { signal, ...options }: StartOptions, poll?: typeof POLL): Promise<TaskView> {

@@ -9,6 +9,7 @@ import { stringifyJson } from "../values/writer.js";
 import { NoReply, NotCompleted } from "../workflow/errors.js";
 import { checkSchemas, type Kind, type Signal, signalOf } from "../workflow/kinds.js";
 import { type Abortable, checked } from "./arguments.js";
+import { blocking } from "./blocking.js";
 import { follow, type StreamEvent } from "./streams.js";
 import type { HistoryEntry, TaskView } from "./views.js";
 
@@ -23,17 +24,25 @@ export class TaskHandle<R = unknown> {
   readonly #path: string;
   readonly #schema: Schema<R> | undefined;
   readonly #isStrict: boolean;
+  readonly #kind: string | undefined;
 
   constructor(api: Api, readonly id: string, kind?: Kind<unknown, R>) {
     this.#api = api;
     this.#path = route`/v1/tasks/${id}`;
+    this.#kind = kind?.name;
     this.#schema = kind?.result;
     this.#isStrict = kind?.strict === true;
   }
 
   /** Waits for the result. Throws NotCompleted if the task ends without one. */
   async result(options: Abortable = {}): Promise<R> {
-    return awaitResult(this.#api, { id: this.id }, this.#schema, checked("result()", options).signal);
+    const { signal } = checked("result()", options);
+    return this.#blocking(signal, () => awaitResult(this.#api, { id: this.id }, this.#schema, signal));
+  }
+
+  #blocking<T>(signal: AbortSignal | undefined, wait: () => Promise<T>): Promise<T> {
+    // The wait itself reports a trouble, and may know a task that this request does not.
+    return blocking(() => this.#kind ?? this.#api.get<TaskView>(this.#path, signal).then((it) => it.kind, () => ""), wait);
   }
 
   /** Returns the task as it is now, with its payload and its result as far as the mesh has them. */
@@ -65,7 +74,7 @@ export class TaskHandle<R = unknown> {
     const [path, body] = await this.#prepare(request, value, signal);
     const { wait, timeoutMillis } = POLL;
     for (;;) {
-      const answer = await this.#api.transport.send({ method: "POST", path: path + query({ id, wait }), body, signal, timeoutMillis });
+      const answer = await this.#blocking(signal, () => this.#api.transport.send({ method: "POST", path: path + query({ id, wait }), body, signal, timeoutMillis }));
       const { error, message = "", status } = answer.status >= 400 ? problemOf(answer) : {};
       if (error === "no-reply" || error === "gone") throw new NoReply(message, status);
       if (answer.status !== 202) return decode(`the reply to '${request.name}'`, dataOf(this.#api.read(answer), "reply"), request.reply);
@@ -118,7 +127,10 @@ export async function awaitResult<R>(api: Api, task: Partial<TaskView> & { id: s
   const path = route`/v1/tasks/${task.id}` + query({ wait: POLL.wait });
   while (task.status !== "completed") {
     if (task.status === "failed" || task.status === "cancelled" || task.status === "expired") {
-      throw new NotCompleted(`task '${task.id}' has ended as ${task.status}${task.error ? `: ${task.error}` : ""}`);
+      const error = new NotCompleted(`task '${task.id}' has ended as ${task.status}${task.error ? `: ${task.error}` : ""}`);
+      if (!task.stack) throw error;
+      error.stack += `\nThe handler's last error: ${task.stack}`;
+      throw Object.defineProperty(error, "taskStack", { value: task.stack });
     }
     task = await api.json<TaskView>({ method: "GET", path, signal, timeoutMillis: POLL.timeoutMillis });
   }

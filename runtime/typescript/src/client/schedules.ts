@@ -5,6 +5,7 @@ import { field } from "../values/data.js";
 import { encode } from "../values/encoding.js";
 import { type Kind, kindOf } from "../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../workflow/options.js";
+import { checkPolicy } from "../workflow/policies.js";
 import { type Abortable, checked } from "./arguments.js";
 import { TaskHandle } from "./handle.js";
 import type { ScheduleView } from "./views.js";
@@ -25,6 +26,7 @@ export class Schedules {
   async put<P>(name: string, when: string, kind: Kind<P> | string, payload: NoInfer<P>, options: ScheduleOptions = {}): Promise<Date> {
     const { signal, task = {}, ...rules } = checked("a schedule", options, "zone", "missed", "overlap", "task");
     const declared = kindOf(kind);
+    checkPolicy(kind, this.#api.warn);
     const data = await encode(`the payload of schedule '${name}'`, payload, declared.payload, this.#api.rules(declared.strict));
     const body = JSON.stringify({ ...rules, when, task: { ...taskFields(task), kind: declared.name, ...field("payload", data) } });
     const path = route`/v1/schedules/${name}` + query({ tagged: task.tags && true });

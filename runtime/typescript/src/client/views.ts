@@ -11,6 +11,8 @@ export interface TaskView {
   readonly attempt?: number;
   readonly token?: number;
   readonly error?: string;
+  /** The class, the causes and the stack of the handler's latest error, until the task completes. */
+  readonly stack?: string;
   readonly permanent?: boolean;
   /** Why the task waits. */
   readonly why?: string;

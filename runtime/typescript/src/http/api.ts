@@ -14,7 +14,14 @@ export const POLL = { wait: "20s", timeoutMillis: 30_000 };
 /** A large value waits for its turn at the peer. */
 const TRANSFER_MILLIS = 120_000;
 
-export type Log = (message: string, error?: unknown) => void;
+/** The subject of a message about a run, for a structured log. */
+export interface LogFields {
+  readonly task: string;
+  readonly kind: string;
+  readonly step?: string;
+}
+
+export type Log = (message: string, error?: unknown, fields?: LogFields) => void;
 
 /** What all routes share: refusals, JSON, warnings, pages and large values. */
 export class Api {

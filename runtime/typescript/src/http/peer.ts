@@ -3,9 +3,9 @@ import http from "node:http";
 import https from "node:https";
 import type { TLSSocket } from "node:tls";
 import { urlToHttpOptions } from "node:url";
-import { MeshError } from "../workflow/errors.js";
+import { MeshError, OutcomeUnknown } from "../workflow/errors.js";
 import { safeForm } from "./routes.js";
-import { type Answer, type Call, OutcomeUnknown, refusalOf } from "./transport.js";
+import { type Answer, type Call, refusalOf } from "./transport.js";
 
 const CONNECT_MILLIS = 3_000;
 const ANSWER_MILLIS = 15_000;

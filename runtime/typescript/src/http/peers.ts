@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
-import { MeshError } from "../workflow/errors.js";
+import { MeshError, OutcomeUnknown } from "../workflow/errors.js";
 import { type Credentials, Peer } from "./peer.js";
-import { type Answer, type Call, OutcomeUnknown, refusalOf, type Transport } from "./transport.js";
+import { type Answer, type Call, refusalOf, type Transport } from "./transport.js";
 
 /** All that another thread needs to reach the same mesh. */
 export interface Access extends Credentials {

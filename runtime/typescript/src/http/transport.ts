@@ -1,4 +1,4 @@
-import { MeshError } from "../workflow/errors.js";
+import { MeshError, OutcomeUnknown } from "../workflow/errors.js";
 
 /** One request to the mesh. */
 export interface Call {
@@ -31,11 +31,6 @@ export interface Answer {
 /** The way to a mesh. A final refusal is an answer, too. */
 export interface Transport {
   send(call: Call): Promise<Answer>;
-}
-
-/** A write has failed in a way that leaves open whether it has taken effect. Read before you write again. */
-export class OutcomeUnknown extends MeshError {
-  override name = "OutcomeUnknown";
 }
 
 /** The body of a refusal. */

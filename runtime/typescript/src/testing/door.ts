@@ -171,6 +171,7 @@ function view(task: TaskRecord, withState = true): object {
     status: statusOf(task),
     state: withState && task.text("state:") ? parseJson(task.text("state:")) : undefined,
     warnings: task.text("note:warnings") ? task.text("note:warnings").split("\n") : undefined,
+    stack: (task.end !== "completed" && task.text("note:stack")) || undefined,
     error: task.end === "completed" ? undefined : task.error,
     progress: task.token ? task.progress : undefined,
   };

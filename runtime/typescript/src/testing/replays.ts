@@ -1,6 +1,7 @@
 /** Finds code that would not survive a crash. */
 
 import { fail } from "node:assert";
+import { unknownOutcome } from "../workflow/failures.js";
 import type { End, StepRequest } from "../workflow/run.js";
 import { BY_HANDLER, partOf, type TaskRecord } from "./record.js";
 
@@ -34,12 +35,14 @@ export class Replays {
   /** Returns the requests of a report that the ledger gets, and sets `isDue`. */
   follow(requests: readonly StepRequest[], end?: End): readonly StepRequest[] {
     const kept = requests.filter((it) => !this.#isRepeatedChunk(it.name));
-    for (const { name } of kept) {
+    const noted: string[] = kept.findLast((it) => it.name === "note:")?.value?.match(/(?<=(^| )start:)\S+/g) ?? [];
+    // The mark of a step with `atMostOnce` belongs to the start of that step.
+    const isMark = ({ name, value }: StepRequest): boolean => name.startsWith("unseen:") && value === unknownOutcome(partOf(name));
+    for (const { name } of kept.filter((it) => !isMark(it))) {
       if (BY_HANDLER.test(name) || EVENT.test(name)) this.#compare(`went on to '${name}'`);
       const step = /^(failed|unseen|retry):/.test(name) ? partOf(name) : name;
       if (this.#working.delete(step)) this.#lastStep = step;
     }
-    const noted = kept.findLast((it) => it.name === "note:")?.value?.match(/(?<=(^| )start:)\S+/g) ?? [];
     const steps = noted.filter((step) => !this.task.history.has(step) && !kept.some((it) => it.name === step)).sort();
     if (end || steps.length > 0) {
       const move = end ? describe(end) : `went on to step '${steps.join("' and '")}'`;
@@ -47,7 +50,7 @@ export class Replays {
       this.isDue = this.#lastStep !== "" && this.#working.size === 0 && end?.error === undefined;
       this.#expected = this.isDue ? { move, after: this.#lastStep } : undefined;
     }
-    if (this.isDue) return kept.filter((it) => it.name !== "note:" && it.name !== "note:key");
+    if (this.isDue) return kept.filter((it) => it.name !== "note:" && it.name !== "note:key" && !isMark(it));
     for (const step of steps) this.#working.add(step);
     return kept;
   }

@@ -5,10 +5,11 @@ import type { TaskView } from "../client/views.js";
 import type { Api } from "../http/api.js";
 import { backoffMillis, pause } from "../http/peers.js";
 import { route } from "../http/routes.js";
-import { hasCode, OutcomeUnknown } from "../http/transport.js";
+import { hasCode } from "../http/transport.js";
 import { Session } from "../session/session.js";
+import { durationText } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";
-import { MeshError } from "../workflow/errors.js";
+import { MeshError, OutcomeUnknown } from "../workflow/errors.js";
 import type { Claimed } from "../workflow/run.js";
 import { type Host, type Registered, RemoteRun } from "./remote-run.js";
 import { Reports } from "./reports.js";
@@ -45,13 +46,15 @@ export class Claims {
   /** Undefined if the token has a name, which the mesh then uses. */
   #name: string | undefined;
   #isStopping = false;
+  #wasAccepted = false;
   #searchedAt = -Infinity;
 
   constructor(private readonly api: Api, private readonly settings: Settings) {
     const { signal } = this.#stopped;
     this.#name = settings.name ?? `${hostname().replace(/[^\w.-]/g, "-").slice(0, 60)}-${randomUUID().slice(0, 8)}`;
     this.#runs = new Runs(api, settings.concurrency);
-    this.#host = { api, signal, reports: new Reports(api, signal) };
+    const block: Host["block"] = (run, kind) => (settings.handlers.has(kind) ? this.#runs.block(run, kind) : () => undefined);
+    this.#host = { api, signal, block, reports: new Reports(api, signal) };
     this.ended = this.#claimAll().finally(() => this.#shutDown());
     void this.#supervise();
   }
@@ -68,21 +71,21 @@ export class Claims {
   }
 
   async #claimAll(): Promise<void> {
-    for (let failures = 0, shown = "", wasAccepted = false; ; ) {
+    for (let failures = 0, shown = ""; ; ) {
       await setImmediate(); // lets the runs that end together free their slots
       if (this.#isStopping) return;
       const { signal } = this.#asking;
       try {
-        if (this.#runs.room <= 0) {
+        if (this.#runs.room <= 0 && this.#runs.spareRoom <= 0) {
           await this.#runs.changed();
           continue;
         }
         await this.#claim(signal);
         if (shown) this.api.warn("the worker can claim tasks again");
-        [failures, shown, wasAccepted] = [0, "", true];
+        [failures, shown, this.#wasAccepted] = [0, "", true];
       } catch (error) {
         if (signal.aborted) continue;
-        if (!wasAccepted && hasCode(error, "invalid", "unauthorized", "forbidden", "untrusted")) throw error;
+        if (!this.#wasAccepted && hasCode(error, "invalid", "unauthorized", "forbidden", "untrusted")) throw error;
         if (shown !== messageOf(error)) this.api.warn(`the worker cannot claim tasks, and tries again: ${messageOf(error)}`);
         shown = messageOf(error);
         await pause(backoffMillis(++failures), signal);
@@ -95,15 +98,22 @@ export class Claims {
     if (this.#session && (!this.#session.isAlive || this.#runs.doubted.has(this.#session))) this.#retire();
     const session = (this.#session ??= await this.#openSession(signal));
     try {
-      const max = Math.max(1, Math.min(this.#runs.room, MAX_CLAIM));
-      for (const task of await this.#ask(session, { max, wait: "10s" }, signal)) this.#start(task, session);
+      for (const task of await this.#ask(session, this.#demand(), signal)) this.#start(task, session);
     } catch (error) {
       if (!(error instanceof MeshError) || error instanceof OutcomeUnknown || hasCode(error, "conflict", "not-found", "")) this.#retire();
-      const mayHaveNamedToken = hasCode(error, "forbidden") && this.#name !== this.settings.name;
+      const mayHaveNamedToken = hasCode(error, "forbidden") && !this.#wasAccepted && this.#name !== this.settings.name;
       if (!mayHaveNamedToken) throw error;
       this.#name = undefined;
       await this.#claim(signal);
     }
+  }
+
+  /** A claim for spare slots waits briefly, because it leaves kinds out. */
+  #demand(): object {
+    const { room, spareRoom } = this.#runs;
+    if (room > 0 || spareRoom <= 0) return { max: Math.max(1, Math.min(room, MAX_CLAIM)), wait: "10s" };
+    const kinds = [...this.settings.handlers.keys()].filter((it) => this.#runs.mayTakeSpare(it));
+    return { kinds, max: Math.min(spareRoom, MAX_CLAIM), wait: "500ms" };
   }
 
   async #ask(session: Session, fields: object, signal: AbortSignal): Promise<Claimed[]> {
@@ -119,11 +129,13 @@ export class Claims {
     void this.#runs.follow(new RemoteRun(task, session, this.#host, this.settings.handlers.get(task.kind)!));
   }
 
-  /** Lets the mesh keep ended tasks as long as those of any typed kind. A mesh with peers of 0.3 refuses, and keeps its default. */
+  /** Lets the mesh keep ended tasks for the retention of their kind. A mesh with peers of 0.3 refuses, and keeps its default. */
   async #declareKinds(signal: AbortSignal): Promise<void> {
-    for (const kind of this.settings.handlers.keys()) {
+    for (const [kind, { kind: { retention } }] of this.settings.handlers) {
       if (this.#declared.has(kind)) continue;
-      await this.api.transport.send({ method: "POST", path: route`/v1/work/kinds/${kind}`, body: "{}", signal, patienceMillis: 0 });
+      const body = JSON.stringify({ retention: retention && durationText(retention) });
+      const { status } = await this.api.transport.send({ method: "POST", path: route`/v1/work/kinds/${kind}`, body, signal, patienceMillis: 0 });
+      if (retention && status >= 300) this.api.warn(`the mesh has refused the retention of '${kind}' with the status ${status}; set it with 'mesh retention'`);
       this.#declared.add(kind);
     }
   }

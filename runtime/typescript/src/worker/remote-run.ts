@@ -1,3 +1,4 @@
+import { blockOfRun } from "../client/blocking.js";
 import { type Lock, locksOfRun } from "../client/lock.js";
 import type { Api } from "../http/api.js";
 import { pause } from "../http/peers.js";
@@ -5,7 +6,7 @@ import { route } from "../http/routes.js";
 import { hasCode } from "../http/transport.js";
 import type { Session } from "../session/session.js";
 import { messageOf } from "../values/errors.js";
-import { MeshError } from "../workflow/errors.js";
+import { describe, MeshError } from "../workflow/errors.js";
 import { execute } from "../workflow/execution.js";
 import type { Kind } from "../workflow/kinds.js";
 import type { Claimed, Execution, HistoryPage, Report, Run, StepRequest } from "../workflow/run.js";
@@ -26,6 +27,8 @@ export interface Host {
   readonly reports: Reports;
   /** Aborts when the worker has stopped. */
   readonly signal: AbortSignal;
+  /** Notes that a run waits for a task of a kind, until the returned function is called. */
+  readonly block: (run: RemoteRun, kind: string) => () => void;
 }
 
 /** One run of a claimed task, and its requests. */
@@ -39,7 +42,7 @@ export class RemoteRun implements Run {
   isDropped = false;
 
   constructor(readonly claimed: Claimed, readonly session: Session, private readonly host: Host, { kind, handler }: Registered) {
-    this.execution = locksOfRun.run(this.#locks, () => execute(this, kind, handler));
+    this.execution = locksOfRun.run(this.#locks, () => blockOfRun.run((awaited) => host.block(this, awaited), execute, this, kind, handler));
   }
 
   async store(steps: readonly StepRequest[]): Promise<void> {
@@ -74,8 +77,13 @@ export class RemoteRun implements Run {
     this.#unsentProgress = note;
   }
 
-  warn(message: string, error?: unknown): void {
-    this.host.api.warn(`task '${this.claimed.id}': ${message}`, error);
+  warn(message: string, error?: unknown, step?: string): void {
+    const { id, kind } = this.claimed;
+    this.host.api.warn(`task '${id}': ${message}`, error, { task: id, kind, ...(step && { step }) });
+  }
+
+  logRetry(step: string, error: unknown): void {
+    this.warn(`step '${step}' has failed, and is retried: ${describe(error)}`, error, step);
   }
 
   /** Sends the latest note, unless that was done. */
@@ -87,7 +95,8 @@ export class RemoteRun implements Run {
 
   /** Sends the end of the run. Returns whether the mesh has recorded an end. */
   async deliver(report: Report): Promise<boolean> {
-    if (report.error !== undefined) this.warn(`attempt ${this.claimed.attempt} has failed: ${report.error}`, this.execution.thrown);
+    const { thrown, failedStep } = this.execution;
+    if (report.error !== undefined) this.warn(`attempt ${this.claimed.attempt} has failed: ${report.error}`, thrown, failedStep);
     try {
       await this.#report("result", this.#checkLocks(report)).catch(async (refusal: unknown) => {
         if (!isInvalid(refusal)) throw refusal;

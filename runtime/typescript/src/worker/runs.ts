@@ -1,7 +1,7 @@
 import type { TaskView } from "../client/views.js";
 import type { Api } from "../http/api.js";
 import type { Session } from "../session/session.js";
-import { Cancelled } from "../workflow/errors.js";
+import { Cancelled, PermanentFailure } from "../workflow/errors.js";
 import type { RemoteRun } from "./remote-run.js";
 
 export const CHECK_MILLIS = 500;
@@ -9,10 +9,13 @@ export const CHECK_MILLIS = 500;
 const IDS_PER_REQUEST = 30;
 /** How long code may take to follow its abort, before it loses its slot. */
 const ABORT_MILLIS = 1_000;
+/** The most runs beyond the slots, while all others wait for tasks of this worker. */
+const MAX_SPARE_RUNS = 1_000;
 
 /**
  * The runs of a worker. A run has a slot while its code works. At most twice as many runs exist as there are slots:
- * the others wait for the answer to their last report, or ignore their abort.
+ * the others wait for the answer to their last report, or ignore their abort. Only a worker whose runs all wait
+ * for tasks of its own kinds gets spare slots, because it would otherwise never run those tasks.
  */
 export class Runs {
   readonly #all = new Set<RemoteRun>();
@@ -21,12 +24,43 @@ export class Runs {
   readonly unreported = new Set<RemoteRun>();
   /** The sessions that may hold a task without a run. */
   readonly doubted = new WeakSet<Session>();
+  /** The waits of runs for tasks that this worker could run. */
+  readonly #blocks = new Set<{ readonly run: RemoteRun; readonly kind: string }>();
   #wake: (() => void) | undefined;
 
   constructor(private readonly api: Api, private readonly slots: number) {}
 
   get room(): number {
     return Math.min(this.slots - this.#withSlot.size, 2 * this.slots - this.#all.size);
+  }
+
+  /** The spare slots. There are none while a run can go on. */
+  get spareRoom(): number {
+    return this.#isBlocked ? Math.min(this.slots, this.slots + MAX_SPARE_RUNS - this.#withSlot.size) : 0;
+  }
+
+  get #isBlocked(): boolean {
+    if (this.#blocks.size < this.#withSlot.size || this.#withSlot.size < this.slots) return false;
+    const blocked = new Set(Array.from(this.#blocks, (it) => it.run));
+    return [...this.#withSlot].every((it) => blocked.has(it));
+  }
+
+  /** Returns whether a kind may take a spare slot: it is awaited, or none of its runs waits. */
+  mayTakeSpare(kind: string): boolean {
+    const blocks = [...this.#blocks];
+    return blocks.some((it) => it.kind === kind) || blocks.every((it) => it.run.claimed.kind !== kind);
+  }
+
+  /** Notes a wait until the returned function is called. Throws if no run could then go on. */
+  block(run: RemoteRun, kind: string): () => void {
+    const block = { run, kind };
+    this.#blocks.add(block);
+    if (this.#isBlocked && this.spareRoom <= 0) {
+      this.#blocks.delete(block);
+      throw new PermanentFailure(`all ${this.#withSlot.size} runs of this worker wait for other tasks, so no slot is left for '${kind}'; use task.child`);
+    }
+    this.wake();
+    return () => void this.#blocks.delete(block);
   }
 
   of(session: Session): RemoteRun[] {

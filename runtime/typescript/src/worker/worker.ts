@@ -2,6 +2,7 @@ import { apiOf, Client } from "../client/client.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
 import { checkName, checkOptions, checkRange, type Kind, kindOf } from "../workflow/kinds.js";
+import { noteHandler } from "../workflow/policies.js";
 import type { ContextHandler, Handler } from "../workflow/task.js";
 import { Claims, type Settings } from "./claims.js";
 import type { Registered } from "./remote-run.js";
@@ -59,6 +60,7 @@ export class Worker implements AsyncDisposable {
     if (typeof handler !== "function") throw new InvalidValue(`the handler of '${name}' is no function; pass async (payload, task) => ...`);
     if (this.handlers.has(name)) throw new InvalidValue(`kind '${name}' has a handler already; register each kind once`);
     this.handlers.set(name, { kind: declared, handler: handler as Handler });
+    noteHandler(declared, apiOf(this.client).warn);
     this.#claims?.replaceClaim();
     return this;
   }

@@ -10,13 +10,14 @@ import { ignore } from "./host.js";
 import { checkName, checkOptions, checkRange, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "./kinds.js";
 import { taskFields } from "./options.js";
 import type { Door } from "./pending.js";
+import { planOf } from "./plan.js";
+import { checkPolicy } from "./policies.js";
 import { scopes } from "./scope.js";
 import { NextSignal, signalEntry, Source, Step } from "./sources.js";
 import type { Child, ChildOptions, Pending, Request, StepContext, StepOptions, TaskContext, Verdict, Vote } from "./task.js";
 import { AllWait, FirstWait, MAX_AWAITED } from "./waits.js";
 
 const MAX_STATE_BYTES = 32 * 1024;
-const MAX_NODE_TIMER_MILLIS = 2 ** 31 - 1;
 
 /** Reads the result of `now`, which is plain JSON at every feature level. */
 const INSTANT: Schema<Date> = {
@@ -55,6 +56,7 @@ export class Calls implements TaskContext {
   }
 
   get attempt(): number {
+    this.#flow.host.hasAskedForAttempt = true;
     this.#flow.history.openSteps.clear(); // the handler may take another way in each attempt
     return this.#flow.host.run.claimed.attempt;
   }
@@ -65,38 +67,29 @@ export class Calls implements TaskContext {
 
   step<T>(name: string, work: (step: StepContext) => T | PromiseLike<T>, options: StepOptions<T> = {}): Pending<T> {
     return this.#door.start(() => {
-      const { cancels, kind, steps } = this.#flow;
-      const what = `step '${checkName(name)}'`;
-      if (typeof work !== "function") throw new InvalidValue(`${what} has no function; pass () => work(), not its promise`);
-      checkOptions(what, options, ["retries", "backoff", "timeout", "result"]);
-      const { retries = kind.retries, backoff = kind.backoff, timeout, result } = options;
-      checkSchemas(what, result);
-      const longestPauseMillis = millis(backoff.longest);
+      const { cancels, names, steps } = this.#flow;
+      const plan = planOf(this.#flow, `step '${checkName(name)}'`, work, options);
       cancels.checkMayStart();
-      const step = new Step(this.#flow.unique("", name), result, {
-        work,
-        retries: checkRange(`the retries of ${what}`, retries, 0, 1000),
-        firstPauseMillis: checkRange(`the first pause of ${what} in ms`, millis(backoff.first), 0, longestPauseMillis),
-        longestPauseMillis,
-        timeoutMillis:
-          timeout === undefined ? undefined : checkRange(`the time-out of ${what} in ms`, millis(timeout), 1, MAX_NODE_TIMER_MILLIS),
-        isShielded: cancels.isShielded,
-      });
+      const step = new Step(names.named("", name, options.args), options.result, plan);
       steps.add(step);
       return step;
     });
   }
 
   now(): Pending<Date> {
-    return this.step(this.#flow.next("mesh.now."), () => this.#flow.host.run.now?.() ?? new Date(), { result: INSTANT });
+    return this.step(this.#unnamed("mesh.now."), () => this.#flow.host.run.now?.() ?? new Date(), { result: INSTANT });
   }
 
   uuid(): Pending<string> {
-    return this.step<string>(this.#flow.next("mesh.uuid."), () => randomUUID());
+    return this.step<string>(this.#unnamed("mesh.uuid."), () => randomUUID());
   }
 
   random(): Pending<number> {
-    return this.step(this.#flow.next("mesh.random."), () => Math.random());
+    return this.step(this.#unnamed("mesh.random."), () => Math.random());
+  }
+
+  #unnamed(prefix: string): string {
+    return this.#door.call(() => this.#flow.names.unnamed(prefix)) ?? prefix;
   }
 
   child<P, R>(name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions = {}): Child<R> {
@@ -104,8 +97,9 @@ export class Calls implements TaskContext {
     const child = door.start<R>(() => {
       const its = kindOf(kind);
       const { detached = false, ...fields } = options;
-      const entry = this.#flow.unique("child:", name);
-      const { values } = this.#flow;
+      const { host, names, values } = this.#flow;
+      const entry = names.named("child:", name, [its.name, payload]);
+      checkPolicy(kind, (it) => host.run.warn(it));
       const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true };
       const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
       this.#flow.startChild(entry, its.name, taskFields(fields), data, detached);
@@ -135,7 +129,7 @@ export class Calls implements TaskContext {
   }
 
   timer(name: string, span: Duration): Pending<void> {
-    return this.#door.start(() => this.#flow.startTimer(this.#flow.unique("timer:", name), millis(span)));
+    return this.#door.start(() => this.#flow.startTimer(this.#flow.names.named("timer:", name), millis(span)));
   }
 
   signal<T>(signal: Signal<T> | string): Pending<T>;
@@ -165,7 +159,7 @@ export class Calls implements TaskContext {
     return door.promise(() => {
       const next = create();
       checkOptions(`the wait for '${next.signal}'`, options, ["timeout"]);
-      const call = flow.next(`first:${next.signal}:`);
+      const call = flow.names.next(`first:${next.signal}:`);
       const timer = flow.startUnnamedTimer(`timer:${next.signal}:`, millis(options.timeout));
       return door.turns.wait(new FirstWait(flow, call, [next, timer])).then((winner) => {
         if (winner === 1) throw new TimedOut(`the signal '${next.signal}' has not come in time`);
@@ -201,7 +195,7 @@ export class Calls implements TaskContext {
     const [door, flow] = [this.#door, this.#flow];
     return door.promise(() => {
       const sources = Array.from(pending, (it) => door.sourceOf(it));
-      const wait = new AllWait(flow, flow.next("all:"), sources, async () => {
+      const wait = new AllWait(flow, flow.names.next("all:"), sources, async () => {
         const results = [];
         for (const source of sources) results.push(await flow.resultOf(source));
         return results as { -readonly [K in keyof T]: Awaited<T[K]> };
@@ -224,7 +218,7 @@ export class Calls implements TaskContext {
       checkName(name);
       const sources = Object.values(pending).map((it) => door.sourceOf(it));
       checkRange(`the number of outcomes at '${name}'`, sources.length, 1, MAX_AWAITED);
-      return door.turns.wait(new FirstWait(this.#flow, this.#flow.unique("first:", name), sources));
+      return door.turns.wait(new FirstWait(this.#flow, this.#flow.names.named("first:", name), sources));
     });
     return Array.isArray(pending) ? winner : Object.keys(pending)[winner];
   }
@@ -299,6 +293,7 @@ export class Calls implements TaskContext {
     if (!host.isOver && this.#door.turns.isOutOfTurn) {
       host.refuse("a callback emits while the handler waits, and its step is unknown; use the 'emit' that the step's work gets");
     }
+    host.branches.addCall();
     const room = steps.emit("", chunk);
     return host.isOver ? this.#door.park() : this.#door.turns.chore(() => room);
   }

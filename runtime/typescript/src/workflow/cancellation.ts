@@ -55,6 +55,7 @@ export class Cancellation {
     const error = new Cancelled(MESSAGE);
     for (const step of this.steps.all) {
       if (step.plan.isShielded || this.steps.running.has(step) || this.steps.isSettled(step)) continue;
+      if (step.plan.isAtMostOnce && step.failure) continue; // the clean-up must learn that this step has started
       this.steps.giveUp(step);
       step.failure = { position: this.history.position("cancel:"), error, frozen: "" };
     }

@@ -1,5 +1,5 @@
 import { InvalidValue } from "../values/errors.js";
-import { Cancelled, MeshError, NoReply, NotCompleted, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
+import { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
 import type { ErrorClass, Kind } from "./kinds.js";
 
 /** By fixed names, which a minifier leaves alone. */
@@ -65,6 +65,7 @@ export class ErrorClasses {
     }
     const type = (className.length <= MAX_MINIFIED_NAME && !listed && this.renamed(className, name)) || this.byName.get(className);
     if (type) return type;
+    if (className === "OutcomeUnknown") return OutcomeUnknown; // not in BUILT_IN, because release 0.4 reads a client's one only as a MeshError
     throw new WrongVersion(`the class ${className} is unknown; keep it in the 'errors' of the kind`);
   }
 

@@ -15,9 +15,19 @@ export class MeshError extends Error {
   }
 }
 
+/**
+ * Leaves open whether something has taken effect: a write whose answer is lost, or a step with `atMostOnce` whose run is lost.
+ * Look for the effect before you try again.
+ */
+export class OutcomeUnknown extends MeshError {
+  override name = "OutcomeUnknown";
+}
+
 /** A task, a child or a predecessor has ended without a result. */
 export class NotCompleted extends Error {
   override name = "NotCompleted";
+  /** The stack and the causes of the handler's last error, if a client has waited for the task. */
+  declare readonly taskStack?: string;
 }
 
 /** A request gets no reply. `status` is that of its task, if that has ended. */

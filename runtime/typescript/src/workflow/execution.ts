@@ -2,13 +2,13 @@
  * The start and the end of a run, by the rules of docs/histories.md.
  *
  * A handler's calls are in calls.ts, the border of the replay in flow.ts, the order of concurrent waits in turns.ts,
- * the work of steps in steps.ts, and the reports in outbox.ts.
+ * the names of calls in names.ts, the work of steps in steps.ts, and the reports in outbox.ts.
  */
 
 import { type Data, dataOf, field, sizeOf } from "../values/data.js";
-import { millis } from "../values/durations.js";
 import { encode } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
+import { Branches } from "./branches.js";
 import { Calls } from "./calls.js";
 import { PAYLOAD } from "./defaults.js";
 import { Cancelled, describe, PermanentFailure, withCauses, WrongVersion } from "./errors.js";
@@ -16,10 +16,14 @@ import { freeze } from "./failures.js";
 import { Flow } from "./flow.js";
 import { Host, LEFT } from "./host.js";
 import type { Kind } from "./kinds.js";
+import { Leftovers } from "./leftovers.js";
 import { BY_HANDLER, storing } from "./outbox.js";
 import { Door } from "./pending.js";
+import { policyOf } from "./policies.js";
 import type { End, Execution, Report, Run } from "./run.js";
 import { scopes, watchRejections } from "./scope.js";
+import { type Source, Step } from "./sources.js";
+import { stackOf } from "./stacks.js";
 import type { ContextHandler } from "./task.js";
 import { nextLoop, Turns } from "./turns.js";
 
@@ -27,6 +31,8 @@ const MAX_ERROR = 2000;
 const MAX_FAILURE_BYTES = 8 * 1024;
 /** A run that ends sooner needs no report of its kind's time-out. */
 const POLICY_LINGER_MILLIS = 50;
+/** An estimate of the memory that a run needs for an entry, without its value. */
+const ENTRY_BYTES = 1024;
 const warnedOfLevel1 = new WeakSet<Kind>();
 
 /** Calls a handler once, and turns what it returns or throws into the run's last report. */
@@ -38,12 +44,16 @@ export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: ContextHandle
 class HandlerRun implements Execution {
   readonly report: Promise<Report | undefined>;
   thrown: unknown;
+  failedStep: string | undefined;
   private readonly flow: Flow;
   private readonly turns: Turns;
   private readonly loss = new AbortController();
   /** Resolves when the handler has ended, or has got a promise that stays pending. */
   private resting: Promise<unknown> | undefined;
   private hasUndone = false;
+  private isInHandler = false;
+  /** Whether the handler had an open wait at the end of the run. */
+  private wasAwaited = false;
 
   constructor(private readonly host: Host, private readonly kind: Kind, private readonly handler: ContextHandler) {
     this.flow = new Flow(host, kind);
@@ -70,30 +80,41 @@ class HandlerRun implements Execution {
   async idle(): Promise<void> {
     await this.report;
     await this.flow.steps.idle();
-    if (!this.turns.isAwaited) await this.resting;
+    if (!this.wasAwaited) await this.resting;
   }
 
   private async execute(): Promise<Report | undefined> {
     const { host } = this;
     const { history, steps } = this.flow;
+    const stopWatching = Branches.watch();
     let own: End | undefined;
     try {
       await history.load();
+      this.flow.names.load();
       this.flow.values.defaults.load();
-      const isNews = history.has("note:policy") ? history.text("note:policy") !== this.policy : this.kind.timeout !== undefined;
-      if (isNews && host.takesNotes) history.outbox.addAhead(storing("note:policy", this.policy), POLICY_LINGER_MILLIS);
+      const isNews = history.has("note:policy") ? history.text("note:policy") !== policyOf(this.kind) : this.kind.timeout !== undefined;
+      if (isNews && host.takesNotes) history.outbox.addAhead(storing("note:policy", policyOf(this.kind)), POLICY_LINGER_MILLIS);
       if (!host.takesNotes) this.warnOfLevel1();
       own = await this.complete().catch((error: unknown) => this.fail(error));
       host.leave(own);
     } catch (error) {
       if (error !== LEFT) host.leave({ error: describe(error) });
     }
+    stopWatching();
     steps.abort(() => new Cancelled("the run has ended without this step"));
     if (host.end) this.addLastRequests(host.end, host.end === own);
     const rest = await history.outbox.close(host.end);
+    this.leaveHandler();
     if (host.loss) return undefined;
     const error = host.end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
     return { ...host.end, ...(error !== undefined && { error: error || "an error without a message" }), steps: rest };
+  }
+
+  private leaveHandler(): void {
+    this.wasAwaited = this.turns.isAwaited;
+    if (!this.isInHandler && !this.wasAwaited && !this.turns.hasParked) return;
+    const values = [dataOf(this.host.run.claimed, "payload"), ...Array.from(this.flow.history.entries.values(), (it) => it.value)];
+    Leftovers.of(this.kind).add(this.turns.unwind, values.reduce((sum, it) => sum + it.length + ENTRY_BYTES, this.host.transferredBytes));
   }
 
   private warnOfLevel1(): void {
@@ -103,11 +124,6 @@ class HandlerRun implements Execution {
       `peers of 0.3 ignore the retries, the time-out and the retention of the kind '${this.kind.name}';` +
         " give each task its own retries and time-out until the upgrade is finished",
     );
-  }
-
-  private get policy(): string {
-    const { retries, timeout = 0, backoff } = this.kind;
-    return `${retries} ${millis(timeout)} ${millis(backoff.first)} ${millis(backoff.longest)}`;
   }
 
   private async complete(): Promise<End> {
@@ -138,8 +154,14 @@ class HandlerRun implements Execution {
     host.checkGoesOn();
     const door = new Door(flow, this.turns);
     this.resting = new Promise<void>((resolve) => (door.onPark = resolve));
+    host.branches.beginTurn();
+    this.isInHandler = true;
     const running = scopes.run({ owner: host }, async () => await handler(payload, new Calls(door, this.loss)));
-    running.then(door.onPark, door.onPark);
+    const leave = (): void => {
+      this.isInHandler = false;
+      door.onPark();
+    };
+    running.then(leave, leave);
     return this.turns.run(running);
   }
 
@@ -157,20 +179,35 @@ class HandlerRun implements Execution {
     this.thrown = error;
     await this.flow.steps.drain();
     const chain = withCauses(error);
-    const end = this.endAfter(error, chain);
+    const sources = chain.flatMap((it) => this.flow.failedSources.get(it) ?? []);
+    const steps = sources.filter((it) => it instanceof Step);
+    this.failedStep = steps[0]?.name;
+    const end = this.endAfter(error, chain, sources);
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
     this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
+    if (isRetried) this.warnOfZeroRetries(steps);
     return end;
   }
 
-  private endAfter(error: unknown, chain: unknown[]): End {
+  private warnOfZeroRetries(failed: readonly Step[]): void {
+    const step = failed.find((it) => it.plan.hasOwnZero);
+    if (!step || this.kind.retries === 0) return;
+    this.flow.values.warnings.add(`step '${step.name}' has 0 retries, but each retry of its task runs it again; give it 'finalFailure' or 'atMostOnce'`);
+  }
+
+  /** Returns whether every later attempt would get this failure, too. With its number, an attempt may start another child. */
+  private isFinal(source: Source): boolean {
+    return source instanceof Step ? source.plan.isFinal : source.entry.startsWith("child:") && !this.host.hasAskedForAttempt;
+  }
+
+  private endAfter(error: unknown, chain: unknown[], sources: readonly Source[]): End {
     const { history, mismatch, stored } = this.flow;
     const again = [...stored].filter(([, it]) => chain.includes(it)).map(([name]) => name);
     // Other code has caught this failure, and gone on.
     if (again.length > 0 && !history.isReplayed) return { error: history.leftOut("fails"), wrongVersion: true };
     if (error instanceof WrongVersion || (mismatch && chain.includes(mismatch))) return { error: messageOf(error), wrongVersion: true };
     if (error instanceof PermanentFailure) return { error: messageOf(error), permanent: true };
-    return { error: describe(error), permanent: again.length > 0 && !this.undo(again) };
+    return { error: describe(error), permanent: sources.some((it) => this.isFinal(it)) || (again.length > 0 && !this.undo(again)) };
   }
 
   /** Removes stored failures that end the attempt, if the handler has done nothing since but pause. */
@@ -196,6 +233,7 @@ class HandlerRun implements Execution {
     // If the last call has timed out, the mesh decides whether a signal has come after all.
     const isWithdrawn =
       isOwnEnd && !end.wrongVersion && host.takesNotes && lapsed[0] === history.lastCall && history.outbox.withdraw(history.lastCall);
+    if (isError) history.noteStack(isOwnEnd ? stackOf(this.thrown) : "");
     history.addTags();
     history.addState();
     if (nextKeyState !== undefined && nextKeyState !== history.value("key:") && !isError && !end.waitFor) {
@@ -210,7 +248,7 @@ class HandlerRun implements Execution {
   private addFailureNotes(isThrown: boolean): void {
     const { outbox } = this.flow.history;
     const { id, serialKey, token } = this.host.run.claimed;
-    outbox.add(storing("note:policy", this.policy));
+    outbox.add(storing("note:policy", policyOf(this.kind)));
     if (!isThrown || !(id.includes(":") || serialKey)) return;
     const note = `${token} ${freeze(this.thrown, this.kind, this.host.isAtLevel3).entry}`;
     if (sizeOf(note) <= MAX_FAILURE_BYTES) outbox.add(storing("note:failure", note));

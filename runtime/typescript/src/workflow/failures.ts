@@ -8,7 +8,7 @@ import { messageOf } from "../values/errors.js";
 import { parseTagged } from "../values/tags.js";
 import { write } from "../values/writer.js";
 import { ErrorClasses } from "./error-classes.js";
-import { NotCompleted, PermanentFailure, WrongVersion } from "./errors.js";
+import { NotCompleted, OutcomeUnknown, PermanentFailure, WrongVersion } from "./errors.js";
 import type { Kind } from "./kinds.js";
 
 const LANGUAGE = "typescript:";
@@ -116,6 +116,12 @@ export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false): Froz
   }
 }
 
+/** Returns the failure that stands for a step with `atMostOnce` until its outcome is stored. */
+export function unknownOutcome(step: string): string {
+  const message = `step '${step}' has started, but its run was lost, so it may or may not have had its effect`;
+  return JSON.stringify({ message, type: `${LANGUAGE}OutcomeUnknown`, name: "OutcomeUnknown", fields: { status: 0, code: "" } } satisfies Stored);
+}
+
 /** Creates a stored failure again. Throws if its class is unknown. */
 export function thaw(entry: string, kind: Listing): Error {
   return build(parseTagged(entry) as Stored, new ErrorClasses(kind));
@@ -145,6 +151,7 @@ function build(stored: Stored, classes: ErrorClasses): Error {
 function buildForeign({ type = "Error", message }: Stored): Error {
   const name = type.replace(/.*[:.$]/, "");
   if (name === "PermanentFailure") return new PermanentFailure(message);
+  if (name === "OutcomeUnknown") return new OutcomeUnknown(message);
   if (name === "NotCompleted") return new NotCompleted(message);
   throw new WrongVersion(`another language has stored this ${name}; give the task to a worker of that language`);
 }

@@ -6,7 +6,8 @@ import { thaw } from "./failures.js";
 import { HandlerValues } from "./handler-values.js";
 import { History, OLD_WAY } from "./history.js";
 import type { Host } from "./host.js";
-import { checkName, type Kind } from "./kinds.js";
+import type { Kind } from "./kinds.js";
+import { Names } from "./names.js";
 import { unsent } from "./outbox.js";
 import type { StepRequest } from "./run.js";
 import { type Failure, NextSignal, Source, Step } from "./sources.js";
@@ -19,6 +20,7 @@ import { Steps } from "./steps.js";
 export class Flow {
   readonly history: History;
   readonly values: HandlerValues;
+  readonly names: Names;
   readonly steps: Steps;
   readonly cancels: Cancellation;
   readonly signalsTaken = new Map<string, number>();
@@ -26,38 +28,22 @@ export class Flow {
   readonly marks = new Map<string, string>();
   /** The failures that every later run gets, too. */
   readonly stored = new Map<string, Error>();
+  /** The source of each failure that the handler has got. */
+  readonly failedSources = new Map<unknown, Source>();
   /** Thrown by the latest wait. */
   mismatch: WrongVersion | undefined;
   /** The note of the latest wait for signals that has timed out. */
   lapsed: string[] = [];
   private readonly caught = new Map<string, Failure>();
-  private readonly names = new Set<string>();
-  private readonly counts = new Map<string, number>();
+  private readonly replies = new Set<string>();
   private readonly versions = new Map<string, boolean>();
 
   constructor(readonly host: Host, readonly kind: Kind) {
     this.history = new History(host);
+    this.names = new Names(host, this.history);
     this.values = new HandlerValues(host, this.history, kind);
     this.steps = new Steps(host, this.history, kind, this.values);
     this.cancels = new Cancellation(host, this.history, this.steps);
-  }
-
-  /** Returns the entry for a user's name, which is NAME.2 at its second use. */
-  unique(prefix: string, name: string): string {
-    const entry = prefix + checkName(name);
-    if (this.names.has(entry)) return this.unique(prefix, `${name}.${this.count(entry) + 1}`);
-    this.names.add(entry);
-    return entry;
-  }
-
-  next(prefix: string): string {
-    return `${prefix}${this.count(prefix)}`;
-  }
-
-  private count(key: string): number {
-    const count = (this.counts.get(key) ?? 0) + 1;
-    this.counts.set(key, count);
-    return count;
   }
 
   startTimer(name: string, timerMillis: number): Source {
@@ -66,7 +52,7 @@ export class Flow {
   }
 
   startUnnamedTimer(prefix: string, timerMillis: number): Source {
-    const name = this.next(prefix);
+    const name = this.names.unnamed(prefix);
     const isAfterNewSignal = [...this.marks.keys()].some((it) => it.startsWith("taken:"));
     const isLate = this.history.isLateTimer(name, isAfterNewSignal);
     return Object.assign(this.startTimer(name, timerMillis), { isLate });
@@ -136,7 +122,7 @@ export class Flow {
   beginReply(signal: string): boolean {
     const entry = `reply:${signal}`;
     this.host.requireNotes(`the handler replies to '${signal}'`);
-    if (this.names.has(entry)) throw this.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
+    if (this.replies.has(entry)) throw this.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
     this.cancels.replay(entry);
     this.history.meet(entry);
     const isNew = !this.history.has(entry);
@@ -144,7 +130,7 @@ export class Flow {
       this.beginNew(entry);
       this.history.addState(); // the caller may read it right after the reply
     }
-    this.names.add(entry);
+    this.replies.add(entry);
     return isNew;
   }
 
@@ -177,6 +163,7 @@ export class Flow {
     source.number = (this.signalsTaken.get(source.signal) ?? 0) + 1;
     this.signalsTaken.set(source.signal, source.number);
     const mark = `taken:${source.entry}`;
+    this.names.follow(`signal:${source.signal}`, this.history.has(mark));
     this.history.meetMark(source.signal, mark);
     if (this.history.has(mark)) return;
     // Release 0.2 had no marks, and only first signals.
@@ -200,6 +187,12 @@ export class Flow {
 
   /** Returns the failure of an outcome, and notes that the handler sees it. */
   failureOf(source: Source): Error | undefined {
+    const error = this.errorOf(source);
+    if (error) this.failedSources.set(error, source);
+    return error;
+  }
+
+  private errorOf(source: Source): Error | undefined {
     const { history } = this;
     const name = source.entry;
     source.isKnown = true;

@@ -3,6 +3,7 @@ import type { Soon } from "../values/encoding.js";
 import type { Host } from "./host.js";
 import { ADDITIONS, BY_HANDLER, Outbox, showsSteps, storing, type Unsent, unsent } from "./outbox.js";
 import type { HistoryPage } from "./run.js";
+import { STACK_NOTE } from "./stacks.js";
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
 export const TIMER = /^(sleep|timer|retry):/;
@@ -38,6 +39,7 @@ export class History {
   private read = 0;
   /** The entry ADDITIONS is not in the copy, so it has no position, and every run has met it. */
   private hasAdditions = false;
+  private hasSentStack = false;
 
   constructor(private readonly host: Host) {
     this.outbox = new Outbox(host);
@@ -182,6 +184,13 @@ export class History {
   markAdditions(): void {
     if (!this.hasAdditions) this.outbox.addAhead(storing(ADDITIONS, "true"));
     this.hasAdditions = true;
+  }
+
+  /** Shows a stack with the task. An empty one removes the last. */
+  noteStack(stack: string): void {
+    if (!this.host.isAtLevel3 || !(stack || this.hasSentStack || this.text(STACK_NOTE))) return;
+    this.outbox.setRider(storing(STACK_NOTE, stack));
+    this.hasSentStack = true;
   }
 
   /** The copy lacks a value that is still being checked. */

@@ -1,7 +1,9 @@
 import { bytesOf, type Data, MAX_VALUE_BYTES, needsReference, referenceIn, referenceTo, sizeOf } from "../values/data.js";
 import type { Soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
-import { Cancelled, MeshError } from "./errors.js";
+import { Branches } from "./branches.js";
+import { Cancelled, MeshError, withCauses } from "./errors.js";
+import { RunEnded } from "./leftovers.js";
 import type { End, Run } from "./run.js";
 import { type Owner, type Scope, scopes } from "./scope.js";
 
@@ -15,12 +17,16 @@ export class Host implements Owner {
   readonly takesNotes: boolean;
   /** Whether a history may get what release 0.4 has not stored: tags, warnings and generated defaults. */
   readonly isAtLevel3: boolean;
+  readonly branches = new Branches();
   readonly unhandled = new Map<object, unknown>();
   end: End | undefined;
   /** Why the run is lost. */
   loss: Error | undefined;
   hasRunStep = false;
+  hasAskedForAttempt = false;
   isBegunStored = false;
+  /** The size of the large values that the run has read or stored. */
+  transferredBytes = 0;
   onLoss: (reason: Error) => void = ignore;
   /** Ends the engine's `pause`. */
   wake: () => void = ignore;
@@ -40,6 +46,7 @@ export class Host implements Owner {
   }
 
   noteRejection(promise: object, reason: unknown, step?: string): void {
+    if (withCauses(reason).some((it) => it instanceof RunEnded)) return;
     const where = step === undefined ? "its handler" : `step '${step}'`;
     if (step === undefined && !this.isOver) this.unhandled.set(promise, reason); // the handler may still await it
     else this.run.warn(`task '${this.run.claimed.id}' has an unhandled rejection in ${where}; await each promise`, reason);
@@ -83,13 +90,16 @@ export class Host implements Owner {
     if (!needsReference(data)) return data;
     if (sizeOf(data) > MAX_VALUE_BYTES) this.requireNotes(`${what} has ${sizeOf(data)} bytes, more than ${MAX_VALUE_BYTES}`);
     if (!this.takesNotes) return data;
+    this.transferredBytes += data.length;
     return this.transfer(`${what} cannot be stored`, () => this.run.upload(bytesOf(data)).then(referenceTo));
   }
 
   /** Returns the value behind a reference, and any other value as it is. */
   download(what: string, data: Data): Data | Promise<Data> {
     const name = this.takesNotes && referenceIn(data);
-    return name ? this.transfer(`${what} cannot be read`, () => this.run.download(name)) : data;
+    if (!name) return data;
+    this.transferredBytes += Number(name.split("-")[1]);
+    return this.transfer(`${what} cannot be read`, () => this.run.download(name));
   }
 
   private async transfer(trouble: string, request: () => Promise<Data>): Promise<Data> {

@@ -85,9 +85,9 @@ export class Outbox {
     this.others.push(request);
   }
 
-  /** Lets a note go with the next report, in place of the last one that has not left. It causes no report. */
+  /** Lets a note go with the next report, in place of one of its name that has not left. It causes no report. */
   setRider(note: Unsent): void {
-    this.riders = [note];
+    this.riders = [...this.riders.filter((it) => it.entry !== note.entry), note];
   }
 
   addAhead(request: Unsent, lingerMillis = RESULT_LINGER_MILLIS): void {

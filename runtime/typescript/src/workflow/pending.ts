@@ -4,7 +4,7 @@ import { messageOf } from "../values/errors.js";
 import { Cancelled, PermanentFailure } from "./errors.js";
 import type { Flow } from "./flow.js";
 import { ignore, LEFT } from "./host.js";
-import { NextSignal, Source } from "./sources.js";
+import { Source } from "./sources.js";
 import type { Pending } from "./task.js";
 import type { Turns } from "./turns.js";
 import { AllWait } from "./waits.js";
@@ -30,9 +30,10 @@ export class Door {
       throw new PermanentFailure(why);
     }
     try {
-      if (host.end?.waitFor) host.run.warn(`task '${host.run.claimed.id}': ${OUT_OF_TURN}`);
+      if (host.end?.waitFor && !this.turns.isUnwound) host.run.warn(`task '${host.run.claimed.id}': ${OUT_OF_TURN}`);
       host.checkGoesOn();
       if (this.turns.isOutOfTurn) throw host.refuse(OUT_OF_TURN);
+      host.branches.addCall();
       cancels.isShielded = scope?.isShielded === true;
       return body();
     } catch (error) {
@@ -48,7 +49,7 @@ export class Door {
 
   park(): Promise<never> {
     this.onPark();
-    return new Promise(ignore);
+    return this.turns.park();
   }
 
   start<T>(body: () => Source): Started<T> {
@@ -86,15 +87,9 @@ export class Started<T> implements Pending<T> {
 
   constructor(readonly door: Door, readonly source: Source | Error) {}
 
-  /** A getter, because only its stack shows who asks: Promise.race calls the function in a later microtask. */
+  /** A getter, because Promise.race reads it while it wraps this object, and calls the function in a later microtask. */
   get then(): Promise<T>["then"] {
-    const { door, source } = this;
-    if (source instanceof NextSignal && source.number === 0 && /\.(race|any) \(<anonymous>\)/.test(new Error().stack ?? "")) {
-      door.flow.host.refuse(
-        `the signal '${source.signal}' is in Promise.race or Promise.any, where it would be swallowed after it has lost;` +
-          " use the option 'timeout', or task.first",
-      );
-    }
+    this.door.flow.host.branches.skipWrapper();
     return (onResult, onFailure) => this.#await().then(onResult, onFailure);
   }
 

@@ -72,6 +72,8 @@ export interface Run {
   download(name: string): Promise<Uint8Array>;
   progress(note: string): void;
   warn(message: string, error?: unknown): void;
+  /** Logs the failed try of a step that is retried. */
+  logRetry?(step: string, error: unknown): void;
   /** Replaces setTimeout for the requests that leave by themselves. Returns what stops the timer. */
   later?(millis: number, action: () => void): () => void;
   /** Replaces the clock for `task.now`. */
@@ -90,6 +92,8 @@ export interface Execution {
   readonly report: Promise<Report | undefined>;
   /** What the handler has thrown, once there is a report. */
   readonly thrown: unknown;
+  /** The step whose failure the handler has thrown, if any. */
+  readonly failedStep: string | undefined;
   /** Whether a step has run that the mesh knows nothing of. Send `begun:` before such a task is returned. */
   readonly hasUnknownStep: boolean;
   /** Whether the mesh knows that the handler uses steps. */

@@ -1,10 +1,12 @@
 /** Tells which run, step and `uncancellable` block the present code belongs to. */
 
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { Branches } from "./branches.js";
 import type { StepContext } from "./task.js";
 
 /** The run that owns a scope. */
 export interface Owner {
+  readonly branches: Branches;
   readonly unhandled: Map<object, unknown>;
   noteRejection(promise: object, reason: unknown, step?: string): void;
 }

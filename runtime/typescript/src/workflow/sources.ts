@@ -1,5 +1,6 @@
 /** What a handler can wait for. */
 
+import type { AsyncResource } from "node:async_hooks";
 import type { Data } from "../values/data.js";
 import type { Schema } from "../values/schema.js";
 import type { StepContext } from "./task.js";
@@ -55,6 +56,12 @@ export interface StepPlan {
   readonly longestPauseMillis: number;
   readonly timeoutMillis: number | undefined;
   readonly isShielded: boolean;
+  readonly isFinal: boolean;
+  readonly isAtMostOnce: boolean;
+  /** Whether the step itself names 0 retries. */
+  readonly hasOwnZero: boolean;
+  /** The async context of the call, in which the work runs. */
+  readonly context: AsyncResource | undefined;
 }
 
 export class Step extends Source {

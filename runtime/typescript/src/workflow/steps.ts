@@ -2,7 +2,7 @@ import { type Data, sizeOf, textOf } from "../values/data.js";
 import { messageOf } from "../values/errors.js";
 import { hasTags } from "../values/tags.js";
 import { describe, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
-import { freeze, thaw } from "./failures.js";
+import { freeze, thaw, unknownOutcome } from "./failures.js";
 import type { HandlerValues } from "./handler-values.js";
 import type { Entry, History } from "./history.js";
 import { type Host, ignore, LEFT } from "./host.js";
@@ -10,6 +10,7 @@ import type { Kind } from "./kinds.js";
 import { storing, unsent } from "./outbox.js";
 import { scopes } from "./scope.js";
 import type { Failure, Step } from "./sources.js";
+import { stackOf } from "./stacks.js";
 import type { StepContext } from "./task.js";
 
 const MAX_PARALLEL = 32;
@@ -73,7 +74,9 @@ export class Steps {
     const unseen = this.unseenFailure(step);
     if (unseen) {
       const frozen = textOf(unseen.value);
-      step.failure = { position: unseen.position, error: this.thaw(step.name, frozen), frozen };
+      // An earlier run may have gone on with later outcomes while this step worked.
+      const position = frozen === unknownOutcome(step.name) ? history.nextPosition() : unseen.position;
+      step.failure = { position, error: this.thaw(step.name, frozen), frozen };
     }
     this.want(step);
   }
@@ -106,7 +109,8 @@ export class Steps {
 
   private unseenFailure(step: Step): Entry | undefined {
     const entry = this.history.entries.get(step.unseenEntry());
-    return entry?.value && entry.position > this.history.position("retried:") && !this.isSettled(step) ? entry : undefined;
+    const isForgiven = entry && entry.position < this.history.position("retried:") && !step.plan.isAtMostOnce;
+    return entry?.value && !isForgiven && !this.isSettled(step) ? entry : undefined;
   }
 
   private storeUnseen(step: Step, frozen: string): void {
@@ -125,8 +129,10 @@ export class Steps {
   dropUnseenFailures(stays: (error: Error) => boolean): void {
     for (const step of this.all) {
       const { failure } = step;
-      const isKept = failure?.error instanceof PermanentFailure && !this.isSettled(step) && stays(failure.error);
-      if (isKept !== (this.unseenFailure(step) !== undefined)) this.storeUnseen(step, isKept ? failure.frozen : "");
+      if (step.plan.isAtMostOnce) continue;
+      const isPermanent = failure?.frozen && (step.plan.isFinal || failure.error instanceof PermanentFailure);
+      const kept = isPermanent && !this.isSettled(step) && stays(failure.error) ? failure.frozen : "";
+      if ((kept !== "") !== (this.unseenFailure(step) !== undefined)) this.storeUnseen(step, kept);
     }
   }
 
@@ -163,6 +169,7 @@ export class Steps {
   }
 
   async start(due: Step[]): Promise<void> {
+    for (const step of due) if (step.plan.isAtMostOnce) this.storeUnseen(step, unknownOutcome(step.name));
     await this.history.flush();
     for (const step of due) {
       this.host.checkGoesOn();
@@ -175,7 +182,7 @@ export class Steps {
     }
   }
 
-  private work({ name, plan: { work, timeoutMillis } }: Step): Promise<unknown> {
+  private work({ name, plan: { work, timeoutMillis, context } }: Step): Promise<unknown> {
     const { run } = this.host;
     const step = new Try(name, this);
     const call = async (): Promise<unknown> => await (run.work ? run.work(name, () => work(step)) : work(step));
@@ -191,7 +198,8 @@ export class Steps {
         step.isOver = true;
         this.tries.delete(step);
       };
-      const working = scopes.run({ owner: this.host, step }, call);
+      const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step }, call);
+      const working = context ? context.runInAsyncScope(inScope) : inScope();
       this.tries.set(step, working.then(leave, leave));
       working.then(resolve, reject);
     });
@@ -264,11 +272,14 @@ export class Steps {
       const timerMillis = Math.min(step.plan.firstPauseMillis * 2 ** Math.min(used, 31), step.plan.longestPauseMillis);
       const note = `${step.name}: ${describe(outcome.error)}`.slice(0, 200).replace(/[^ -~]/g, "?");
       step.retried++;
+      history.noteStack(stackOf(outcome.error));
+      this.host.run.logRetry?.(step.name, outcome.error);
       history.add(unsent(`start:${step.retryTimer()}`, { name: step.retryTimer(), timerMillis, note }));
       this.enqueue(step);
     } else {
       step.failure = this.failure(step.name, history.nextPosition(), outcome.error);
-      this.failed.push(step);
+      if (step.plan.isAtMostOnce) this.storeUnseen(step, step.failure.frozen);
+      else this.failed.push(step);
     }
   }
 

@@ -37,6 +37,12 @@ export interface StepOptions<T> {
   /** Of each try, which then fails with TimedOut. */
   readonly timeout?: Duration;
   readonly result?: Schema<T>;
+  /** Plain data that tells this call from others of its name, such as a user's id. A replay matches the calls by it. */
+  readonly args?: unknown;
+  /** Keeps the task's retries from running the step again. The step's own retries are then 0 by default. */
+  readonly finalFailure?: boolean;
+  /** Never starts the step twice. After a crash during its work, the step fails with OutcomeUnknown. Implies `finalFailure`. */
+  readonly atMostOnce?: boolean;
 }
 
 export interface ChildOptions extends Omit<TaskOptions, "id"> {

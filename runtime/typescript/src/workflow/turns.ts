@@ -1,6 +1,7 @@
 import { dataOf, referenceIn, sizeOf } from "../values/data.js";
 import type { Flow } from "./flow.js";
 import { OLD_WAY } from "./history.js";
+import { Leftovers, RunEnded } from "./leftovers.js";
 import { storing } from "./outbox.js";
 import { NextSignal, type Source, Step } from "./sources.js";
 import { AllWait, MAX_AWAITED, type Wait } from "./waits.js";
@@ -9,6 +10,8 @@ import { AllWait, MAX_AWAITED, type Wait } from "./waits.js";
 const MAX_KEPT_PAYLOAD = 1024;
 /** A long replay lets the event loop run after so many turns. */
 const TURNS_IN_A_ROW = 256;
+/** An unwound handler that catches so many rejections does so in a loop without end. */
+const MAX_REJECTIONS = 10_000;
 
 // The fake timers of a user's test must not stop the engine.
 const nextTick = process.nextTick.bind(process);
@@ -32,12 +35,17 @@ interface Open extends Settler {
  *
  * In a turn, one wait ends, and the handler runs until all its microtasks are done. The wait with the lowest position
  * has the turn. Where a later run could see other positions, the choice is stored. So every run settles the handler's
- * promises in the same order. When the run is over, no promise is settled any more, so no `finally` sees that.
+ * promises in the same order. When the run is over, no promise is settled any more, so no `finally` sees that;
+ * leftovers.ts has the one exception.
  */
 export class Turns {
   private open: Open[] = [];
   /** Calls that wait for no outcome. They have their turns first. */
   private readonly chores: (Settler & { readonly work: () => unknown })[] = [];
+  /** The promises that get no turn, because their branch or the run has ended. */
+  private readonly parked: Settler[] = [];
+  private rejections = 0;
+  isUnwound = false;
   private isBetweenTurns = false;
   private turns = 0;
   /** The number of turns at which several waits were open. */
@@ -67,6 +75,26 @@ export class Turns {
     this.flow.host.wake();
     return new Promise((resolve, reject) => this.chores.push({ work, resolve, reject }));
   }
+
+  /** Returns the promise of a call after the end of the run. */
+  park(): Promise<never> {
+    const promise = new Promise<never>((resolve, reject) => this.parked.push({ resolve, reject }));
+    if (this.isUnwound && ++this.rejections <= MAX_REJECTIONS) this.unwind();
+    return promise;
+  }
+
+  get hasParked(): boolean {
+    return this.parked.length > 0;
+  }
+
+  /** Rejects all promises of a run that is over, also those of later calls. Returns whether there were any. */
+  readonly unwind = (): boolean => {
+    this.isUnwound = true;
+    const error = new RunEnded("the run is over, and its task goes on in another one; let this error leave the handler");
+    const pending = [...this.open.splice(0), ...this.chores.splice(0), ...this.parked.splice(0)];
+    for (const it of pending) it.reject(error);
+    return pending.length > 0;
+  };
 
   /** Refuses a second wait for the same signal, because a forgotten first one would swallow that signal. */
   checkNoRival(source: Source): void {
@@ -105,14 +133,25 @@ export class Turns {
       await new Promise((resolve) => (++this.turns % TURNS_IN_A_ROW ? nextTick(resolve) : nextLoop(resolve)));
       host.checkGoesOn();
       if (end && !cancels.isSticking) {
-        this.open = this.open.filter((it) => it.isShielded || (end === "returned" && it.wait.sources.some(isStep)));
+        const goesOn = (it: Open): boolean => it.isShielded || (end === "returned" && it.wait.sources.some(isStep));
+        for (const it of this.open) if (!goesOn(it)) this.parked.push(it);
+        this.open = this.open.filter(goesOn);
       }
       this.isBetweenTurns = this.isAwaited;
       if (this.isAwaited) await this.giveTurn();
       else if (end) return code;
-      else await host.pause();
+      else await Leftovers.of(this.flow.kind).watch(host.pause(), this.warnOfStall);
     }
   }
+
+  private readonly warnOfStall = (hasUnwound: boolean): void => {
+    if (!hasUnwound && this.flow.history.isAtEnd) return;
+    const outcome = hasUnwound ? "the promises of its kind's ended runs are rejected" : "its replay does not go on";
+    this.flow.values.warnings.add(
+      `the handler has long waited for a promise that is not its task's, so ${outcome};` +
+        " a wait ends a run without freeing its permits, so use a limiter or a mutex only inside a step",
+    );
+  };
 
   private async giveTurn(): Promise<void> {
     const chore = this.chores[0];
@@ -123,10 +162,10 @@ export class Turns {
       this.flow.host.checkGoesOn();
       next = this.choose();
     }
-    return this.settle(next, () => this.finish(next), this.open);
+    return this.settle(next, () => this.finish(next), this.open, next.wait.sources);
   }
 
-  private async settle(settler: Settler, work: () => unknown, list: Settler[]): Promise<void> {
+  private async settle(settler: Settler, work: () => unknown, list: Settler[], sources: readonly Source[] = []): Promise<void> {
     let wakeHandler: () => void;
     try {
       const value = await work();
@@ -137,6 +176,7 @@ export class Turns {
     this.flow.host.checkGoesOn();
     list.splice(list.indexOf(settler), 1);
     this.isBetweenTurns = false;
+    this.flow.host.branches.beginTurn(sources.flatMap((it) => (it instanceof NextSignal && it.number > 0 ? [it.signal] : [])));
     wakeHandler();
   }
 
@@ -234,6 +274,7 @@ export class Turns {
     for (const step of own) steps.want(step);
     const due = steps.takeDue((it) => !cancels.isPending || it.plan.isShielded || own.includes(it));
     if (steps.running.size === 0) {
+      this.checkNotSwallowed();
       throw host.leave({ waitFor: bounded([...new Set([...events, ...[...own, ...steps.paused].map((it) => it.retryTimer())])]) });
     }
     const stand = `${call} ${this.contested}`;
@@ -244,6 +285,18 @@ export class Turns {
     }
     if (due.length > 0) await steps.start(due);
     await steps.awaitWork(events.length + steps.paused.size > 0 ? pollMillis : undefined);
+  }
+
+  /** Refuses to wait without a time-out for a signal that has come already, but has gone to the loser of a race. */
+  private checkNotSwallowed(): void {
+    const { host } = this.flow;
+    for (const source of this.open.flatMap((it) => (it.wait instanceof AllWait ? this.enter(it).missing() : []))) {
+      if (!(source instanceof NextSignal) || !host.branches.hasSwallowed(source.signal)) continue;
+      throw host.refuse(
+        `the handler waits for the signal '${source.signal}', but a branch that had lost a race has taken the last one;` +
+          " use the option 'timeout' or task.first in place of the race",
+      );
+    }
   }
 
   /** Notes where the handler stands. The very first steps do not wait for that, which saves a commit. */

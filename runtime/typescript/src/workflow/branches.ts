@@ -1,0 +1,131 @@
+/**
+ * Follows the promises of a handler, to learn what the history cannot show.
+ *
+ * The library orders all that its own waits cause (turns.ts). Any other promise may end at another time in each run,
+ * so the code after such a promise surely follows only the calls that it had followed when it began to wait, and
+ * those that have led to that promise's end.
+ */
+
+import { promiseHooks } from "node:v8";
+import { joined, nextCall, type Point, START } from "./points.js";
+import { scopes } from "./scope.js";
+
+const nextTick = process.nextTick.bind(process);
+
+/** A promise that the handler's code has created. */
+interface Link {
+  readonly branches: Branches;
+  readonly createdAt: Point;
+  /** Where the promise was settled, joined with the ends of the members that came before. */
+  settledAt: Point;
+  /** The promise to which this one reacts. */
+  readonly parent: object | undefined;
+  /** The last promise without a parent before this one. For a member of Promise.all or Promise.race, that is their promise. */
+  readonly head: Link | undefined;
+  isSettled: boolean;
+  /** Whether the reaction of a member has settled this promise. */
+  isDecided: boolean;
+}
+
+const links = new WeakMap<object, Link>();
+let reacting: Link | undefined;
+let watchers = 0;
+let stopHooks: () => void;
+
+const HOOKS = {
+  init(promise: object, parent: object | undefined): void {
+    const scope = scopes.getStore();
+    if (scope && !scope.step) links.set(promise, scope.owner.branches.link(parent));
+  },
+  before(promise: object): void {
+    reacting = links.get(promise);
+    reacting?.branches.react(reacting);
+  },
+  settled(promise: object): void {
+    const link = links.get(promise);
+    link?.branches.settle(link);
+  },
+};
+
+/** The branches of one run: which calls the present code follows, and which signals went to the loser of a race. */
+export class Branches {
+  private latest = START;
+  /** Undefined between turns. A turn lasts until its microtasks are done. */
+  private present: Point | undefined;
+  private head: Link | undefined;
+  private formerHead: Link | undefined;
+  /** The signals that this turn delivers, until the handler makes a call. */
+  private delivered: readonly string[] = [];
+  /** The promise that has lost, by the name of its signal. */
+  private readonly losers = new Map<string, object | undefined>();
+
+  /** Turns the hooks on, and returns what turns them off. They cost time, so they are on only while a handler runs. */
+  static watch(): () => void {
+    if (watchers++ === 0) stopHooks = promiseHooks.createHook(HOOKS) as () => void;
+    return () => {
+      if (--watchers > 0) return;
+      stopHooks();
+      reacting = undefined;
+    };
+  }
+
+  /** The call at hand. */
+  get point(): Point {
+    return this.latest;
+  }
+
+  /** Begins a turn that the library has caused. */
+  beginTurn(signals: readonly string[] = []): void {
+    this.resume(this.latest);
+    this.delivered = signals;
+    for (const it of signals) this.losers.delete(it);
+  }
+
+  addCall(): void {
+    this.latest = nextCall(this.latest, this.present ?? this.latest);
+    this.beginTurn(this.delivered); // a signal that leads to a call is not swallowed
+    this.delivered = [];
+  }
+
+  /** Returns whether the last signal of a name has reached nothing but a race that was over. */
+  hasSwallowed(signal: string): boolean {
+    return this.losers.has(signal);
+  }
+
+  /** Skips the promise in which Promise.race has just wrapped a thenable. */
+  skipWrapper(): void {
+    this.head = this.formerHead;
+  }
+
+  link(parent: object | undefined): Link {
+    const link = { branches: this, createdAt: this.present ?? this.latest, settledAt: START, parent, head: parent && this.head, isSettled: false, isDecided: false };
+    if (!parent) [this.formerHead, this.head] = [this.head, link];
+    else if (this.losers.size > 0) for (const [signal, loser] of this.losers) if (loser === parent) this.losers.delete(signal);
+    return link;
+  }
+
+  settle(link: Link): void {
+    link.isSettled = true;
+    link.isDecided = reacting?.head === link;
+    link.settledAt = joined(link.isDecided ? link.settledAt : START, this.present ?? START);
+  }
+
+  react({ createdAt, parent, head }: Link): void {
+    const cause = parent && links.get(parent);
+    const point = cause?.branches === this ? joined(createdAt, cause.settledAt) : createdAt;
+    this.resume(point);
+    if (head && !head.isSettled) head.settledAt = joined(head.settledAt, point);
+    this.head = this.formerHead = undefined;
+    if (head?.isDecided) for (const it of this.delivered) this.losers.set(it, parent);
+  }
+
+  private resume(point: Point): void {
+    if (!this.present) nextTick(this.endTurn);
+    this.present = joined(point, this.present ?? point);
+  }
+
+  private readonly endTurn = (): void => {
+    this.present = undefined;
+    this.delivered = [];
+  };
+}

@@ -1,0 +1,165 @@
+/** Calls with one name, lost races, contexts and shared limiters. */
+
+import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { test } from "node:test";
+import { setImmediate as tick } from "node:timers/promises";
+import pLimit from "p-limit";
+import { type ContextHandler, kind, type TaskContext } from "../src/index.js";
+import type { Report } from "../src/workflow/run.js";
+import { Ledger } from "./ledger.js";
+import { until } from "./peer.js";
+
+const job = kind("job", { retries: 0 });
+const atLevel3 = (): Ledger => Object.assign(new Ledger(), { level: 3 });
+
+/** Runs a handler, sleeps, and returns the report of the replay. */
+async function replayed(handler: (task: TaskContext, isReplay: boolean) => unknown, ledger = atLevel3()): Promise<Report | undefined> {
+  const run = (isReplay: boolean) => ledger.run(job, async (_, task) => [await handler(task, isReplay), await task.timer("end", 1)][0]);
+  assert.deepEqual((await run(false))?.waitFor, ["timer:end"]);
+  ledger.entries.push(...ledger.coming.splice(0));
+  return run(true);
+}
+
+/** Lets Ada's lookup end first in the first run, and Bob's in the replay. The other ends after that user's call. */
+function swapped(call: (task: TaskContext, user: string) => Promise<unknown>) {
+  return (task: TaskContext, isReplay: boolean) => {
+    let hasEnded = false;
+    return Promise.all(["ada", "bob"].map(async (user) => {
+      await ((user === "bob") === isReplay ? tick() : until(() => hasEnded));
+      return call(task, user).finally(() => (hasEnded = true));
+    }));
+  };
+}
+
+test("calls after lookups get their own results by their arguments, or stop the task", async () => {
+  const withArgs = swapped((task, user) => task.step("token", () => user, { args: { user } }));
+  assert.equal((await replayed(withArgs))?.result, '["ada","bob"]');
+  assert.equal((await replayed(swapped((task, user) => task.step(user, () => user))))?.result, '["ada","bob"]');
+  const uncertain = [
+    await replayed(swapped((task, user) => task.step("token", () => user))),
+    await replayed(swapped((task, user) => task.step("token", () => user, { args: "same" }))),
+    await replayed(swapped((task) => task.uuid())),
+    await replayed(withArgs, new Ledger()),
+  ];
+  for (const report of uncertain) assert.match(`${report?.permanent} ${report?.error}`, /^true several branches call '(token|mesh.uuid)'/);
+});
+
+test("an uncertain order stops only a replay, also one whose lookups hit a cache", async () => {
+  const branches = swapped((task, user) => task.step("token", () => user));
+  assert.equal((await atLevel3().run(job, (_, task) => branches(task, true)))?.result, '["ada","bob"]');
+  const cached = await replayed((task, isReplay) => (isReplay ? Promise.all([0, 1].map((it) => task.step("token", () => it))) : branches(task, true)));
+  assert.match(cached?.error ?? "", /several branches call 'token'/);
+});
+
+test("lookups between the calls of one branch leave their order certain", async () => {
+  async function* rows(): AsyncGenerator<number> {
+    for (const row of [1, 2, 3]) yield await tick(row);
+  }
+  const report = await replayed(async (task) => {
+    const save = async (row: number): Promise<number> => tick(await task.step("save", () => row));
+    const saved = [];
+    for await (const row of rows()) saved.push(await save(row));
+    const both = await Promise.all([tick(4), tick().then(() => tick(5))]);
+    return [...saved, ...(await Promise.all(both.map((it) => task.step("save", () => it))))];
+  });
+  assert.equal(report?.result, "[1,2,3,4,5]");
+});
+
+test("calls after a join follow the calls of all joined branches", async () => {
+  const report = await replayed(async (task) => {
+    const saved = [];
+    let hasSaved = false;
+    const save = (row: number) => task.step("read", () => row).then((it) => task.step("save", () => it)).finally(() => (hasSaved = true));
+    const pace = () => until(() => hasSaved).then(() => (hasSaved = false));
+    for (const row of [1, 2]) saved.push((await Promise.all([pace(), save(row)]))[1]);
+    for (const row of [3, 4]) {
+      const saving = save(row);
+      await pace();
+      saved.push(await saving);
+    }
+    return [...saved, await save(5)];
+  });
+  assert.equal(report?.result, "[1,2,3,4,5]");
+});
+
+test("other arguments alone stop nothing, but a proven swap is a wrong version", async () => {
+  const steps = (first: string[], second: string[]) =>
+    replayed((task, isReplay) => task.all((isReplay ? second : first).map((args) => task.step("a", () => args, { args }))));
+  assert.equal((await steps(["x", "y"], ["v", "w"]))?.result, '["x","y"]');
+  assert.equal((await steps(["x", "y", "x"], ["y", "x", "x"]))?.result, '["y","x","x"]');
+  assert.ok((await steps(["x", "y"], ["w", "x"]))?.wrongVersion);
+});
+
+test("children are matched by their payloads, and a large fan-out keeps its note small", async () => {
+  const ledger = atLevel3();
+  const items = [...Array(600).keys()];
+  const run = (order: number[]) => ledger.run(job, (_, task) => task.all(order.map((it) => task.child("c", "mirror", it))));
+  await run(items);
+  ledger.entries.push(...ledger.coming);
+  const order = [1, 0, ...items.slice(2)];
+  assert.equal((await run(order))?.result, JSON.stringify(order));
+  assert.ok(ledger.notes.get("note:calls")!.length <= 4096);
+});
+
+/** Returns the end of a handler whose approval comes during its step `remind`. */
+async function approvedLate(handler: (task: TaskContext, remind: () => Promise<unknown>) => Promise<unknown>): Promise<Report | undefined> {
+  const ledger = atLevel3();
+  const remind = (task: TaskContext) => task.step("remind", () => ledger.entries.push({ name: "signal:go", value: "1" }));
+  const run = () => ledger.run(job, (_, task) => handler(task, () => remind(task)));
+  await run();
+  ledger.entries.push(...ledger.coming.splice(0));
+  return run();
+}
+
+test("a task does not wait for a signal that the loser of a race has taken", async () => {
+  const losers = [(task: TaskContext) => task.signal("go"), (task: TaskContext) => task.signal("go").then(String), async (task: TaskContext) => await task.signal("go")];
+  for (const loser of losers) {
+    for (const race of [(it: Promise<unknown>[]) => Promise.race(it), (it: Promise<unknown>[]) => Promise.any(it.reverse())]) {
+      const report = await approvedLate((task, remind) => race([loser(task), task.sleep(1)]).then(remind).then(() => task.signal("go")));
+      assert.match(report?.error ?? "", /'go', but a branch that had lost a race/);
+    }
+  }
+});
+
+test("a task waits for the next signal if it has used the last one", async () => {
+  const joined = await approvedLate((task, remind) => Promise.all([task.signal("go"), task.sleep(1).then(remind)]).then(() => task.signal("go")));
+  const awaitedLater = await approvedLate(async (task, remind) => {
+    const approval = task.signal("go").then(String);
+    await Promise.race([approval, task.sleep(1)]);
+    await remind();
+    return [await approval, await task.signal("go")];
+  });
+  for (const report of [joined, awaitedLater]) assert.deepEqual(report?.waitFor, ["signal:go:2"]);
+});
+
+test("a step sees the context of its call, and never that of another task", async () => {
+  const user = new AsyncLocalStorage<string>();
+  const queue: (() => void)[] = [];
+  const waiter: ContextHandler = (_, task) => new Promise((resolve) => queue.push(() => resolve(task.step("a", () => user.getStore() ?? "none"))));
+  const waiting = atLevel3().run(job, waiter);
+  await until(() => queue.length > 0);
+  const report = await atLevel3().run(job, (_, task) =>
+    user.run("ada", async () => {
+      queue.pop()!();
+      return [await task.step("a", () => [user.getStore(), user.enterWith("bob")][0]), await task.step("b", () => user.getStore())];
+    }),
+  );
+  assert.deepEqual([report?.result, (await waiting)?.result], ['["ada","ada"]', '"none"']);
+});
+
+test("a run that has ended gives its permit back when another one stalls, and from then on at once", async () => {
+  const [limit, limited, ledger] = [pLimit(1), kind("limited"), atLevel3()];
+  const handler: ContextHandler = (_, task) => limit(() => task.sleep(1).then(() => task.sleep(1)));
+  await ledger.run(limited, handler);
+  ledger.entries.push(...ledger.coming.splice(0));
+  assert.equal(limit.activeCount, 1);
+  const [second] = await Promise.all([ledger.run(limited, handler), until(() => ledger.warnings.length > 0)]);
+  assert.deepEqual(second?.waitFor, ["sleep:2"]);
+  assert.match(ledger.notes.get("note:warnings") ?? "", /use a limiter or a mutex only inside a step/);
+  await tick();
+  const third = atLevel3();
+  await third.run(limited, handler);
+  await tick();
+  assert.deepEqual([limit.activeCount, ledger.warnings.length, third.warnings], [0, 1, []]);
+});

@@ -1,0 +1,111 @@
+/**
+ * Draws handlers as people write them, varies all timing outside steps, and kills their runs. SEED=N repeats one, SEEDS=N draws more.
+ *
+ * The oracle knows only the program and its effects: each user gets the own values, or the task fails with a reason.
+ */
+
+import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { test } from "node:test";
+import { setImmediate as tick } from "node:timers/promises";
+import pLimit from "p-limit";
+import { type ContextHandler, kind, OutcomeUnknown, type TaskContext } from "../src/index.js";
+import { Ledger } from "./ledger.js";
+import { random } from "./peer.js";
+
+const OPS = ["lookup", "lookup", "token", "token", "limited", "child", "sleep", "pay", "declined", "final"] as const;
+const REASONS = /several branches call|not its task's|come in another order|has left out|no longer waits for it|at a later point/;
+
+type Chance = (bound: number) => number;
+type Op = (typeof OPS)[number];
+
+interface Program {
+  readonly users: readonly string[];
+  readonly ops: readonly Op[];
+  readonly isConcurrent: boolean;
+  readonly hasArgs: boolean;
+}
+
+const context = new AsyncLocalStorage<string>();
+
+async function dawdle(ticks: number): Promise<void> {
+  for (let left = ticks; left > 0; left--) await tick();
+}
+
+function handlerOf({ users, ops, isConcurrent, hasArgs }: Program, chance: Chance, effects: string[]): ContextHandler {
+  const perform = async (task: TaskContext, limit: ReturnType<typeof pLimit>, op: Op, id: string): Promise<unknown> => {
+    const work = async (): Promise<string> => {
+      effects.push(context.getStore() === id ? id : `${id} in the context of ${context.getStore()}`);
+      await dawdle(chance(4));
+      if (op === "declined" || op === "final") throw new Error(id);
+      return id;
+    };
+    const step = (options = {}) => task.step(op, work, { ...options, ...(hasArgs && { args: id }) });
+    const caught = (error: Error): string => (error instanceof OutcomeUnknown ? "unknown" : error.message);
+    // A cache answers without a turn of the event loop, which only arguments make safe for concurrent calls.
+    if (op === "lookup") return dawdle((hasArgs || !isConcurrent) && chance(3) === 0 ? 0 : 1 + 40 * chance(4)).then(() => id);
+    if (op === "sleep") return task.sleep(1).then(() => id);
+    if (op === "child") return task.child("child", "mirror", id);
+    if (op === "limited") return limit(step);
+    if (op === "token") return step();
+    return step(op === "final" ? { finalFailure: true } : { atMostOnce: true }).catch(caught);
+  };
+  return async (_, task) => {
+    const [limit, results] = [pLimit(2), [] as unknown[][]];
+    const serve = async (user: string, index: number): Promise<void> => {
+      const own: unknown[] = (results[index] = []);
+      for (const [at, op] of ops.entries()) own.push(await context.run(`${user} ${op} ${at}`, () => perform(task, limit, op, `${user} ${op} ${at}`)));
+    };
+    if (isConcurrent) await Promise.all(users.map(serve));
+    else for (const [index, user] of users.entries()) await serve(user, index);
+    await task.sleep(1);
+    return results.flat();
+  };
+}
+
+/** Returns whether the task has completed. */
+async function check(seed: number): Promise<boolean> {
+  const chance = random(`effects ${seed}`);
+  const ops = Array.from({ length: 1 + chance(4) }, () => OPS[chance(OPS.length)]!);
+  const program = { users: ["ada", "bob", "eve"].slice(chance(2)), ops, isConcurrent: chance(3) > 0, hasArgs: chance(2) === 0 };
+  const effects: string[] = [];
+  const ledger = Object.assign(new Ledger(), { level: 3 });
+  let [crashes, crashed] = [chance(4), 0];
+  ledger.onWire = async () => {
+    if (chance(6) === 0 && crashes-- > 0) throw new Error(`crash ${++crashed}`);
+  };
+  const [declared, handler] = [kind("drawn"), handlerOf(program, chance, effects)];
+  let report;
+  for (let runs = 0; !report || report.waitFor; runs++) {
+    assert.ok(runs < 100, "the task ends");
+    report = await ledger.run(declared, handler);
+    ledger.entries.push(...ledger.coming.splice(0));
+  }
+
+  const expected = program.users.flatMap((user) => ops.map((op, at) => `${user} ${op} ${at}`));
+  const countOf = (id: string): number => effects.filter((it) => it === id).length;
+  assert.deepEqual(effects.filter((it) => !expected.includes(it)), []);
+  for (const id of expected) assert.ok(countOf(id) <= (/pay|declined/.test(id) ? 1 : 1 + crashed), `${id} has run ${countOf(id)} times`);
+  if (report.error !== undefined) {
+    assert.ok(program.isConcurrent && ops.includes("lookup"), `a program with a certain order has failed: ${report.error}`);
+    assert.match(report.error, REASONS);
+    return false;
+  }
+  for (const [at, result] of (JSON.parse(report.result!) as string[]).entries()) {
+    const id = expected[at]!;
+    if (result === "unknown" && crashed > 0) continue;
+    assert.equal(result, id);
+    assert.ok(/lookup|sleep|child/.test(id) || countOf(id) > 0, `${id} has not run`);
+  }
+  return true;
+}
+
+test("a handler has the effects of a run without a crash, or fails with a reason", async () => {
+  const { SEED, SEEDS = 200 } = process.env;
+  const seeds = SEED ? [Number(SEED)] : [...Array(Number(SEEDS)).keys()];
+  let completed = 0;
+  for (const seed of seeds) {
+    completed += Number(await check(seed).catch((cause: unknown) => Promise.reject(new Error(`SEED=${seed} fails`, { cause }))));
+  }
+  assert.ok(SEED || completed > seeds.length / 2, `only ${completed} tasks have completed`);
+});
