@@ -13,7 +13,7 @@ import { type ContextHandler, kind, OutcomeUnknown, type TaskContext } from "../
 import { Ledger } from "./ledger.js";
 import { random } from "./peer.js";
 
-const OPS = ["lookup", "lookup", "token", "token", "limited", "child", "sleep", "pay", "declined", "final"] as const;
+const OPS = ["lookup", "token", "token", "limited", "child", "sleep", "pay", "declined", "final"] as const;
 const REASONS = /several branches call|not its task's|come in another order|has left out|no longer waits for it|at a later point/;
 
 type Chance = (bound: number) => number;
@@ -43,7 +43,7 @@ function handlerOf({ users, ops, isConcurrent, hasArgs }: Program, chance: Chanc
     const step = (options = {}) => task.step(op, work, { ...options, ...(hasArgs && { args: id }) });
     const caught = (error: Error): string => (error instanceof OutcomeUnknown ? "unknown" : error.message);
     // A cache answers without a turn of the event loop, which only arguments make safe for concurrent calls.
-    if (op === "lookup") return dawdle((hasArgs || !isConcurrent) && chance(3) === 0 ? 0 : 1 + 40 * chance(4)).then(() => id);
+    if (op === "lookup") return dawdle((hasArgs || !isConcurrent) && chance(3) === 0 ? 0 : 1 + 25 * chance(6)).then(() => id);
     if (op === "sleep") return task.sleep(1).then(() => id);
     if (op === "child") return task.child("child", "mirror", id);
     if (op === "limited") return limit(step);
@@ -66,7 +66,8 @@ function handlerOf({ users, ops, isConcurrent, hasArgs }: Program, chance: Chanc
 /** Returns whether the task has completed. */
 async function check(seed: number): Promise<boolean> {
   const chance = random(`effects ${seed}`);
-  const ops = Array.from({ length: 1 + chance(4) }, () => OPS[chance(OPS.length)]!);
+  const ops = Array.from({ length: 1 + chance(3) }, () => OPS[chance(OPS.length)]!);
+  if (chance(2) === 0) ops.unshift("lookup");
   const program = { users: ["ada", "bob", "eve"].slice(chance(2)), ops, isConcurrent: chance(3) > 0, hasArgs: chance(2) === 0 };
   const effects: string[] = [];
   const ledger = Object.assign(new Ledger(), { level: 3 });

@@ -98,7 +98,8 @@ export class Branches {
   }
 
   link(parent: object | undefined): Link {
-    const link = { branches: this, createdAt: this.present ?? this.latest, settledAt: START, parent, head: parent && this.head, isSettled: false, isDecided: false };
+    const createdAt = this.present ?? this.latest;
+    const link = { branches: this, createdAt, settledAt: START, parent, head: parent && this.head, isSettled: false, isDecided: false };
     if (!parent) [this.formerHead, this.head] = [this.head, link];
     else if (this.losers.size > 0) for (const [signal, loser] of this.losers) if (loser === parent) this.losers.delete(signal);
     return link;
