@@ -19,11 +19,11 @@
     <fileSet><directory>${mesh.cli}/../examples</directory><outputDirectory>examples</outputDirectory><excludes><exclude>**/__pycache__/**</exclude></excludes></fileSet>
     <fileSet>
       <directory>${mesh.cli}/../python</directory><outputDirectory>python</outputDirectory>
-      <includes><include>pyproject.toml</include><include>README.md</include><include>mesh/**/*.py</include><include>mesh/py.typed</include></includes>
+      <includes><include>pyproject.toml</include><include>LICENSE</include><include>README.md</include><include>mesh/**/*.py</include><include>mesh/py.typed</include></includes>
     </fileSet>
     <fileSet>
       <directory>${mesh.cli}/../typescript</directory><outputDirectory>typescript</outputDirectory>
-      <includes><include>package.json</include><include>tsconfig.json</include><include>README.md</include><include>src/**</include></includes>
+      <includes><include>package.json</include><include>tsconfig.json</include><include>LICENSE</include><include>README.md</include><include>src/**</include></includes>
     </fileSet>
     <fileSet><directory>${mesh.cli}/target/reports/apidocs</directory><outputDirectory>javadoc</outputDirectory></fileSet>
     <fileSet><directory>${mesh.cli}/src/package/completions</directory><outputDirectory>completions</outputDirectory></fileSet>
