@@ -204,6 +204,9 @@
                     <ant dir="${basedir}/../python" antfile="single-file.xml">
                       <property name="mesh.python.file" value="${project.build.directory}/python/mesh.py"/>
                     </ant>
+                    <ant dir="${basedir}/src/package" antfile="libraries.xml">
+                      <property name="mesh.target" value="${project.build.directory}"/>
+                    </ant>
                   </target>
                 </configuration>
               </execution>

@@ -25,6 +25,7 @@
       <directory>${mesh.cli}/../typescript</directory><outputDirectory>typescript</outputDirectory>
       <includes><include>package.json</include><include>tsconfig.json</include><include>LICENSE</include><include>README.md</include><include>src/**</include></includes>
     </fileSet>
+    <fileSet><directory>${mesh.cli}/target/dist</directory><outputDirectory>dist</outputDirectory></fileSet>
     <fileSet><directory>${mesh.cli}/target/reports/apidocs</directory><outputDirectory>javadoc</outputDirectory></fileSet>
     <fileSet><directory>${mesh.cli}/src/package/completions</directory><outputDirectory>completions</outputDirectory></fileSet>
     <fileSet><directory>${mesh.cli}/target/lib</directory><outputDirectory>lib</outputDirectory></fileSet>

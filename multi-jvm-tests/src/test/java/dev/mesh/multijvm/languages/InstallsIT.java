@@ -28,9 +28,9 @@ class InstallsIT {
     Languages.assumePython("pip", "setuptools.command.bdist_wheel", "pytest");
     String script =
         """
-        python3 -m pip wheel -q --no-index --no-build-isolation "$1/python"
-        python3 -m pip install -q --no-index --target site ./*.whl
+        python3 -m pip install -q --no-index --target site "$1"/dist/*.whl
         test -f site/mesh/py.typed
+        find site -name LICENSE | grep -q dist-info
         export PYTHONPATH=$PWD/site
         echo 'def test_kit(mesh_kit): assert not list(mesh_kit.client.tasks())' > test_kit.py
         python3 -m pytest -q test_kit.py
@@ -45,8 +45,8 @@ class InstallsIT {
     String script =
         """
         export npm_config_audit=false npm_config_prefer_offline=true
-        (cd "$1/typescript" && npm install --ignore-scripts && npm pack)
-        npm install --prefix . "$1"/typescript/*.tgz
+        npm install --prefix . "$1"/dist/*.tgz
+        test -f node_modules/mesh-coordinator/LICENSE
         test -f node_modules/mesh-coordinator/dist/src/testing/index.d.ts
         cp "$1/examples/order.mjs" .
         node order.mjs "$2"
