@@ -112,7 +112,7 @@ class _Flow:
 
     def _check_place(self, timer: str, is_late: bool) -> None:
         """Stops the run if a timer without a name has taken the place of one that the code has lost."""
-        if is_late and self.history.is_replayed() and not self.history.wait_ahead:
+        if is_late and self.history.is_at_end():
             raise self.run.wrong_version(
                 f"the handler asks for '{timer}' at a later point than an earlier run did; keep each sleep"
                 " and time-out for older tasks (task.version tells them apart), and retry this task")
@@ -186,7 +186,7 @@ class _Flow:
         if mark not in self._versions:
             self.cancels.replay(mark)
             history.meet_call(mark)
-            if mark not in history and history.is_replayed() and not history.wait_ahead:
+            if mark not in history and history.is_at_end():
                 self.begin_new(mark)
                 history.store(mark)
             self._versions[mark] = mark in history
@@ -246,6 +246,7 @@ class _Flow:
     # -- the border between the replay and new work
 
     def begin_new(self, call: str) -> None:
+        self.values.choices.bar_old_workers()
         self.check_replayed(f"asks for '{_EntryKind.START.subject(call)}'")
         self.history.wait_ahead.clear()
         self.cancels.deliver(call)

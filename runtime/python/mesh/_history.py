@@ -103,6 +103,10 @@ class _History:
     def is_replayed(self) -> bool:
         return not (self.unreplayed or self.open_steps or self._moved)
 
+    def is_at_end(self) -> bool:
+        """Returns whether no earlier run has gone on from here."""
+        return self.is_replayed() and not self.wait_ahead
+
     def left_out(self, what: str) -> str:
         """Says that the handler does something although the history is not replayed."""
         if missing := _EntryKind.START.subject(next(iter(self.unreplayed or self.open_steps), "")):

@@ -90,6 +90,11 @@ class _Choices:
             else:
                 self._unstored[place] = self._defaults[place]
 
+    def bar_old_workers(self) -> None:
+        """Keeps workers of release 0.4, which would generate other defaults, from the task's steps and waits."""
+        if self._defaults and _ADDITIONS_STEP not in self._history and self._history.is_replayed():
+            self._history.store(_ADDITIONS_STEP, b"true")
+
     def store_rest(self) -> None:
         """Stores the defaults that the note had no room for. Call it only when the history is replayed."""
         if not self._unstored:
@@ -108,7 +113,7 @@ class _Choices:
         history = self._history
         with self._lock:
             if self._orders_sets is None:
-                is_first = history.run.has(_Feature.ADDITIONS) and history.is_replayed() and not history.wait_ahead
+                is_first = history.run.has(_Feature.ADDITIONS) and history.is_at_end()
                 if is_first and "ordersSets" not in self._note:
                     self._add_to_note("ordersSets", True)
                 self._orders_sets = "ordersSets" in self._note or not os.environ.get("PYTHONHASHSEED", "").isdigit()

@@ -35,6 +35,7 @@ class _RunValues:
     def __init__(self, history: _History, is_strict: bool) -> None:
         self.warn = _Warnings(history).add
         self.choices = _Choices(history)
+        self._history = history
         self._run = history.run
         self._is_strict = is_strict
         self._obstacle = "" if history.run.has(_Feature.ADDITIONS) else _UPGRADE
@@ -126,6 +127,9 @@ class _RunValues:
             self.warn(loss.describe(place))
         if converter.generated and (defaults := self._storable(place, converter.generated)):
             self.choices.keep_defaults(place, defaults)
+            for path in () if self._history.is_at_end() else defaults:
+                self.warn(_Loss(_masked(path), "is a default that an earlier run has not stored",
+                                "check whether a finished step has used another value").describe(place))
         return value
 
     def _storable(self, place: str, generated: dict[str, tuple[Any, Any]]) -> Json:

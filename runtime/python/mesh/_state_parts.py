@@ -6,12 +6,14 @@ import collections
 import contextlib
 import dataclasses
 import functools
+import re
+import uuid
 from typing import Any, Iterator
 
 from ._additions import _split_additions, _tags_of_parts
-from ._hints import _has_hooks, _is_model, _keys_of_field
+from ._hints import _has_hooks, _is_model, _is_record, _keys_of_field
 from ._json_forms import _fields_in, _in_order, _write_json
-from ._losses import _differences, _path_to
+from ._losses import _differences, _is_equal, _path_to
 from ._typed import _Converter, _json_text, _parsed
 from ._values import Json
 
@@ -28,6 +30,7 @@ class _StatePart:
         self.is_list = isinstance(json, list) and isinstance(value, (list, tuple, collections.deque, set, frozenset))
         self.parts: dict[Any, _StatePart] = {}  # by the name of a field, the key in the JSON, or the index
         self.unknown: dict[str, tuple[Any, Json]] = {}  # the JSON and the tag of each unknown field
+        self.loss: tuple[str, str] | None = None  # the path and the fate of a part that the reading itself drops
         self.content = b""  # what the code knows, before the handler changes it
         if self.is_record or self.is_map or self.is_list:
             with contextlib.suppress(TypeError, ValueError):  # only its model can write it
@@ -54,6 +57,20 @@ class _StatePart:
         if self.is_record:
             return other.is_record and type(self.value) is type(other.value)
         return self.is_map and other.is_map or self.is_list and other.is_list
+
+    @functools.cached_property
+    def traits(self) -> frozenset[tuple[str, str]]:
+        """The known fields of a record that do not have their default, each with its JSON before any change."""
+        kind = type(self.value)
+        fields = kind.model_fields if _is_model(kind) else kind.__dataclass_fields__
+        return frozenset((name, it.content.decode() or it.text) for name, it in self.parts.items()
+                         if it.json not in (None, "", [], {}) and not _is_equal(it.value, fields[name].default))
+
+    def may_become(self, new: _StatePart) -> bool:
+        """Returns whether a record shares a trait with a new one, or has at least kept its texts, which may name it."""
+        return bool(self.traits & new.traits) or all(
+            name in new.parts and it.json == new.parts[name].json
+            for name, it in self.parts.items() if isinstance(it.value, (str, uuid.UUID)))
 
     def _add_fields(self, is_stored: bool) -> None:
         kind, values = type(self.value), _fields_in(self.value)
@@ -98,6 +115,12 @@ class _StatePart:
         for key, item, tag in zip(keys, items, self.tag["in"]) if len(items) == len(keys) else ():
             path = _path_to(self.path, key) if self.is_map else self.path + "[*]"
             self.parts[key] = _StatePart(item, self.json[key], tag, path, is_stored)
+        if is_stored and self.is_map and self.content and any(_is_record(type(it)) for it in self.value):
+            if _names_in_keys(self.json) - _names_in_keys(_parsed(self.content)):
+                self.loss = "a key of " + self.path, "has a field that is unknown to this code, and is dropped"
+        elif is_stored and len(self.value) < len({it.text for it in self.parts.values()}):
+            if any(it.unknown for it in self.walk()):
+                self.loss = self.path + "[*]", "differs from another member only in unknown fields, and is dropped"
 
     def _members(self) -> list[Any]:
         """Returns the members of a set in the stored order, which may depend on unknown fields."""
@@ -110,3 +133,8 @@ class _StatePart:
             return None
 
         return list(map(member, self.json, self.tag["in"]))
+
+
+def _names_in_keys(json: Json) -> set[str]:
+    """Returns the names of the fields, at any depth, of the records that are the keys of a map."""
+    return {name for key in json for name in re.findall(r'[{,]"([^"]+)":', key)}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import collections
 import contextlib
-from typing import Any, Container, Iterator, NamedTuple
+from typing import Any, Container, NamedTuple
 
 from ._additions import _split_additions, _with_additions
 from ._json_forms import _write_json
@@ -14,11 +14,12 @@ from ._typed import _Converter, _json_text
 from ._values import Json
 
 # Unknown fields follow a record where that is certain: it is the object that the handler has read, or the top of the
-# state, or the value under the same key of a map, or it is unchanged and all stored records like it have the same
-# unknown fields. A record that is removed, or replaced by one of another class, takes them with it. Any other record
-# is uncertain: it keeps them in a field, and loses them in a list.
+# state, or an unchanged copy of a record that has vanished. A changed copy gets them by its place, a field or a key of
+# a map, if no other vanished record resembles it as much. A record that is removed, or replaced by one of another
+# class, takes them with it. Any other record is uncertain: it keeps them in its place, and otherwise loses them.
 
 _CHANGE_IN_PLACE = "deploy the newer code, or change the object that key_state() has returned in place"
+_KEPT_IN_ANOTHER = "is kept in an object that may be another one"
 
 
 class _Merged(NamedTuple):
@@ -68,7 +69,7 @@ def _with_unknown_fields(value: Any, stored: bytes) -> _StatePart | None:
     with contextlib.suppress(TypeError, ValueError):
         if _write_json(value) != _split_additions(stored)[0]:
             state = _StatePart.of(value, stored, True)
-            return state if any(it.unknown for it in state.walk()) else None
+            return state if any(it.unknown or it.loss for it in state.walk()) else None
     return None
 
 
@@ -94,13 +95,17 @@ class _Origins:
         self._present = {_stored_form(read[id(it.value)]) for it in new.walk() if id(it.value) in read}
         self._unused.subtract(_stored_form(read[id(it.value)]) for it in new.walk() if id(it.value) in read)
         self._strangers: set[type] = set()  # the classes of new records that may be changed copies
-        self._left: list[_StatePart] = []  # stored parts that have lost their place
-        self._match(new, old, is_same_place=True)
-        for record in (it for part in self._left for it in _outer_records(part)):
-            if type(record.value) in self._strangers and self._unused[_stored_form(record)] > 0:
+        self._by_place: list[tuple[_StatePart, _StatePart]] = []  # each new record with its origin
+        self._by_content: list[tuple[_StatePart, _StatePart]] = []
+        self._match(new, old)
+        stored = list(old.walk()) if old else []
+        self._doubt_matches([it for it in stored if it.is_record])
+        for record in stored:
+            if record.is_record and type(record.value) in self._strangers and self._has_vanished(record):
                 for part in record.walk():
-                    if part.unknown and self._unused[_stored_form(part)] > 0:
+                    if part.unknown and self._has_vanished(part):
                         self._doubt(part, part, "is dropped with an object that may only have been changed")
+        self.doubts += [_Loss(*it.loss, "deploy the newer code") for it in stored if it.loss]
 
     def paths(self) -> list[str]:
         return list(dict.fromkeys(_path_to(new.path, key) for new, old in self._origins.items() for key in old.unknown))
@@ -115,46 +120,62 @@ class _Origins:
                         _copy_field(old, part, key)
         return _with_additions(_json_text(state.json).encode(errors="backslashreplace"), _without_empty_tags(state.tag))
 
-    def _match(self, new: _StatePart, old: _StatePart | None, is_same_place: bool, is_added: bool = False) -> None:
-        """old: the stored part in the same place. is_same_place: whether that place is the top or a key of a map."""
+    def _match(self, new: _StatePart, old: _StatePart | None) -> None:
+        """old: the stored part in the same place"""
         source = old if old and old.is_like(new) else None
         if new.is_record:
-            source = self._match_record(new, source, is_same_place, is_added)
-        if old and source is not old:
-            self._left.append(old)
+            source = self._match_record(new, source)
         parts = source.parts if source else {}
         if source and new.is_list and (
                 new.content != source.content or any(id(it.value) in self._read for it in new.walk())):
-            self._left += parts.values()
             parts = {}
         for key, part in new.parts.items():
-            is_new_key = bool(source) and new.is_map and key not in parts
-            self._match(part, parts.get(key), new.is_map, is_new_key or (is_added and not source))
+            self._match(part, parts.get(key))
 
-    def _match_record(self, new: _StatePart, old: _StatePart | None, is_same_place: bool,
-                      is_added: bool) -> _StatePart | None:
+    def _match_record(self, new: _StatePart, old: _StatePart | None) -> _StatePart | None:
         """Notes the origin of a record, and returns the stored record whose parts belong to its parts."""
         if read := self._read.get(id(new.value)):
             self._origins[new] = read
             return read
-        if old and not is_same_place and _stored_form(old) in self._present and self._unused[_stored_form(old)] <= 0:
-            old = None  # the handler has moved it
-        if old and (is_same_place or old.content == new.content):
+        if old and new is self._new:
+            return self._use(new, old)
+        if old and _stored_form(old) in self._present and not self._has_vanished(old):  # the handler has moved it
+            if old.traits & new.traits and old.content != new.content:
+                self._doubt(new, old, "is missing in an object that may be a changed copy")
+            old = None
+        if old and old.may_become(new):
+            self._by_place.append((new, old))
             return self._use(new, old)
         own_forms, whole_forms = self._distinct.get(key := (type(new.value), new.content), (0, 0))
-        unused = (it for it in self._alike[key] if self._unused[_stored_form(it)] > 0)
-        if own_forms == 1 and (same := next(unused, None)):
-            self._use(new, same)
-            if whole_forms == 1:
-                return same
-            self._left += same.parts.values()
-            return None
+        if own_forms == 1 and (same := next(filter(self._has_vanished, self._alike[key]), None)):
+            self._by_content.append((new, self._use(new, same)))
+            return same if whole_forms == 1 else None
+        self._strangers.add(type(new.value))
         if old:
-            self._doubt(new, old, "is kept in an object that may be another one")
+            self._doubt(new, old, _KEPT_IN_ANOTHER)
             return self._use(new, old)
-        if not is_added:
-            self._strangers.add(type(new.value))
         return None
+
+    def _has_vanished(self, record: _StatePart) -> bool:
+        return self._unused[_stored_form(record)] > 0
+
+    def _doubt_matches(self, stored: list[_StatePart]) -> None:
+        """Doubts each match for which another vanished record is as good, and each copy of a record that has stayed."""
+        changed = {old for new, old in self._by_place if new.content != old.content}
+        rivals = [it for it in stored if it in changed or self._has_vanished(it)]
+        for new, old in self._by_place:
+            if old in changed:
+                shared = len(old.traits & new.traits)
+                similar = (it for it in rivals if type(it.value) is type(new.value)
+                           and len(it.traits & new.traits) >= shared)
+            else:
+                similar = (it for it in self._alike[type(old.value), old.content] if self._has_vanished(it))
+            if rival := next((it for it in similar if _all_unknown(it) != _all_unknown(old)), None):
+                for part in (*old.walk(), *rival.walk()):
+                    self._doubt(part, part, "may belong to another object that looks alike")
+        for new, old in self._by_content:
+            if self._unused[_stored_form(old)] < 0:
+                self._doubt(new, old, _KEPT_IN_ANOTHER)
 
     def _use(self, new: _StatePart, old: _StatePart) -> _StatePart:
         self._origins[new] = old
@@ -174,12 +195,8 @@ def _unknown_json(record: _StatePart) -> Json:
     return {key: record.unknown[key][0] for key in sorted(record.unknown)}
 
 
-def _outer_records(part: _StatePart) -> Iterator[_StatePart]:
-    if part.is_record:
-        yield part
-    else:
-        for it in part.parts.values():
-            yield from _outer_records(it)
+def _all_unknown(record: _StatePart) -> list[Json]:
+    return [_unknown_json(it) for it in record.walk() if it.unknown]
 
 
 def _copy_field(old: _StatePart, new: _StatePart, key: str) -> None:

@@ -31,6 +31,20 @@ class Shelf:
     named: dict[str, Item]
 
 
+@dataclasses.dataclass(frozen=True)
+class Line:
+    sku: str
+    count: int = 1
+
+
+@dataclasses.dataclass
+class Cart:
+    named: dict[str, Line]
+    listed: list[Line]
+    main: Line
+    unique: set[Line]
+
+
 @dataclasses.dataclass
 class Bill:
     paid: Union[Item, Fee]
@@ -81,7 +95,61 @@ def shuffle(state: Any, seed: int, item: Callable[..., Any], fields: Callable[[A
     return state
 
 
+def rework(state: Any, seed: int, line: Callable[..., Any], changed: Callable[..., Any], fields: Any) -> bool:
+    """Puts changed copies and new lines into a Cart or its JSON. Returns whether that is an ordinary change."""
+    draw, top = random.Random(seed), fields(state)
+    named = top["named"]
+    (one, here), (other, there) = draw.sample([(top, "main"), (top["listed"], 0), *((named, it) for it in named)], 2)
+    move, copied = draw.choice(["update", "remove", "move", "rekey", "swap", "replace"]), changed(one[here], count=7)
+    if move in ("remove", "move", "rekey") and one is not top:
+        del one[here]
+    if move == "swap":
+        one[here] = changed(other[there], count=8)
+    if move in ("move", "swap"):
+        other[there] = copied
+    elif move == "rekey" and one is not top:
+        named["new"] = copied
+    elif move in ("update", "replace"):
+        one[here] = copied if move == "update" else line(sku="new", count=1)
+    return move == "remove" or (move == "update" and one is not top["listed"])
+
+
 class UnknownFields(States):
+    def test_follow_drawn_copies_or_give_a_warning(self) -> None:
+        for seed in range(FIRST, FIRST + COUNT):
+            draw = random.Random(seed)
+            a, b, c, d, e = ({"sku": it, "count": draw.choice([1, 2]), "to": at} for at, it in enumerate("abcde"))
+            twins = [{"sku": "f", "count": 1, "to": it} for it in range(draw.choice([0, 1, 1, 2]))]
+            before = {"named": {"a": a, "b": b, "c": c}, "listed": [d], "main": e, "unique": twins}
+            expected = copy.deepcopy(before)
+            is_ordinary = rework(expected, seed, dict, lambda it, **new: {**it, **new}, lambda it: it)
+
+            def change(cart: Cart, seed: int = seed) -> Cart:
+                cart = copy.deepcopy(cart) if seed % 2 else cart
+                rework(cart, seed, Line, dataclasses.replace, vars)
+                return cart
+
+            if "warnings" in self.update(before, Cart, change).get():
+                self.assertFalse(is_ordinary and len(twins) < 2, seed)
+            else:
+                self.assertEqual(expected, self.state(), seed)
+
+    def test_a_place_does_not_decide_against_an_object_that_is_as_similar(self) -> None:
+        before = {"a": {"cents": 1, "to": 1}, "b": {"cents": 2, "to": 2}}
+        for after, is_certain in (({"a": 2, "b": 1}, False), ({"a": 3}, False), ({"a": 2, "b": 2}, True)):
+            task = self.update(before, dict[str, Fee], lambda _, after=after: {it: Fee(after[it]) for it in after})
+            self.assertEqual(is_certain, "warnings" not in task.get(), after)
+
+    def test_a_copy_of_an_object_that_stays_gives_a_warning(self) -> None:
+        before = {it: {"sku": it, "count": 1, "to": it} for it in "ab"}
+        for change in (lambda it: {"a": Line("b"), "b": Line("b")},
+                       lambda it: {"old": it["a"], "a": Line("a", 2), "b": it["b"]}):
+            self.assertIn("value.a.to is unknown", self.update(before, dict[str, Line], change).get()["warnings"][0])
+
+    def test_those_of_a_key_give_a_warning(self) -> None:
+        task = self.update({'{"name":"a","at":1}': 1}, dict[Label, int], lambda it: it)
+        self.assertIn("a key of value has a field", task.get()["warnings"][0])
+
     def test_follow_their_objects_through_drawn_changes(self) -> None:
         for seed in range(FIRST, FIRST + COUNT):
             before = shelf(*random.Random(seed).choices("xy", k=6))
@@ -89,13 +157,13 @@ class UnknownFields(States):
             self.assertEqual(shuffle(copy.deepcopy(before), seed, dict, lambda it: it), self.state(), seed)
             self.assertNotIn("warnings", task.get())
 
-    def test_follow_unchanged_copies_and_the_key_of_a_map(self) -> None:
+    def test_follow_unchanged_copies(self) -> None:
         def change(it: Shelf) -> Shelf:
-            return Shelf([Item("e")], Item("b"), Item("a"), {"a": Item("z"), "b": Item("y")})
+            return Shelf([Item("e")], Item("b"), Item("a"), {"b": Item("c")})
 
         self.update(before := shelf(*"abcde"), Shelf, change, strict=True).result()
         self.assertEqual({"items": before["items"][1:], "left": before["right"], "right": before["left"],
-                          "named": {"a": {"sku": "z", "to": 2}, "b": {"sku": "y"}}}, self.state())
+                          "named": {"b": before["named"]["a"]}}, self.state())
         self.update(before := shelf(*"aaaaa"), Shelf, copy.deepcopy, strict=True).result()
         self.assertEqual(before, self.state())
 

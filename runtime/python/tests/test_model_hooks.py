@@ -61,6 +61,10 @@ class Hooked(BaseModel):
         self.post, self._nonce, self._secret = self.post or uuid.uuid4().hex, uuid.uuid4().hex, "hunter2"
 
 
+class Draft(BaseModel):
+    text: str = ""
+
+
 class Upload(BaseModel):
     data: bytes
 
@@ -93,6 +97,11 @@ class Hooks(States):
         self.assertEqual([runs[0]] * 2, runs)
         self.assertNotIn("warnings", task.get())
         self.assertNotIn("hunter2", repr(self.history(task)))
+
+    def test_the_record_of_unset_fields_leaves_a_task_to_workers_of_release_0_4(self) -> None:
+        task = self.start(lambda task: len(task.step("a", Draft).model_fields_set))
+        self.assertEqual(0, task.result())
+        self.assertNotIn("mesh.additions", self.history(task))
 
     def test_a_part_without_json_is_named(self) -> None:
         for value, path in (([Upload(data=b"\xff")], r"value\[\*].data"), ({"rate": float("inf")}, "value.rate")):

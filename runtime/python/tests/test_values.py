@@ -216,6 +216,20 @@ class Undeclared(Kit):
         self.assertEqual(b"true", self.history(task)["mesh.additions"])
         self.assertFalse(internals._changes_value({"unset": ["a"], "fields": {"b": {"tags": {"unset": ["c"]}}}}))
 
+    def test_that_step_leaves_in_one_report_with_its_result(self) -> None:
+        scheduler = self.kit._scheduler
+        with mock.patch.object(scheduler, "report", wraps=scheduler.report) as report:
+            self.start(lambda task: [task.step(it, Refund, 1, "x" * 200_000, returns=Payment).cents
+                                     for it in "ab"]).result()
+        reports = [[it["name"] for it in call.args[1]["steps"]] for call in report.call_args_list]
+        self.assertIn(["mesh.additions", "a"], [it[:2] for it in reports])
+
+    def test_all_travels_to_a_child_of_a_strict_kind(self) -> None:
+        child = mesh.Kind("child", dict, str, strict=True)
+        self.kit.worker.handle(child)(lambda task, it: repr(it))
+        task = self.start(lambda task: task.child("a", child, {7: Decimal(1)}).get())
+        self.assertEqual("{7: Decimal('1')}", task.result())
+
     def test_a_state_that_was_not_read_first_keeps_its_subclass(self) -> None:
         self.start(lambda task: task.set_key_state(Refund(1)), key="k").result()
         for hint, expected in ((Payment, Refund(1)), (Fee, Fee(1)), (Any, {"cents": 1, "reason": ""})):
@@ -271,6 +285,18 @@ class EveryRun(Kit):
                           {"customer": "Ada"}, Order)
         self.assertTrue(task.result())
         self.assertFalse(self.kit._ledger.tasks[task.id].has_begun)
+
+    def test_a_default_keeps_workers_of_release_0_4_from_the_first_step_on(self) -> None:
+        placed = self.start(lambda task, order: task.step("a", lambda: "mesh.additions" in self.history(placed)),
+                            {"customer": "Ada"}, Order)
+        self.assertTrue(placed.result())
+        self.assertNotIn("warnings", placed.get())
+
+    def test_a_default_that_comes_after_a_step_gives_a_warning(self) -> None:
+        task = self.start(lambda task, order: task.step("a", int), {"customer": "Ada"}, Order, strict=True)
+        self.history(task)["a"] = b"1"
+        self.assertEqual(1, task.result())
+        self.assertIn("value.id is a default that an earlier run has not stored", task.get()["warnings"][0])
 
     def test_a_set_and_what_is_derived_from_it_have_one_order(self) -> None:
         letters = list("abcdefghijklmnop")
