@@ -20,9 +20,10 @@ The modules stand in floors, from the ground up. A module imports only those tha
     http      _routes _modes _connections _transport
     client    _large _streams _task_calls _schedules _handles _watches _memory _locks _client
     run       _background _leases _reports _run
-    replay    _rules _unsent _history _notes _run_values _names _pending _signals _steps _caught _cancellation
+    replay    _rules _unsent _history _notes _stacks _run_values _fingerprints _names
+    calls     _pending _signals _steps _caught _cancellation
     flow      _flow _execution
-    handler   _replies _votes _base_task _task _awaiting _async_task _handlers
+    handler   _replies _votes _step_calls _base_task _task _awaiting _async_task _handlers
     worker    _claims _worker
 
 Begin with Client, Worker and Task. _Flow has the rules of a replay, and _Execution ends a run. They follow

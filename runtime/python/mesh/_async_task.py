@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import functools
 from datetime import datetime
-from typing import Any, Awaitable, Callable, Generator, Generic, Iterable, NoReturn, overload
+from typing import TYPE_CHECKING, Any, Awaitable, Callable, Generator, Generic, Iterable, NoReturn, overload
 from uuid import UUID
 
 from ._awaiting import AsyncPending, _Driver
@@ -16,9 +16,16 @@ from ._flow import _Flow
 from ._kinds import Kind, P, R, Signal
 from ._pending import Pending
 from ._replies import Request
+from ._step_calls import _Returns, _StepOptions
 from ._task import Task
 from ._values import Seconds, T
 from ._votes import Verdict
+
+if TYPE_CHECKING:
+    from typing_extensions import ParamSpec, TypeVarTuple, Unpack
+
+    _AsyncArguments = ParamSpec("_AsyncArguments")
+    _AsyncPositional = TypeVarTuple("_AsyncPositional")
 
 
 class AsyncRequest(Generic[T]):
@@ -90,16 +97,15 @@ class AsyncTask(_BaseTask):
         return _Rest(unsent.send_ahead if unsent.is_half_full() else None)
 
     @overload
-    def step(self, name: str, work: Callable[..., Awaitable[T]], *args: Any, retries: int | None = None,
-             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = ...,
-             timeout: Seconds | None = None) -> AsyncPending[T]: ...
+    def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], _Returns[T]],
+             *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncPending[T]: ...
 
     @overload
-    def step(self, name: str, work: Callable[..., T], *args: Any, retries: int | None = None,
-             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = ...,
-             timeout: Seconds | None = None) -> AsyncPending[T]: ...
+    def step(self, name: str, work: Callable[_AsyncArguments, _Returns[T]], /, *args: _AsyncArguments.args,
+             **keywords: _AsyncArguments.kwargs) -> AsyncPending[T]: ...
 
-    def step(self, name: str, work: Callable[..., Any], *args: Any, **options: Any) -> AsyncPending[Any]:
+    def step(self, name: str, work: Callable[..., Any], *args: Any,  # type: ignore[misc]
+             **options: Any) -> AsyncPending[Any]:
         """Starts a step, which runs from the handler's next wait on, or at its end. See Task.step().
 
         Async work runs on the event loop, and is cancelled when the run is lost. Plain work runs on a thread.
@@ -201,6 +207,10 @@ class AsyncTask(_BaseTask):
             return listed[started.index(self._plain.first(name, started))]
 
         return self._later(f"'{_EntryKind.FIRST.prefix}{name}'", get)
+
+    def give_up(self, pending: AsyncPending[Any]) -> None:
+        """Keeps a step from starting or being retried until it is awaited again. See Task.give_up()."""
+        self._plain.give_up(self._listed([pending])[0]._started())
 
     def _listed(self, pending: Iterable[AsyncPending[T]]) -> list[AsyncPending[T]]:
         listed = list(pending)

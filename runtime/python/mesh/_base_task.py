@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 import re
 import threading
+import typing
 import uuid
 from typing import Any, Iterator
 
@@ -80,8 +82,8 @@ class _BaseTask:
 
     @property
     def is_lost(self) -> bool:
-        """Whether the run was cancelled, has timed out or has lost its lease. Long steps may ask."""
-        return self._flow.run.is_lost
+        """Whether the run was cancelled, has timed out, has lost its lease, or has ended. Long steps may ask."""
+        return self._flow.run.is_lost or self._flow.run.has_returned
 
     def tag(self, name: str, value: str | int | uuid.UUID) -> None:
         """Sets one of the task's 16 tags, from the next step or wait on. Later children inherit it."""
@@ -115,8 +117,11 @@ class _BaseTask:
     def key_state(self, default: Any = None, *, type: Any = Any) -> Any:
         """Returns a copy of the state of the task's key, or the default if the key has no state.
 
+        default: a type in its place, as in key_state(int), names the type, and the default is None
         type: by default that of a default which is no plain JSON, such as a dataclass
         """
+        if type is Any and (inspect.isclass(default) or typing.get_origin(default)):
+            default, type = None, default
         hint = default.__class__ if type is Any and _is_beyond_json(default.__class__) else type
         with self._flow.call() as flow:
             state = flow.key_state()

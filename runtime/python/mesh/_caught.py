@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any
 
-from ._entries import _EntryKind
+from ._entries import _EntryKind, _kind_of
 from ._errors import Cancelled, NotCompleted, _log
 from ._failures import _thaw
 from ._history import _History
@@ -34,6 +34,10 @@ class _CaughtFailures:
             self._history.store(_EntryKind.FAILED.entry(name), failure.frozen)
             self.stored[name] = failure.error
         self._caught.clear()
+
+    def is_of_child(self, error: BaseException) -> bool:
+        """Returns whether an exception is the failure of a child that the handler has not gone on from."""
+        return any(it.error is error and _kind_of(name) is _EntryKind.CHILD for name, it in self._caught.items())
 
     def catch(self, pending: Pending[Any]) -> Exception | None:
         """Returns the failure of an outcome, and notes that the handler sees it."""

@@ -52,6 +52,8 @@ class _Claims:
         self._free = slots
         self._claimers = 2
         self._has_warned = False
+        self._is_accepted = False
+        self._refused_at: float | None = None  # the start of a series of refusals
         self._room = threading.Condition(threading.Lock())
         self._polls: set[socket.socket] = set()
         self._claimed: queue.SimpleQueue[tuple[Json, float, _ClaimSession] | None] = queue.SimpleQueue()
@@ -135,6 +137,7 @@ class _Claims:
         return tasks
 
     def _note_success(self) -> None:
+        self._is_accepted, self._refused_at = True, None
         with self._room:
             had_warned, self._has_warned = self._has_warned, False
         if had_warned:
@@ -143,12 +146,19 @@ class _Claims:
     def _note_failure(self, session: _ClaimSession, error: MeshError, is_logged: bool) -> None:
         if session.id:
             _start_thread("mesh-strays", lambda: self._adopt_strays(session))
-        elif error.status in (400, 401, 403):
+        elif error.status in (400, 401, 403) and self._is_refused_for_good():
+            if not self.refusal:
+                _log.error("the worker stops, because the mesh refuses it: %s", error)
             self.refusal = error
             self._stopping.set()
         elif is_logged:
             self._has_warned = True
             _log.warning("cannot claim tasks, and keeps trying: %s", error)
+
+    def _is_refused_for_good(self) -> bool:
+        """Gives a worker that the mesh has accepted before the client's patience, because a gateway may be at fault."""
+        self._refused_at = self._refused_at or time.monotonic()
+        return not self._is_accepted or time.monotonic() - self._refused_at > self._client._patience
 
     def _adopt_strays(self, session: _ClaimSession) -> None:
         """Looks for the tasks of a claim without an answer, as long as other runs keep their session alive."""

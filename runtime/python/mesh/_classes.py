@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import array
 import base64
-import builtins
 import collections
 import contextlib
 import dataclasses
@@ -24,9 +23,9 @@ from collections import Counter
 from datetime import timedelta
 from typing import Any, Callable, Iterable
 
+from ._errors import _GROUP
 from ._values import Json
 
-_GROUP: Any = getattr(builtins, "BaseExceptionGroup", ())  # from Python 3.11 on
 _UNSET = object()
 
 # The types that are made from their text.

@@ -45,6 +45,8 @@ class _EntryKind(enum.Enum):
     NEXT_KEY_STATE = "note:key", _REPLACING
     TYPES = "note:types", _REPLACING
     WARNINGS = "note:warnings", _REPLACING
+    STACK = "note:stack", _REPLACING
+    CALLS = "note:calls", _REPLACING
 
     # Requests that add no entry.
     TAG = "note:tag:"

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import builtins
 import logging
-from typing import Any, Iterator
+from typing import Any
 
 _log = logging.getLogger("mesh")
 
 _MAX_TEXT = 2_000
+_GROUP: Any = getattr(builtins, "BaseExceptionGroup", ())  # from Python 3.11 on
 
 # Stored failures name their classes by this module, which is the same for the package and the single file.
 _LIBRARY = __name__.removesuffix("._errors")
@@ -35,6 +37,7 @@ class NotCompleted(Exception):
     """A task, a child or a predecessor has ended without a result."""
 
     __module__ = _LIBRARY
+    stack = ""  # from result(): the traceback of the handler's latest exception
 
 
 class NoReply(Exception):
@@ -80,8 +83,14 @@ def _describe(error: BaseException) -> str:
     return f"{type(error).__name__}: {_text_of(error)}"
 
 
-def _with_causes(error: BaseException | None) -> Iterator[BaseException]:
-    for _ in range(20):
-        if error is not None:
-            yield error
-            error = error.__cause__
+def _members_of(error: BaseException) -> tuple[BaseException, ...]:
+    """Returns the exceptions of a group, such as that of a TaskGroup."""
+    return getattr(error, "exceptions", ()) if isinstance(error, _GROUP) else ()
+
+
+def _with_causes(error: BaseException) -> list[BaseException]:
+    """Returns an exception with its causes, and with the members of groups; at most 100."""
+    found = [error]
+    for it in found:  # the list grows
+        found += [*_members_of(it), *([] if it.__cause__ is None else [it.__cause__])][:100 - len(found)]
+    return found

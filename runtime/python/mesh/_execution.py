@@ -6,13 +6,13 @@ import contextlib
 from typing import Any, Callable
 
 from ._entries import _EntryKind, _kind_of, _starts_pause
-from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _Left, _log, _text_of, _with_causes
+from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _Left, _members_of, _text_of, _with_causes
 from ._failures import _freeze
 from ._flow import _Flow
 from ._old_releases import _Feature, _warn_of_ignored_policy
 from ._packing import _Place
 from ._run import _storing
-from ._steps import _value_of
+from ._steps import _Step, _value_of
 from ._values import Json, _field
 
 
@@ -35,6 +35,7 @@ class _Execution:
         with contextlib.suppress(_Left):
             self.history.load()
             self.flow.values.choices.load()
+            self.flow.names.load()
             self._announce_policy()
             if self.flow.rules.policy and not run.has(_Feature.POLICIES):
                 _warn_of_ignored_policy(self.flow.rules.policy)
@@ -42,8 +43,9 @@ class _Execution:
             is_own_end = True
         if run.is_forked():
             return None
+        run.cancel_async_work()  # of the steps that have lost
         if not is_own_end and not run.is_lost and run.end and "error" in run.end:
-            _log.warning("an attempt of task '%s' has failed: %s", run.id, run.end["error"])
+            self.flow.steps.stacks.log(f"an attempt of task '{run.id}' has failed: {run.end['error']}", None)
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
                 self._add_last_requests(run.end, is_own_end)
@@ -51,7 +53,7 @@ class _Execution:
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
                 unsent.make_room_for(run.end)
-        return None if run.is_lost else {**(run.end or {}), "steps": unsent.rest()}
+        return None if run.is_lost else {**(run.end or {}), "steps": unsent.rest(run.end or {})}
 
     def _announce_policy(self) -> None:
         """Tells the mesh the kind's time-out, or that the kind no longer has the noted one."""
@@ -86,26 +88,53 @@ class _Execution:
             return _field("result", self.run.upload("the result", result))
         except BaseException as error:
             self.run.check_goes_on()
-            _log.warning("task '%s' has failed", self.run.id, exc_info=error)
+            chain = _with_causes(error)
+            failed = self._steps_behind(chain)
+            self.flow.steps.stacks.log(f"task '{self.run.id}' has failed", error, failed[0].name if failed else "")
             if self.run.is_forked():
                 raise _Left() from error
             self.flow.steps.drain()
-            end, self._thrown = self._failed(error), error
+            end, self._thrown = self._failed(error, failed), error
             may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
-            chain = list(_with_causes(error))
             self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
             self.run.check_goes_on()
+            if self._is_dead_end(chain):
+                end["permanent"] = "wrongVersion" not in end
+            elif not (end.get("permanent") or end.get("wrongVersion")):
+                self._warn_of_repeats(failed)
             return end
 
-    def _failed(self, error: BaseException) -> Json:
-        chain = list(_with_causes(error))
+    def _steps_behind(self, chain: list[BaseException]) -> list[_Step]:
+        """Returns the steps whose failures are among some exceptions."""
+        stored = self.flow.failures.stored
+        return [step for step in self.flow.steps.all
+                if any(it is stored.get(step.name) or (step.failure and it is step.failure.error) for it in chain)]
+
+    def _is_dead_end(self, chain: list[BaseException]) -> bool:
+        """Returns whether each retry would only meet the same failed child. A permanent failure would unblock a key."""
+        return (any(map(self.flow.failures.is_of_child, chain)) and not self.flow.knows_attempt
+                and self.history.key_state() is None)
+
+    def _warn_of_repeats(self, failed: list[_Step]) -> None:
+        policy = self.flow.rules.policy
+        may_retry = policy.retries > 0 if policy else _EntryKind.STACK.entry() in self.history
+        for step in failed if may_retry else ():
+            if step.names_no_retries:
+                self.flow.values.warn(f"step '{step.name}' has 0 retries, but each retry of its task runs it again;"
+                                      " give it final_failure=True or at_most_once=True")
+
+    def _failed(self, error: BaseException, failed: list[_Step]) -> Json:
+        chain = _with_causes(error)
         again = [name for name, stored in self.flow.failures.stored.items() if any(it is stored for it in chain)]
         if again and not self.history.is_replayed():  # other code has caught this failure, and gone on
             return {"error": self.history.left_out("fails"), "wrongVersion": True}
+        error = next((it for it in _members_of(error) if isinstance(it, (WrongVersion, PermanentFailure))), error)
         if isinstance(error, WrongVersion) or any(it is self.flow.unhandled for it in chain):
             return {"error": _text_of(error), "wrongVersion": True}
         if isinstance(error, PermanentFailure):
             return {"error": _text_of(error), "permanent": True}
+        if any(it.is_final for it in failed):
+            return {"error": _describe(error), "permanent": True}
         return {"error": _describe(error), "permanent": bool(again) and not self._undo(again)}
 
     def _undo(self, names: list[str]) -> bool:
@@ -130,6 +159,8 @@ class _Execution:
                         and timed_out.lapsed == history.last_call and history.unsent.withdraw(timed_out.lapsed))
         if self._kind and "error" in end and "wrongVersion" not in end:
             self._note_failure(self._kind._policy)
+        if "error" in end:
+            self.flow.steps.stacks.show(self._thrown)
         history.add_tags()
         history.add_state()
         state = self.flow.next_key_state

@@ -14,7 +14,6 @@ from typing import Any, Iterable, NamedTuple
 
 from ._classes import (
     _COMPOSED,
-    _GROUP,
     _IMMUTABLE,
     _MUTABLE,
     _TEXTUAL,
@@ -29,7 +28,7 @@ from ._classes import (
     _read_slot,
     _slots_of,
 )
-from ._errors import _MAX_TEXT, _text_of
+from ._errors import _GROUP, _MAX_TEXT, _text_of
 from ._json_forms import _FixedOrder
 from ._library_objects import _Recipe, _recipe_for
 from ._values import _MAX_VALUE_BYTES, Json

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import inspect
 from typing import Any, Callable
 
@@ -48,7 +49,7 @@ class _Handler:
     def execute(self, run: _Run) -> Json | None:
         """Blocks until the handler has ended, and returns the report of that; None if the run is lost."""
         flow = _Flow(run, self.rules, self._payload)
-        return _Execution(flow).execute(lambda: self._call(flow))
+        return contextvars.copy_context().run(_Execution(flow).execute, lambda: self._call(flow))
 
     def _call(self, flow: _Flow) -> Any:
         driver = _Driver(flow) if self._is_async else None

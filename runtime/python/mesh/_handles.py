@@ -54,6 +54,11 @@ class _TaskHandle(Generic[R]):
         """Cancels the task and its children, like Client.cancel()."""
         await _written(_TaskCalls.cancel)(self._client, self.id, if_open=if_open)
 
+    @_call
+    async def retry(self) -> None:
+        """Runs the failed task again, with its history."""
+        await _written(_TaskCalls.retry)(self._client, self.id)
+
     async def _signal(self, name: str | Signal[T], value: T | None, id: str | None) -> None:
         await self._client._signal(self.id, name, value, id, self._is_strict)
 

@@ -40,6 +40,7 @@ class _History:
         self.unreplayed: dict[str, None] = {}  # what this run has yet to meet, oldest first
         self.open_steps: dict[str, None] = {}  # the same for the steps that an earlier run was in
         self.wait_ahead: set[str] = set()
+        self._begun_steps: set[str] = set()  # all that the note has listed as working
         # The signals that an earlier run has taken at another point, with the position of the last mark.
         self._moved: dict[str, int] = {}
         self._late: dict[str, int] = {}  # the reached position at the last late timer, by the timer's prefix
@@ -60,6 +61,13 @@ class _History:
     def text(self, name: str) -> str:
         return self.entries[name].value.decode(errors="replace") if name in self.entries else ""
 
+    def has_trace(self, call: str) -> bool:
+        """Returns whether a step, a timer or a child has begun."""
+        start = _EntryKind.START.entry
+        traces = (call, start(call), _EntryKind.FAILED.entry(call), _EntryKind.UNSEEN.numbered(call, 1),
+                  start(_EntryKind.RETRY.numbered(call, 1)))
+        return call in self._begun_steps or any(map(self.entries.__contains__, traces))
+
     def is_cleanup(self) -> bool:
         """Returns whether this task cleans up after a cancelled one."""
         return _EntryKind.CANCEL.entry() in self.entries
@@ -77,6 +85,7 @@ class _History:
         self.run.is_begun_stored = any(map(_shows_steps, self.entries))
         note = _WaitNote.parse(self.text(_EntryKind.NOTE.entry()))
         self.open_steps, self.wait_ahead = dict.fromkeys(note.working), set(note.awaited)
+        self._begun_steps = set(note.working)
 
     def refresh(self) -> None:
         """Reads the events that have happened during this run."""

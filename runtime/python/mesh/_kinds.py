@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-import contextvars
 import re
-from typing import Any, Container, Generic, TypeVar, overload
+from typing import Any, Generic, TypeVar, overload
 
+from ._losses import _log_once
 from ._values import Seconds, T, _millis
 
 P = TypeVar("P")
 R = TypeVar("R")
 
-# Inside a handler: the kinds that need the slots of its worker.
-_own_kinds: contextvars.ContextVar[Container[str]] = contextvars.ContextVar("mesh_kinds", default=())
+_BUILT_IN_KINDS = ("echo", "sleep", "sha256", "wordcount", "exec")
+
+# The kinds for which this process has a handler; None if that handler has only the name.
+_handled_kinds: dict[str, Kind[Any, Any] | None] = {}
 
 
 def _valid_name(name: str) -> str:
@@ -74,6 +76,15 @@ class Kind(Generic[P, R]):
 
     def __repr__(self) -> str:
         return f"Kind({self.name!r})"
+
+
+def _warn_of_other_policy(kind: Kind[Any, Any]) -> None:
+    """Warns if a task is submitted with another policy than this process's handler has."""
+    if (handled := _handled_kinds.get(kind.name, kind)) is not kind:
+        handled = handled or Kind(kind.name)
+        if (kind._policy, _millis(kind.retention or 0)) != (handled._policy, _millis(handled.retention or 0)):
+            _log_once(f"a task of kind '{kind.name}' is submitted with another policy than its handler has, and only"
+                      " the handler's counts; give both the same Kind, or give the task its own retries and time-out")
 
 
 class Signal(Generic[T]):

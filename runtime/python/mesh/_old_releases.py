@@ -41,10 +41,12 @@ class _Feature(enum.Enum):
     # From level 3 on.
     ADDITIONS = enum.auto()  # stores values and failures as 0.4 did, and warns of each loss
     WARNINGS = enum.auto()  # only logs its warnings
+    STACKS = enum.auto()  # only logs the stack of a failure
+    FINGERPRINTS = enum.auto()  # knows the calls of one name by their order alone
 
 
 _OF_LEVEL_3 = frozenset(_Feature)
-_OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS}
+_OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS}
 
 
 def _features_of(claimed: Json) -> frozenset[_Feature]:

@@ -9,6 +9,7 @@ import uuid
 from datetime import datetime, timedelta, timezone
 from typing import Any, Mapping
 
+from ._kinds import Kind, _warn_of_other_policy
 from ._old_releases import _may_repeat_task_of_0_3
 from ._values import Json, _duration_text
 
@@ -38,6 +39,12 @@ def _with_time_fields(fields: Any, *names: str) -> Any:
     return {name: _time_field(it) if name in names else it for name, it in fields.items()}
 
 
+def _in_camel_case(fields: Json) -> Json:
+    """Gives fields and filters that are spelt like Python's other options the names of the HTTP API."""
+    names = {"not_before": "notBefore", "after_any": "afterAny", "id_prefix": "idPrefix", "newest_first": "newestFirst"}
+    return {names.get(name, name): it for name, it in fields.items()}
+
+
 def _path(task_id: str, *more: str) -> str:
     return "/v1/tasks/" + "/".join(urllib.parse.quote(it, safe=":") for it in (task_id, *more))
 
@@ -62,6 +69,9 @@ def _has_tags(task: Json) -> bool:
 
 def _task_fields(kind: object, fields: Json) -> Json:
     """Translates the options of Client.submit() into the fields of POST /v1/tasks."""
+    if isinstance(kind, Kind):
+        _warn_of_other_policy(kind)
+    fields = _in_camel_case(fields)
     task: Json = _with_time_fields(fields, "timeout", "notBefore", "deadline", "serialTtl", "serialWait")
     if isinstance(task.get("backoff"), (tuple, list)) and len(task["backoff"]) == 2:
         task["backoff"] = dict(zip(("first", "longest"), task["backoff"]))

@@ -85,6 +85,7 @@ class _Run:
         self._features = _features_of(claimed)
         self._keeper = keeper
         self._is_lost = False
+        self._is_cancelling = False
         self._process = os.getpid()
         self._lock = threading.Lock()
         self._users = 1  # the handler, and each parallel step that works
@@ -98,13 +99,17 @@ class _Run:
     def is_lost(self, is_lost: bool) -> None:
         was_lost, self._is_lost = self._is_lost, is_lost
         if is_lost and not was_lost:
-            for task, is_cancellable in self._on_loop.copy().items():
-                if is_cancellable:
-                    with contextlib.suppress(RuntimeError):  # the loop is closed
-                        task.get_loop().call_soon_threadsafe(task.cancel)
+            self.cancel_async_work()
             self._keeper.release(self)
             if not self.has_returned:  # or else its own report may have ended the run
                 self._keeper.explain_loss(self)
+
+    def cancel_async_work(self) -> None:
+        self._is_cancelling = True
+        for task, is_cancellable in self._on_loop.copy().items():
+            if is_cancellable:
+                with contextlib.suppress(RuntimeError):  # the loop is closed
+                    task.get_loop().call_soon_threadsafe(task.cancel)
 
     def is_forked(self) -> bool:
         return os.getpid() != self._process
@@ -234,7 +239,7 @@ class _Run:
             task = loop.create_task(guarded(), name=f"mesh task {self.id}")
             task.add_done_callback(end)
             self._on_loop[task] = is_cancellable
-            if self.is_lost and is_cancellable:
+            if self._is_cancelling and is_cancellable:
                 loop.call_soon(task.cancel)
 
         def end(task: asyncio.Task[_Outcome]) -> None:

@@ -26,7 +26,9 @@ from ._old_releases import _LooseAnnotation
 from ._packing import _Place
 from ._pending import Pending, _Waits
 from ._run import _Run
+from ._stacks import _copy_tracebacks, _Stacks
 from ._tagger import _Undeclared
+from ._transport import OutcomeUnknown
 from ._typed import _is_beyond_json
 from ._values import _MAX_LARGE_BYTES, _check_size, _dump, _millis
 
@@ -43,12 +45,16 @@ class _Step(Pending[Any]):
     def __init__(self, flow: _Waits, name: str, work: Callable[[], Any], retries: int,
                  backoff: tuple[float, float], hint: Any) -> None:
         super().__init__(flow, name, hint)
-        self.context: contextvars.Context | None = None  # of an async handler
+        self.context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
+        self.has_async_handler = False
         self.name = name
         self.work = work
         self.retries = retries
         self.backoff = backoff
         self.timeout: float | None = None  # for each try, in seconds
+        self.is_final = False  # whether its last failure counts as permanent
+        self.is_at_most_once = False
+        self.names_no_retries = False  # whether the 0 retries are its own
         self.is_shielded = False  # whether it was started inside uncancellable()
         self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
         self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
@@ -86,6 +92,11 @@ class _Step(Pending[Any]):
             return _dump(result)
         except TypeError as error:  # without a type, the handler would get a dict for its object
             raise TypeError(f"{error}, and neither an annotation of the work nor returns= names its type") from None
+
+    def has_permanent_failure(self) -> bool:
+        error = self.failure and self.failure.error
+        return isinstance(error, PermanentFailure) or (
+            self.is_final and error is not None and not isinstance(error, (Cancelled, WrongVersion)))
 
     def retry_timer(self, later: int = 0) -> str:
         return _EntryKind.RETRY.numbered(self.name, self.retried + later)
@@ -180,6 +191,7 @@ class _Steps:
     def __init__(self, run: _Run, history: _History) -> None:
         self.run = run
         self.history = history
+        self.stacks = _Stacks(history)
         self.all: list[_Step] = []
         self.running: dict[_Step, None] = {}
         self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
@@ -219,15 +231,19 @@ class _Steps:
 
     def _unseen_failure(self, step: _Step) -> _Entry | None:
         entry = self.history.entries.get(step.unseen_entry())
-        holds = entry and entry.value and entry.position > self.history.position(_EntryKind.RETRIED.entry())
+        forgiven_up_to = -1 if step.is_at_most_once else self.history.position(_EntryKind.RETRIED.entry())
+        holds = entry and entry.value and entry.position > forgiven_up_to
         return entry if holds and not self.is_settled(step) else None
+
+    def _store_unseen(self, step: _Step, frozen: bytes) -> None:
+        step.unseen += 1
+        self.history.store(step.unseen_entry(), frozen)
 
     def store_unseen_failures(self) -> None:
         """Stores the failures that the handler has not got, so that no wait lets their steps run again."""
         for step in self._failed:
             if not step.is_seen and step.failure and not isinstance(step.failure.error, Cancelled):
-                step.unseen += 1
-                self.history.store(step.unseen_entry(), step.failure.frozen)
+                self._store_unseen(step, step.failure.frozen)
         self._failed.clear()
 
     def drop_unseen_failures(self, stays: Callable[[Exception], bool]) -> None:
@@ -237,11 +253,10 @@ class _Steps:
         """
         for step in self.all:
             failure, kept = step.failure, b""
-            if failure and isinstance(failure.error, PermanentFailure) and not self.is_settled(step):
+            if failure and step.has_permanent_failure() and not self.is_settled(step):
                 kept = failure.frozen if stays(failure.error) else b""
-            if bool(kept) != bool(self._unseen_failure(step)):
-                step.unseen += 1
-                self.history.store(step.unseen_entry(), kept)
+            if not step.is_at_most_once and bool(kept) != bool(self._unseen_failure(step)):
+                self._store_unseen(step, kept)
 
     def want(self, step: _Step) -> None:
         step.is_wanted, step.is_given_up = True, False
@@ -267,6 +282,10 @@ class _Steps:
         for step in due:
             del self._queued[step]
             self.running[step] = None
+            if step.is_at_most_once:  # a later run finds this, unless the real outcome follows
+                unknown = OutcomeUnknown(f"step '{step.name}' has begun, but its outcome is unknown; check whether it"
+                                         " has had its effect")
+                self._store_unseen(step, step._flow.values.freeze(unknown, f"the failure of step '{step.name}'"))
         return due
 
     def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
@@ -278,7 +297,7 @@ class _Steps:
             return
         for step in due:
             try:
-                self.run.spawn(functools.partial(self._attempt, step))
+                self.run.spawn(functools.partial(contextvars.copy_context().run, self._attempt, step))
             except RuntimeError as error:  # no failure of the step, so the handler must not catch it
                 raise self.run.leave({"error": f"step '{step.name}' has no thread: {error}"}) from None
 
@@ -294,7 +313,7 @@ class _Steps:
                 outcome = self.run.upload(what, step.fresh)
                 needs_additions = (step._hint is not bytes and _ADDITIONS_STEP not in self.history
                                    and _changes_value(_split_additions(step.fresh)[1]))
-                self.history.unsent.add_result(step.name, outcome, step.context is not None, needs_additions)
+                self.history.unsent.add_result(step.name, outcome, step.has_async_handler, needs_additions)
         except BaseException as error:
             outcome = error
         self._done.put((step, outcome))
@@ -329,11 +348,16 @@ class _Steps:
         elif used < step.retries and not isinstance(outcome, (PermanentFailure, WrongVersion)):
             pause = min(step.backoff[0] * 2 ** min(used, 31), step.backoff[1])
             note = ascii(f"{step.name}: {_describe(outcome)}")[1:-1][:200]
+            self.stacks.log(f"step '{step.name}' of task '{self.run.id}' is retried", outcome, step.name)
+            self.stacks.show(outcome)
             step.retried += 1
             history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
             self._enqueue(step)
         else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
             frozen = step._flow.values.freeze(outcome, f"the failure of step '{step.name}'")
-            copy = _thaw(frozen).with_traceback(outcome.__traceback__)
+            _copy_tracebacks(outcome, copy := _thaw(frozen))
             step.failure = _Failure(next(history.positions), copy, frozen)
-            self._failed.append(step)
+            if step.is_at_most_once:
+                self._store_unseen(step, frozen)
+            else:
+                self._failed.append(step)

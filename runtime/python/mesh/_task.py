@@ -3,27 +3,35 @@
 from __future__ import annotations
 
 import concurrent.futures
-import contextvars
 import random
 from datetime import datetime
-from typing import Any, Callable, Coroutine, Iterable, NoReturn, Union, overload
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Iterable, NoReturn, Union, overload
 from uuid import UUID, uuid4
 
 from ._base_task import _BaseTask
 from ._classes import _UNSET
 from ._entries import _EntryKind, _signal_entry
+from ._fingerprints import _fingerprint
 from ._flow import _MAX_AWAITED
 from ._kinds import Kind, P, R, Signal
-from ._old_releases import _Feature, _LooseAnnotation
+from ._old_releases import _Feature
 from ._packing import _Place
 from ._pending import Pending
 from ._replies import Request, _PendingRequest
 from ._routes import _task_fields
 from ._signals import _Signal
-from ._steps import _result_hint, _Step
+from ._step_calls import _Returns, _start_step, _StepOptions
+from ._steps import _Step
 from ._streams import _MAX_CHUNK_BYTES
-from ._values import _MAX_VALUE_BYTES, Seconds, T, _dump, _field, _seconds
+from ._values import _MAX_VALUE_BYTES, Seconds, T, _dump, _field
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
+
+if TYPE_CHECKING:
+    from typing_extensions import ParamSpec, TypeVarTuple, Unpack
+
+    # A type checker knows either the keyword arguments of the work, or the options of its step.
+    _WorkArguments = ParamSpec("_WorkArguments")
+    _Positional = TypeVarTuple("_Positional")
 
 Handler = Callable[["Task"], Any]
 Work = Callable[..., Union["concurrent.futures.Future[T]", Coroutine[Any, Any, T], T]]
@@ -56,10 +64,18 @@ class Task(_BaseTask):
         if data:
             self._flow.emit(data)
 
-    def step(self, name: str, work: Work[T], *args: Any, retries: int | None = None,
-             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET,
-             timeout: Seconds | None = None) -> T:
-        """Returns a copy of work(*args). A step that has finished does not run again.
+    @overload
+    def step(self, name: str, work: Callable[[Unpack[_Positional]], _Returns[T]], *args: Unpack[_Positional],
+             **options: Unpack[_StepOptions]) -> T: ...
+
+    @overload
+    def step(self, name: str, work: Callable[_WorkArguments, _Returns[T]], /, *args: _WorkArguments.args,
+             **keywords: _WorkArguments.kwargs) -> T: ...
+
+    def step(self, name: str, work: Callable[..., Any], *args: Any, retries: int | None = None,  # type: ignore[misc]
+             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET, timeout: Seconds | None = None,
+             final_failure: bool = False, at_most_once: bool = False, **keywords: Any) -> Any:
+        """Returns a copy of work(*args, **keywords). A step that has finished does not run again.
 
         work: may return a concurrent.futures.Future or a coroutine, which the step waits for
         retries: how often the work is repeated after a failure, without using the task's retries;
@@ -67,36 +83,32 @@ class Task(_BaseTask):
         backoff: the pause before the first retry, and the longest one; each retry doubles it
         returns: the type of the result; by default the work's annotation, or else plain JSON
         timeout: for each try, which then fails with TimeoutError. Async work is cancelled; a thread goes on
+        final_failure: whether no retry of the task runs the failed step again; it has no retries by default
+        at_most_once: whether the work never starts twice; after a crash, the step fails with OutcomeUnknown
         """
-        return self.start(name, work, *args, retries=retries, backoff=backoff, returns=returns, timeout=timeout).get()
+        with self._flow.call() as flow:
+            step = _start_step(flow, name, work, args, keywords, _StepOptions(
+                retries=retries, backoff=backoff, returns=returns, timeout=timeout, final_failure=final_failure,
+                at_most_once=at_most_once))
+        step.context = None
+        return step.get()
 
-    def start(self, name: str, work: Work[T], *args: Any, retries: int | None = None,
-              backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET,
-              timeout: Seconds | None = None) -> Pending[T]:
+    @overload
+    def start(self, name: str, work: Callable[[Unpack[_Positional]], _Returns[T]], *args: Unpack[_Positional],
+              **options: Unpack[_StepOptions]) -> Pending[T]: ...
+
+    @overload
+    def start(self, name: str, work: Callable[_WorkArguments, _Returns[T]], /, *args: _WorkArguments.args,
+              **keywords: _WorkArguments.kwargs) -> Pending[T]: ...
+
+    def start(self, name: str, work: Callable[..., Any], *args: Any, retries: int | None = None,  # type: ignore[misc]
+              backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET, timeout: Seconds | None = None,
+              final_failure: bool = False, at_most_once: bool = False, **keywords: Any) -> Pending[Any]:
         """Starts a step, which runs beside others from the handler's next wait on."""
         with self._flow.call() as flow:
-            if retries is None:
-                retries = flow.rules.step_retries
-            backoff = backoff or flow.rules.step_backoff
-            first, longest = map(_seconds, backoff)
-            if not callable(work):
-                raise flow.run.refuse(f"step '{name}' has no function; pass it without calling it")
-            if not (0 <= retries <= 1000 and 0 <= first <= longest):
-                raise flow.run.refuse(f"step '{name}' has {retries} retries and the back-off"
-                                      f" {backoff}; choose 0 to 1,000, and the shorter pause first")
-            if timeout is not None and not _seconds(timeout) > 0:
-                raise flow.run.refuse(f"step '{name}' has the time-out {timeout}; choose more than 0, or None")
-            flow.cancels.check_may_start()
-            hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
-            entry = flow.names.unique(_EntryKind.STEP, name)
-            step = _Step(flow, entry, lambda: work(*args), retries, (first, longest), hint)
-            if returns is _UNSET and not flow.rules.trusts_annotations:
-                step.loose = _LooseAnnotation(entry, work, hint)
-            step.timeout = None if timeout is None else _seconds(timeout)
-            step.is_shielded = flow.cancels.shields > 0
-            step.context = contextvars.copy_context() if flow.is_handler() else None
-            flow.steps.add(step)
-            return step
+            return _start_step(flow, name, work, args, keywords, _StepOptions(
+                retries=retries, backoff=backoff, returns=returns, timeout=timeout, final_failure=final_failure,
+                at_most_once=at_most_once))
 
     def now(self) -> datetime:
         """Returns the time in UTC, as a step. Such steps are known by their order, like those of uuid and random."""
@@ -133,7 +145,9 @@ class Task(_BaseTask):
         For a child with a key, ID:name is a proxy that ends as the real task does.
         """
         with self._flow.call() as flow:
-            entry = flow.names.unique(_EntryKind.CHILD, name)
+            arguments = getattr(kind, "name", kind), payload
+            fingerprint = _fingerprint(arguments, with_mutable=True) if flow.names.wants_fingerprints else ""
+            entry = flow.names.unique(_EntryKind.CHILD, name, fingerprint)
             place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any))
             is_started = _EntryKind.START.entry(entry) in flow.history
             data = b"" if is_started else flow.values.write(payload, place, getattr(kind, "strict", False))

@@ -3,20 +3,31 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import uuid
-from typing import Any, AsyncGenerator, Awaitable, Callable, Mapping
+from typing import Any, AsyncGenerator, Awaitable, Callable, Container, ContextManager, Mapping, NamedTuple
 
 from ._additions import _split_additions
-from ._errors import MeshError, NoReply, NotCompleted, PermanentFailure
-from ._kinds import Kind, Signal, _own_kinds
+from ._errors import MeshError, NoReply, NotCompleted
+from ._kinds import Kind, Signal
 from ._large import _load_large, _reference_in, _store_large
 from ._modes import _call, _calls
 from ._packing import _is_repetition, _pack_at_client
-from ._routes import _id_with_key, _path, _query, _route, _task_fields, _with_time_fields
+from ._routes import _id_with_key, _in_camel_case, _path, _query, _route, _task_fields, _with_time_fields
 from ._streams import StreamEvent, _events_of
 from ._transport import _Call, _Peers
 from ._typed import _read_as
 from ._values import Json, Seconds, T, _bytes_of, _dump, _duration_text, _field, _waits
+
+
+class _OwnWorker(NamedTuple):
+    """The worker of the handler that makes a call."""
+
+    kinds: Container[str]
+    lend_slot: Callable[[Json], ContextManager[None]]  # while the handler waits for that task
+
+
+_own_worker: contextvars.ContextVar[_OwnWorker | None] = contextvars.ContextVar("mesh_worker", default=None)
 
 
 class _TaskCalls(_Peers):
@@ -35,7 +46,7 @@ class _TaskCalls(_Peers):
         limits: up to 4 of {"key": "api", "max": 10, "per": "1s"}; without "per", "max" tasks run at once
         tags: up to 16 names with values, by which tasks() finds the task and its children
 
-        A duration is seconds, a timedelta or a text. notBefore and deadline also take a datetime with a zone.
+        A duration is seconds, a timedelta or a text. not_before and deadline also take a datetime with a zone.
         After a debounce or a singleton, get() names the other task as "replaces" or "supersededBy".
         """
         data = _payload_for(kind, payload)
@@ -68,27 +79,26 @@ class _TaskCalls(_Peers):
     @_call
     async def result(self, task_id: str, timeout: Seconds | None = None, *, type: Any = Any) -> Any:
         """Waits for the result of a task. Raises NotCompleted or TimeoutError."""
-        await self._check_may_block(task_id)
-        for wait in _waits(timeout):
-            task = await self._json(_long_poll("GET", _path(task_id), wait))
-            status = task["status"]
-            if status == "completed":
-                return _read_as(await _load_large(self, task_id, _bytes_of(task, "result")), type)
-            if status in ("failed", "cancelled", "expired"):
-                reason = f": {task['error']}" if "error" in task else ""
-                raise NotCompleted(f"task '{task_id}' has ended as {status}{reason}")
+        with await self._spare_slot_for(task_id):
+            for wait in _waits(timeout):
+                task = await self._json(_long_poll("GET", _path(task_id), wait))
+                status = task["status"]
+                if status == "completed":
+                    return _read_as(await _load_large(self, task_id, _bytes_of(task, "result")), type)
+                if status in ("failed", "cancelled", "expired"):
+                    raise _not_completed(task)
         why = f" ({task['why']})" if "why" in task else ""
         raise TimeoutError(f"task '{task_id}' is still {status}{why}; wait again, or cancel it")
 
-    async def _check_may_block(self, task_id: str) -> None:
-        own_kinds = _own_kinds.get()
-        if own_kinds and (await self._json(_Call("GET", _path(task_id))))["kind"] in own_kinds:
-            raise PermanentFailure(f"a handler blocks on task '{task_id}', which may need its slot;"
-                                   " start that task with child(), and wait with get()")
+    async def _spare_slot_for(self, task_id: str) -> ContextManager[None]:
+        """Keeps a handler that waits for a task of its own worker from taking that task's slot."""
+        if (own := _own_worker.get()) and (task := await self._json(_Call("GET", _path(task_id))))["kind"] in own.kinds:
+            return own.lend_slot(task)
+        return contextlib.nullcontext()
 
     @_call
     async def get(self, task_id: str) -> Json:
-        """Returns a task as GET /v1/tasks/ID shows it, with "status", the published "state" and any "warnings"."""
+        """Returns a task as GET /v1/tasks/ID shows it, with "status", "state", and any "warnings" and "stack"."""
         task = await self._json(_Call("GET", _path(task_id)))
         for name in ("payload", "result"):
             if _reference_in(data := _bytes_of(task, name)):
@@ -109,10 +119,11 @@ class _TaskCalls(_Peers):
         """Lists the tasks that match all filters, without their values. Reads each page when it is needed.
 
         with_state: whether each task has its published "state"
-        filters: the other parameters of GET /v1/tasks, like since="2h" or newestFirst=True; `limit` is a page's size
+        filters: the other parameters of GET /v1/tasks, like since="2h" or newest_first=True; `limit` is a page's size
         """
         query = _query(tag=[f"{name}={it}" for name, it in (tags or {}).items()], kind=kind and _name_in(kind),
-                       status=status, withState=with_state or None, **_with_time_fields(filters, "since", "until"))
+                       status=status, withState=with_state or None,
+                       **_with_time_fields(_in_camel_case(filters), "since", "until"))
         return _paged(self, "/v1/tasks", query)
 
     @_calls
@@ -123,20 +134,20 @@ class _TaskCalls(_Peers):
         after: the number of the last known event
         timeout: raises TimeoutError when no event has come for so long
         """
-        await self._check_may_block(task_id)
-        while True:
-            for wait in _waits(timeout):
-                page = await self._json(_long_poll("GET", _path(task_id, "stream"), wait, after=after))
-                events = list(_events_of(page))
-                if events or page["last"] != after:  # a page leaves withdrawn chunks out, which may be all
-                    break
-            else:
-                raise TimeoutError(f"task '{task_id}' has emitted nothing in time; read on with after={after}")
-            for event in events:
-                yield event
-            if "end" in page:
-                return
-            after = page["last"]
+        with await self._spare_slot_for(task_id):
+            while True:
+                for wait in _waits(timeout):
+                    page = await self._json(_long_poll("GET", _path(task_id, "stream"), wait, after=after))
+                    events = list(_events_of(page))
+                    if events or page["last"] != after:  # a page leaves withdrawn chunks out, which may be all
+                        break
+                else:
+                    raise TimeoutError(f"task '{task_id}' has emitted nothing in time; read on with after={after}")
+                for event in events:
+                    yield event
+                if "end" in page:
+                    return
+                after = page["last"]
 
     @_call
     async def signal(self, task_id: str, name: str | Signal[Any], value: Any = None, *, id: str | None = None) -> None:
@@ -187,10 +198,10 @@ class _TaskCalls(_Peers):
 
     async def _ask(self, task_id: str, name: str | Signal[Any], value: Any, id: str | None, timeout: Seconds | None,
                    is_strict: bool) -> Any:
-        await self._check_may_block(task_id)
         request_id = str(uuid.uuid4()) if id is None else id
-        return await _send_signal(lambda data: self._await_reply(task_id, name, data, request_id, timeout),
-                                  name, value, is_strict)
+        with await self._spare_slot_for(task_id):
+            return await _send_signal(lambda data: self._await_reply(task_id, name, data, request_id, timeout),
+                                      name, value, is_strict)
 
     async def _await_reply(self, task_id: str, name: str | Signal[Any], data: bytes, request_id: str,
                            timeout: Seconds | None) -> Any:
@@ -243,6 +254,16 @@ class _TaskCalls(_Peers):
     async def tenants(self) -> list[Json]:
         """Returns up to 100 tenants with the most open tasks of a kind."""
         return list((await self._json(_Call("GET", "/v1/tenants")))["tenants"])
+
+
+def _not_completed(task: Json) -> NotCompleted:
+    reason = f": {task['error']}" if "error" in task else ""
+    error = NotCompleted(f"task '{task['id']}' has ended as {task['status']}{reason}")
+    if task.get("stack"):
+        error.stack = task["stack"]
+        if hasattr(error, "add_note"):  # from Python 3.11 on
+            error.add_note("The handler's latest exception:\n" + error.stack)
+    return error
 
 
 def _payload_for(kind: str | Kind[Any, Any], payload: Any) -> bytes:

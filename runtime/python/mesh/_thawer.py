@@ -8,7 +8,6 @@ from typing import Any
 
 from ._classes import (
     _COMPOSERS,
-    _GROUP,
     _IMMUTABLE,
     _MUTABLE,
     _TEXTUAL,
@@ -20,6 +19,7 @@ from ._classes import (
     _is_plain_factory,
     _slots_of,
 )
+from ._errors import _GROUP
 from ._library_objects import _recipe_for
 from ._values import Json
 

@@ -32,7 +32,7 @@ _REQUEST_LINE = re.compile(r"[!-~]+ [!-~]*")
 
 
 class OutcomeUnknown(MeshError):
-    """A write has got no answer, and is not sent again because it might count twice. Read before you repeat it."""
+    """A write, or a step with at_most_once, may have had its effect or not. Check that before you repeat it."""
 
     __module__ = _LIBRARY
 

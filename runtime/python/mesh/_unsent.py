@@ -44,6 +44,7 @@ class _UnsentRequests:
         self._results: list[_Request] = []  # with the chunks
         self._others: list[_Request] = []
         self._start: list[_Request] = []  # says that the very first steps have begun
+        self._riders: dict[str, _Request] = {}
         self._bytes = 0
         self._rounds = 0  # how often the requests were taken for sending
         self._shortest_linger = math.inf  # since the last round
@@ -100,6 +101,11 @@ class _UnsentRequests:
         """Adds a note that leaves with the next report, in front of all that may depend on it."""
         with self._lock:
             self._add_ahead(note, math.inf)
+
+    def add_rider(self, note: _Request) -> None:
+        """Adds a note that causes no report, but leaves with any. It replaces an unsent one of its name."""
+        with self._lock:
+            self._riders[note.entry] = note
 
     def _add_ahead(self, request: _Request, linger: float) -> None:
         if self._is_closed:
@@ -174,6 +180,7 @@ class _UnsentRequests:
                     self._start = []
                 self._results = [it for it in self._results if id(it) not in sent]
                 self._others = [it for it in self._others if id(it) not in sent]
+                self._riders = {name: it for name, it in self._riders.items() if id(it) not in sent}
                 self._bytes = sum(it.size for it in self._results + self._others)
 
     def _next_batch(self, queued: collections.deque[_Request], is_flush: bool) -> list[_Request]:
@@ -188,7 +195,7 @@ class _UnsentRequests:
                 batch = self._start + batch
             if lacks_note and not self._start:
                 batch.append(_storing(_EntryKind.WORKING.entry()))
-            return batch
+            return batch and [*self._riders.values(), *batch]
 
     def close(self) -> None:
         """Lets nothing leave by itself any more, and waits for the report that is under way."""
@@ -200,9 +207,9 @@ class _UnsentRequests:
         if self._bytes + len(json.dumps(end)) > 2 * self.BATCH_BYTES:
             self.flush()
 
-    def rest(self) -> list[Json]:
+    def rest(self, end: Json) -> list[Json]:
         """Returns the requests that go with the end of the run."""
-        rest = self._results + self._others
+        rest = [*(() if "result" in end else self._riders.values()), *self._results, *self._others]
         if self._run.has_unknown_step() and not any(_shows_steps(it.entry) for it in rest):
             rest.insert(0, _BEGUN)
         return [it.body for it in rest]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import itertools
 import logging
 import os
@@ -15,20 +16,21 @@ import threading
 import time
 import traceback
 import weakref
-from typing import Any, Callable, Iterable, TypeVar
+from typing import Any, Callable, Iterable, Iterator, TypeVar
 
 from ._background import _running_loop, _start_thread
 from ._claims import _Claims
 from ._client import AsyncClient, Client
 from ._entries import _EntryKind
-from ._errors import MeshError, _log
+from ._errors import MeshError, PermanentFailure, _log
 from ._handlers import _Handler
-from ._kinds import Kind, _own_kinds
+from ._kinds import _BUILT_IN_KINDS, Kind, _handled_kinds
 from ._leases import _LeaseKeeper
 from ._old_releases import _Feature
 from ._reports import _Reports
 from ._routes import _path
 from ._run import _Run
+from ._task_calls import _own_worker, _OwnWorker
 from ._transport import _Call
 from ._values import Json, Seconds, _duration_text, _seconds
 
@@ -60,6 +62,8 @@ class Worker:
     sticky_cancel: the default for all handlers, see handle()
     """
 
+    _MAX_SPARE_SLOTS = 256
+
     def __init__(self, client: Client | AsyncClient | None = None, *, name: str | None = None,
                  concurrency: int = 8, capabilities: Iterable[str] = (), lease: Seconds = 15,
                  grace: Seconds = 30, lease_process: bool = True, sticky_cancel: bool = False) -> None:
@@ -88,6 +92,8 @@ class Worker:
         self._stopped = threading.Event()
         self._claims = _Claims(self.client, self._concurrency, self._lease, self._stopping)
         self._reports = _Reports(self.client)
+        self._lending = threading.Lock()
+        self._lent_slots = self._spare_threads = 0
         self._declared: set[str] = set()
         self._loop: asyncio.AbstractEventLoop | None = None
 
@@ -108,9 +114,13 @@ class Worker:
             sticky_cancel = True
 
         def register(handler: _Function) -> _Function:
-            if self._slots or name in self._handlers:
+            if (self._slots and not self._stopped.is_set()) or name in self._handlers:
                 raise ValueError(f"register one handler for kind '{name}', before the worker starts")
             self._handlers[name] = _Handler(handler, sticky_cancel, typed)
+            _handled_kinds[name] = typed
+            if name in _BUILT_IN_KINDS:
+                _log.warning("'%s' is a built-in kind, so peers may run its tasks without your handler; choose"
+                             " another name", name)
             return handler
         return register
 
@@ -137,9 +147,15 @@ class Worker:
                 _log.warning("the worker stops, and gives its running tasks up to %g s", self._grace)
 
     def start(self) -> Worker:
-        """Works in the background until stop(), like `with worker:`."""
+        """Works in the background until stop(), like `with worker:`. A worker that has stopped can start again."""
+        return self._start(None)
+
+    def _start(self, loop: asyncio.AbstractEventLoop | None) -> Worker:
+        if self._slots and self._stopped.is_set():
+            self._reset()
         if not self._handlers or self._slots or self._stopping.is_set():
-            raise ValueError("start a worker once, after handle() has given it a handler")
+            raise ValueError("start a worker after handle() has given it a handler, and again only after its stop")
+        self._loop = loop
         name = self._name
         if name is None and not self.client._has_named_token:
             name = re.sub(r"[^A-Za-z0-9._-]", "-", f"{socket.gethostname()[:80]}-{os.getpid()}")
@@ -147,7 +163,7 @@ class Worker:
         for _ in range(self._concurrency):
             self._add_slot()
         self._claims.start({**self._claim, "worker": name, "kinds": list(self._handlers)})
-        _start_thread("mesh-leases", self._keep_leases)
+        _start_thread("mesh-leases", functools.partial(self._keep_leases, self._stopped))
         return self
 
     def stop(self) -> None:
@@ -185,8 +201,7 @@ class Worker:
         self.stop()
 
     async def __aenter__(self) -> Worker:
-        self._loop = self._loop or asyncio.get_running_loop()
-        return self.start()
+        return self._start(asyncio.get_running_loop())
 
     async def __aexit__(self, *error: object) -> None:
         self._stopping.set()
@@ -198,14 +213,36 @@ class Worker:
         thread.start()
 
     def _serve(self) -> None:
-        _own_kinds.set(self._handlers)
         for claimed, asked_at in self._claims.tasks():
             run = _Run(self.client, claimed, self._keeper, asked_at)
             run.reports, run.loop = self._reports, self._loop
+            _own_worker.set(_OwnWorker(self._handlers, functools.partial(self._lend_slot, run)))
             self._work_on(run)
             if threading.current_thread() not in self._slots:
                 return
             self._claims.free()
+
+    @contextlib.contextmanager
+    def _lend_slot(self, run: _Run, awaited: Json) -> Iterator[None]:
+        """Has one more slot while a run waits for a task of this worker."""
+        key, claims = run.claimed.get("serialKey"), self._claims
+        is_open = awaited["status"] in ("queued", "awarded", "running")
+        needs_run = awaited["id"] == run.id or (is_open and key is not None and key == awaited.get("serialKey"))
+        with self._lending:
+            if needs_run or self._lent_slots == self._MAX_SPARE_SLOTS:
+                raise PermanentFailure(f"a handler blocks on task '{awaited['id']}', which may need its slot or its"
+                                       " key; start that task with child(), and wait with get()")
+            if self._lent_slots == self._spare_threads:
+                self._add_slot()
+                self._spare_threads += 1
+            self._lent_slots += 1
+        claims.free()
+        try:
+            yield
+        finally:
+            claims.free(-1)
+            with self._lending:
+                self._lent_slots -= claims is self._claims  # the worker may have started again
 
     def _declare(self, kind: Kind[Any, Any]) -> None:
         """Tells the mesh the retention of a typed kind. After a passing failure, the next run tries again."""
@@ -259,9 +296,9 @@ class Worker:
             # A child or the result is invalid. The steps that have finished before it are kept.
             self._report(run, {"error": str(error), "permanent": True, "steps": valid})
 
-    def _keep_leases(self) -> None:
+    def _keep_leases(self, stopped: threading.Event) -> None:
         known: dict[threading.Thread, _Run] = {}
-        while not self._stopped.wait(self._lease / 4):
+        while not stopped.wait(self._lease / 4):
             self._keeper.restart_if_ended()
             for thread, run in known.items():
                 if self._runs.get(thread) is not run:

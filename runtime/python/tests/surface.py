@@ -17,7 +17,7 @@ import mesh.testing
 PROTOCOL = re.compile(r"__(a?enter|a?exit|a?iter|a?next|await|bool|call|contains|[gs]etitem|len)__")
 
 # The calls that make a task take these as **fields, so no signature has them.
-TASK_OPTIONS = ("key", "key_ttl", "key_wait", "debounce", "singleton", "tenant", "weight")
+TASK_OPTIONS = ("key", "key_ttl", "key_wait", "debounce", "singleton", "tenant", "weight", "not_before", "after_any")
 
 
 def is_ours(it: Any) -> bool:

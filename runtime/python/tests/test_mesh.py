@@ -564,6 +564,32 @@ class Workers(Case):
             worker.stop()
         self.assertEqual(1, logs.output.count("WARNING:mesh:can claim tasks again"), logs.output)
 
+    def test_outlasts_a_brief_refusal_and_starts_again_after_a_stop(self):
+        test = self
+
+        class Gateway(mesh.Client):
+            async def _exchange(self, index, target, call):
+                if target == "/v1/work" and test.calls["runs"] and test.calls["refusals"] < 3:
+                    return test.count("refusals", internals._Answer(403, {}, None))
+                return await super()._exchange(index, target, call)
+
+        gateway = Gateway(URL)
+        self.addCleanup(gateway.close)
+        worker = self.start(lambda task: self.count("runs", 1), gateway, concurrency=1)
+        for _ in range(2):
+            self.assertEqual(1, client.result(self.submit(), PATIENCE))
+        self.assertEqual(3, self.calls["refusals"])
+        worker.stop()
+        with worker:
+            self.assertEqual(1, client.result(self.submit(), PATIENCE))
+
+    def test_steps_that_wait_for_tasks_of_their_worker_lend_its_slot(self):
+        def below(depth):
+            return client.result(self.submit(depth - 1), PATIENCE) if depth else 1
+
+        self.start(lambda task: sum(task.all(task.start(it, below, task.payload) for it in "ab")), concurrency=1)
+        self.assertEqual(8, client.result(self.submit(2), PATIENCE))
+
     def test_a_worker_that_the_mesh_refuses_ends_with_the_reason(self):
         worker = mesh.Worker(client, name="no name", concurrency=1)
         worker.handle(self.kind)(print)

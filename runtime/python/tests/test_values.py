@@ -222,7 +222,7 @@ class Undeclared(Kit):
             self.start(lambda task: [task.step(it, Refund, 1, "x" * 200_000, returns=Payment).cents
                                      for it in "ab"]).result()
         reports = [[it["name"] for it in call.args[1]["steps"]] for call in report.call_args_list]
-        self.assertIn(["mesh.additions", "a"], [it[:2] for it in reports])
+        self.assertIn(["mesh.additions", "a"], [[name for name in it if ":" not in name] for it in reports])
 
     def test_all_travels_to_a_child_of_a_strict_kind(self) -> None:
         child = mesh.Kind("child", dict, str, strict=True)

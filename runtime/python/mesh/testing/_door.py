@@ -75,6 +75,8 @@ class _Door:
             view["state"] = json.loads(task.history[_EntryKind.STATE.entry()])
         if warnings := task.history.get(_EntryKind.WARNINGS.entry()):
             view["warnings"] = warnings.decode().splitlines()
+        if status != "completed" and (stack := task.history.get(_EntryKind.STACK.entry())):
+            view["stack"] = stack.decode()
         if status == "completed":
             view.update(_field("result", task.result))
         elif task.error:

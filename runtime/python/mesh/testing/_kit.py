@@ -95,7 +95,7 @@ class _AsyncKitClient(AsyncClient):
 
 
 class _KitWorker(Worker):
-    def start(self) -> Worker:
+    def _start(self, loop: object) -> Worker:
         raise _unmodelled("the start of a worker, because it runs the handlers itself")
 
 

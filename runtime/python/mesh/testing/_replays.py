@@ -30,7 +30,11 @@ class _Replays:
 
     def follow(self, requests: list[Json], end: Json | None) -> list[Json]:
         """Returns the requests of a report that the ledger gets, and sets `is_due`."""
-        kept, noted = [], _WaitNote()
+        notes = [it["value"] for it in requests if it["name"] == _EntryKind.NOTE.entry()]
+        kept, noted = [], _WaitNote.parse(notes[-1] if notes else "")
+        # A step that starts at most once has such a mark, which is a part of the move.
+        marks = [it["name"] for it in requests
+                 if _kind_of(it["name"]) is _EntryKind.UNSEEN and _step_ended_by(it["name"]) in noted.working]
         for request in requests:
             name = request["name"]
             kind = _kind_of(name)
@@ -39,9 +43,7 @@ class _Replays:
                 if self._repeated_chunks >= 0:
                     continue
                 self._chunks += 1
-            elif name == _EntryKind.NOTE.entry():
-                noted = _WaitNote.parse(request["value"])
-            elif kind.is_by_handler or kind.is_event:
+            elif (kind.is_by_handler or kind.is_event) and name not in marks:
                 self._compare(f"went on to '{name}'")
             if (step := _step_ended_by(name)) and step in self._working:
                 self._working.remove(step)
@@ -55,7 +57,8 @@ class _Replays:
             self.is_due = bool(self._last_step) and not self._working and "error" not in (end or {})
             self._expected, self._expected_after = move if self.is_due else "", self._last_step
         if self.is_due:
-            return [it for it in kept if it["name"] not in (_EntryKind.NOTE.entry(), _EntryKind.NEXT_KEY_STATE.entry())]
+            dropped = (_EntryKind.NOTE.entry(), _EntryKind.NEXT_KEY_STATE.entry(), *marks)
+            return [it for it in kept if it["name"] not in dropped]
         self._working.update(steps)
         return kept
 

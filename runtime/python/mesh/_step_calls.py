@@ -1,0 +1,67 @@
+"""Checks the arguments of a step's call, and gives them their types."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import contextlib
+import contextvars
+import functools
+import inspect
+from typing import Any, Awaitable, Callable, TypedDict, Union
+
+from ._classes import _UNSET
+from ._entries import _EntryKind
+from ._fingerprints import _fingerprint
+from ._flow import _Flow
+from ._old_releases import _LooseAnnotation
+from ._steps import _result_hint, _Step
+from ._values import Json, Seconds, T, _seconds
+
+_Returns = Union["concurrent.futures.Future[T]", Awaitable[T], T]
+
+
+class _StepOptions(TypedDict, total=False):
+    retries: int | None
+    backoff: tuple[Seconds, Seconds] | None
+    returns: Any
+    timeout: Seconds | None
+    final_failure: bool
+    at_most_once: bool
+
+
+def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json,
+                options: _StepOptions) -> _Step:
+    """Adds a step to the run, or fails the task for good if the step cannot work."""
+    retries, timeout, returns = options.get("retries"), options.get("timeout"), options.get("returns", _UNSET)
+    is_at_most_once = options.get("at_most_once", False)
+    is_final = is_at_most_once or options.get("final_failure", False)
+    if retries is None:
+        retries = 0 if is_final else flow.rules.step_retries
+    backoff = options.get("backoff") or flow.rules.step_backoff
+    first, longest = map(_seconds, backoff)
+    if not callable(work):
+        raise flow.run.refuse(f"step '{name}' has no function; pass it without calling it")
+    if not (0 <= retries <= 1000 and 0 <= first <= longest):
+        raise flow.run.refuse(f"step '{name}' has {retries} retries and the back-off"
+                              f" {backoff}; choose 0 to 1,000, and the shorter pause first")
+    if is_at_most_once and retries:
+        raise flow.run.refuse(f"step '{name}' starts at most once, and has {retries} retries; choose one of the two")
+    if timeout is not None and not _seconds(timeout) > 0:
+        raise flow.run.refuse(f"step '{name}' has the time-out {timeout}; choose more than 0, or None")
+    if keywords:
+        with contextlib.suppress(ValueError):  # some built-in functions have no signature
+            inspect.signature(work, follow_wrapped=False).bind_partial(**keywords)  # finds a misspelt option
+    flow.cancels.check_may_start()
+    hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
+    fingerprint = _fingerprint((work, *args, *sorted(keywords.items()))) if flow.names.wants_fingerprints else ""
+    entry = flow.names.unique(_EntryKind.STEP, name, fingerprint)
+    step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
+    if returns is _UNSET and not flow.rules.trusts_annotations:
+        step.loose = _LooseAnnotation(entry, work, hint)
+    step.timeout = None if timeout is None else _seconds(timeout)
+    step.is_final, step.is_at_most_once = is_final, is_at_most_once
+    step.names_no_retries = options.get("retries") == 0
+    step.is_shielded = flow.cancels.shields > 0
+    step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
+    flow.steps.add(step)
+    return step

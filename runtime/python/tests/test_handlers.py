@@ -1,0 +1,211 @@
+"""Tests that a handler behaves like ordinary code, and says why it has failed."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import functools
+import threading
+import unittest
+from typing import Any
+
+import internals
+import mesh
+from mesh.testing import WorkflowKit
+from test_async import Mesh
+
+
+def fail(error: BaseException) -> Any:
+    raise error
+
+
+class Case(unittest.TestCase):
+    def setUp(self) -> None:
+        self.kit = WorkflowKit()
+        self.effects: list[Any] = []
+
+    def start(self, handler: Any, retries: int = 3, **fields: Any) -> mesh.Handle[Any]:
+        kind = mesh.Kind(f"kind{len(self.kit.worker._handlers)}", retries=retries)
+        self.kit.worker.handle(kind)(handler)
+        return self.kit.client.start(kind, **fields)
+
+    def pay(self, note: str = "pay", error: BaseException | None = None) -> str:
+        self.effects.append(note)
+        return note if error is None else fail(error)
+
+
+class RepeatedNames(Case):
+    def finish(self, call: Any, *orders: str) -> mesh.Handle[Any]:
+        """Runs a handler that makes a call for each letter, in another order in its second run."""
+        left = list(orders)
+
+        def handler(task: mesh.Task) -> dict[str, str]:
+            found = {it: call(task, it) for it in left[0]}
+            task.signal("go")
+            return found
+
+        task = self.start(handler)
+        self.kit.run_until_idle()
+        del left[0]
+        task.signal("go")
+        return task
+
+    def test_arguments_choose_among_the_calls_of_a_name(self) -> None:
+        self.kit.worker.handle("same")(lambda task: task.payload["name"])
+        for call in (lambda task, it: task.step("pay", self.pay, it),
+                     lambda task, it: task.step("pay", self.pay, note=it),
+                     lambda task, it: task.step("pay", functools.partial(self.pay, it)),
+                     lambda task, it: task.child("pay", "same", {"name": it}).get()):
+            self.assertEqual({it: it for it in "abc"}, self.finish(call, "abc", "cab").result())
+        self.assertEqual([*"abc"] * 3, self.effects)
+
+    def test_a_difference_alone_stops_nothing_but_a_swap_does(self) -> None:
+        def call(task: mesh.Task, name: str) -> str:
+            return task.step("pay", self.pay, name)
+
+        self.assertEqual({"x": "a", "y": "b"}, self.finish(call, "ab", "xy").result())
+        self.assertRaisesRegex(mesh.NotCompleted, "in another order", self.finish(call, "ab", "xa").result)
+
+    def test_the_note_is_bounded_and_a_foreign_one_is_ignored(self) -> None:
+        task = self.start(lambda task: [task.step("pay", str, it) for it in range(400)] + [task.sleep(1)])
+        history = self.kit._ledger.tasks[task.id].history
+        history["note:calls"] = b"pay AAAA = BBBB\n\n\xff"
+        self.assertEqual([*map(str, range(400)), None], task.result())
+        self.assertTrue(4000 < len(history["note:calls"]) <= 4096)
+
+
+class Failures(Case):
+    def test_zero_retries_give_a_warning_where_the_task_repeats_the_step(self) -> None:
+        for retries in (2, 0):
+            task = self.start(lambda task: task.step("pay", self.pay, error=OSError(), retries=0), retries)
+            self.assertRaises(mesh.NotCompleted, task.result)
+            self.assertEqual(bool(retries), "final_failure=True or at_most_once" in str(task.get().get("warnings")))
+
+    def test_only_a_manual_retry_repeats_a_final_failure_and_nothing_a_step_at_most_once(self) -> None:
+        for option, count in (("final_failure", 2), ("at_most_once", 1)):
+            def handler(task: mesh.Task, *, option: str = option) -> None:
+                try:
+                    task.step("pay", self.pay, option, OSError("declined"), **{option: True})
+                except OSError as error:
+                    raise ValueError("unpaid") from error
+
+            task = self.start(handler)
+            self.assertRaisesRegex(mesh.NotCompleted, "unpaid", task.result)
+            self.assertEqual((1, 1), (self.effects.count(option), task.get()["attempt"]))
+            task.retry()
+            self.assertRaisesRegex(mesh.NotCompleted, "unpaid", task.result)
+            self.assertEqual(count, self.effects.count(option))
+
+    def test_a_final_failure_outlasts_another_failure_of_the_handler(self) -> None:
+        def handler(task: mesh.Task) -> None:
+            with contextlib.suppress(OSError):
+                task.step("pay", self.pay, error=OSError(), final_failure=True, retries=1)
+            raise ValueError()
+
+        self.assertRaises(mesh.NotCompleted, self.start(handler).result)
+        self.assertEqual(["pay"] * 2, self.effects)
+
+    def test_a_step_at_most_once_has_an_unknown_outcome_after_a_crash(self) -> None:
+        def handler(task: mesh.Task) -> str:
+            try:
+                return task.step("pay", self.pay, error=SystemExit(), at_most_once=True)
+            except mesh.OutcomeUnknown:
+                return "unknown"
+
+        self.assertEqual(("unknown", ["pay"]), (self.start(handler).result(), self.effects))
+        task = self.start(lambda task: task.step("pay", self.pay, at_most_once=True, retries=1))
+        self.assertRaisesRegex(mesh.NotCompleted, "choose one of the two", task.result)
+
+    def test_the_replays_of_the_kit_are_no_crash_of_such_a_step(self) -> None:
+        self.kit = WorkflowKit(replay_every_step=True)
+        task = self.start(lambda task: [task.step(it, self.pay, it, at_most_once=True) for it in "abc"])
+        self.assertEqual([*"abc"], task.result())
+
+    def test_a_dead_child_fails_its_parent_at_once_unless_that_counts_its_attempts(self) -> None:
+        self.kit.worker.handle("child")(lambda task: self.pay() if self.effects else fail(OSError()))
+        counting = self.start(lambda task: task.attempt and task.child("a", "child").get())
+        task = self.start(lambda task: task.child("a", "child").get())
+        self.kit.run_until_idle()
+        self.assertEqual([("failed", 5), ("failed", 2)],
+                         [(it.get()["status"], it.get()["attempt"]) for it in (counting, task)])
+        self.effects.append("mended")
+        self.kit.client.retry(task.id + ":a")
+        task.retry()
+        self.assertEqual("pay", task.result())
+
+    def test_the_log_and_the_result_show_each_cause_with_its_frames(self) -> None:
+        def innermost(depth: int) -> Any:
+            return innermost(depth - 1) if depth else self.effects[3]
+
+        def work() -> None:
+            try:
+                innermost(100)
+            except IndexError as error:
+                raise ValueError("ü" * 5000) from error
+
+        task = self.start(lambda task: task.step("load", work, retries=1), 0)
+        with self.assertLogs("mesh") as logs, self.assertRaises(mesh.NotCompleted) as raised:
+            task.result()
+        self.assertRegex(raised.exception.stack, r"(?s)in innermost.*IndexError: list.*in work.*ValueError: ü")
+        self.assertLessEqual(len(raised.exception.stack.encode()), 4096)
+        self.assertEqual([(task.id, "kind0", "load", ValueError)] * 2,
+                         [(it.mesh_task, it.mesh_kind, it.mesh_step, it.exc_info[0]) for it in logs.records])
+
+    def test_a_retried_try_shows_its_stack_until_a_failure_has_none(self) -> None:
+        task = self.start(lambda task: [task.step("a", lambda: self.effects[0], backoff=(60, 60)), task.step("?", int)])
+        self.kit.run_for(1)
+        self.assertIn("IndexError", task.get()["stack"])
+        self.effects.append(1)
+        self.assertRaisesRegex(mesh.NotCompleted, "choose another", task.result)
+        self.assertNotIn("stack", task.get())
+
+
+class OrdinaryCode(Case):
+    def test_steps_see_the_context_of_their_task_alone(self) -> None:
+        tenant = contextvars.ContextVar("tenant", default="nobody")
+
+        def handler(task: mesh.Task) -> list[str]:
+            before = tenant.get()
+            tenant.set("acme")
+            return [before, *task.all([task.start(it, tenant.get) for it in "ab"])]
+
+        self.assertEqual(['["nobody","acme","acme"]'] * 2, [Mesh().finish(handler)["result"] for _ in range(2)])
+
+    def test_a_losing_step_is_cancelled_when_its_task_ends(self) -> None:
+        has_begun, is_cancelled = threading.Event(), threading.Event()
+
+        async def hang() -> None:
+            try:
+                has_begun.set()
+                await asyncio.Event().wait()
+            finally:
+                is_cancelled.set()
+
+        Mesh().finish(lambda task: task.first("race", [task.start("a", hang), task.start("b", has_begun.wait)]).get())
+        self.assertTrue(is_cancelled.wait(20))
+
+    def test_a_type_in_place_of_the_default_and_options_in_snake_case(self) -> None:
+        began = self.kit.now()
+        for expected in (None, 7):
+            task = self.start(lambda task: [task.key_state(int), task.set_key_state(7)][0], key="k", not_before=5)
+            self.assertEqual(expected, task.result())
+        self.assertEqual(10, (self.kit.now() - began).total_seconds())
+
+    def test_a_misspelt_option_is_not_given_to_the_work(self) -> None:
+        task = self.start(lambda task: task.step("pay", self.pay, retrys=1), 0)
+        self.assertRaisesRegex(mesh.NotCompleted, "retrys", task.result)
+        self.assertFalse(self.kit._ledger.tasks[task.id].has_begun)
+
+    def test_a_built_in_name_and_an_ignored_policy_give_warnings(self) -> None:
+        internals._logged.clear()
+        with self.assertLogs("mesh") as logs:
+            self.kit.worker.handle(mesh.Kind("echo", retries=1))(print)
+            self.kit.client.submit(mesh.Kind("echo", retries=1))
+            self.assertEqual(1, len(logs.output))
+            self.kit.client.submit(mesh.Kind("echo"))
+        self.assertRegex(str(logs.output), "'echo' is a built-in kind.*with another policy")
+
+
+if __name__ == "__main__":
+    unittest.main()
