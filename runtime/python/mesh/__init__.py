@@ -22,11 +22,13 @@ The modules stand in floors, from the ground up. A module imports only those tha
     run       _background _leases _reports _run
     replay    _rules _unsent _history _notes _stacks _run_values _fingerprints _names
     calls     _pending _signals _steps _caught _cancellation
-    flow      _flow _execution
-    handler   _replies _votes _step_calls _base_task _task _awaiting _async_task _handlers
-    worker    _claims _worker
+    flow      _turns _flow _execution
+    handler   _replies _votes _step_calls _base_task _task
+    async     _branches _loop_host _awaiting _async_task
+    worker    _handlers _claims _worker
 
-Begin with Client, Worker and Task. _Flow has the rules of a replay, and _Execution ends a run. They follow
+Begin with Client, Worker and Task. _Flow has the rules of a replay, _Turns those of waits, and _Execution ends
+a run. _Driver and _LoopHost apply them to async handlers. They follow
 docs/histories.md, like the Java package dev.mesh.task.replay. _EntryKind lists the entries of a history,
 _HandlerRules says what a Kind changes, and _old_releases has what serves only older releases.
 

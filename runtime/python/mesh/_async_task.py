@@ -15,7 +15,8 @@ from ._entries import _EntryKind
 from ._flow import _Flow
 from ._kinds import Kind, P, R, Signal
 from ._pending import Pending
-from ._replies import Request
+from ._replies import Request, _PendingRequest
+from ._signals import _Signal
 from ._step_calls import _Returns, _StepOptions
 from ._task import Task
 from ._values import Seconds, T
@@ -38,7 +39,7 @@ class AsyncRequest(Generic[T]):
 
     def reply(self, value: Any = None) -> AsyncPending[None]:
         """Sends the one reply, of at most 256 KiB. Await it outside steps, and before continue_as_new()."""
-        return self._task._later(f"the reply to '{self._request._signal}'", lambda: self._request.reply(value))
+        return self._task._later(f"the reply to '{self._request._signal}'", lambda: self._request._send(value))
 
 
 class _Rest:
@@ -61,8 +62,9 @@ class AsyncTask(_BaseTask):
             await task.signal("approved")
             return [room, seat]
 
-    asyncio.gather() over these calls ends when all have ended. Any other way to await several things
-    fails the task, because a later run could take another way: use first().
+    The handler's own asyncio tasks may make calls, too, and every run ends their waits in the same order. A time-out
+    of asyncio around a call becomes a timer of the task. The handler's asyncio.gather() over calls alone ends when
+    all have ended.
     """
 
     def __init__(self, flow: _Flow, driver: _Driver) -> None:
@@ -72,11 +74,11 @@ class AsyncTask(_BaseTask):
         flow.wrap_request = functools.partial(AsyncRequest, self)
 
     def _begun(self, pending: Pending[Any]) -> AsyncPending[Any]:
-        call = AsyncPending(self._driver, f"'{pending._entry()}'", pending.get)
+        call: AsyncPending[Any] = AsyncPending(self._driver, f"'{pending._entry()}'", None)
         call._pending = pending
         return call
 
-    def _later(self, what: str, get: Callable[[], Any],
+    def _later(self, what: str, get: Callable[[], Awaitable[Any]],
                start: Callable[[], Pending[Any]] | None = None) -> AsyncPending[Any]:
         with self._flow.call():
             call = AsyncPending(self._driver, what, get, start)
@@ -145,15 +147,15 @@ class AsyncTask(_BaseTask):
 
     def child_id(self, name: str) -> AsyncPending[str]:
         """Returns the id of a child that was started."""
-        return self._later(f"the id of child '{name}'", lambda: self._plain.child_id(name))
+        return self._later(f"the id of child '{name}'", lambda: self._flow.child_id(name))
 
     def sleep(self, span: Seconds) -> AsyncPending[None]:
         """Waits without a slot, unlike asyncio.sleep(). Sleeps are known by their order."""
         def start() -> Pending[None]:
             with self._flow.call() as flow:
-                return flow.start_timer(flow.names.next(_EntryKind.SLEEP), span)
+                return flow.start_timer(flow.next_sleep(span), span)
 
-        return self._later("a sleep", lambda: self._plain.sleep(span), start)
+        return self._later("a sleep", lambda: self._flow.sleep(span), start)
 
     def timer(self, name: str, span: Seconds) -> AsyncPending[None]:
         """Starts a timer, for example as a time-out in first()."""
@@ -167,7 +169,7 @@ class AsyncTask(_BaseTask):
 
     def signal(self, name: Any, timeout: Seconds | None = None) -> AsyncPending[Any]:
         """Waits for the next signal of a name. After a TimeoutError, a late one is left for later."""
-        return self._later(f"the signal {name!r}", lambda: self._plain.signal(name, timeout),
+        return self._later(f"the signal {name!r}", lambda: self._plain._take(_Signal, name, timeout),
                            (lambda: self._plain.next_signal(name)) if timeout is None else None)
 
     def next_signal(self, name: Signal[Any] | str) -> AsyncPending[Any]:
@@ -182,7 +184,7 @@ class AsyncTask(_BaseTask):
 
     def request(self, name: Any, timeout: Seconds | None = None) -> AsyncPending[AsyncRequest[Any]]:
         """Waits like signal() for the next request of a name, which the handler then replies to."""
-        return self._later(f"the request {name!r}", lambda: self._plain.request(name, timeout),
+        return self._later(f"the request {name!r}", lambda: self._plain._take(_PendingRequest, name, timeout),
                            (lambda: self._plain.next_request(name)) if timeout is None else None)
 
     def next_request(self, name: Signal[Any] | str) -> AsyncPending[AsyncRequest[Any]]:
@@ -191,20 +193,28 @@ class AsyncTask(_BaseTask):
 
     def result_of(self, task_id: str, *, type: Any = Any) -> AsyncPending[Any]:
         """Returns the result of a task in `after` or `afterAny`, or raises NotCompleted."""
-        return self._later(f"the result of task '{task_id}'", lambda: self._plain.result_of(task_id, type=type))
+        return self._later(f"the result of task '{task_id}'", lambda: self._plain._result_of(task_id, type))
 
     def all(self, pending: Iterable[AsyncPending[T]]) -> AsyncPending[list[T]]:
         """Waits until all have ended. Returns their results, or raises the first failure listed."""
         listed = self._listed(pending)
-        return self._later("all()", lambda: self._plain.all(it._started() for it in listed))
+
+        async def get() -> Any:
+            started = [it._started() for it in listed]
+            if self._driver.is_main() or not started:
+                return (await self._plain._all(started)).get()
+            self._flow.check_own(started)  # a branch has no certain number for its call
+            return (await self._flow.get_all(_EntryKind.ALL.entry(started[0]._entry()), started)).get()
+
+        return self._later("all()", get)
 
     def first(self, name: str, pending: Iterable[AsyncPending[Any]]) -> AsyncPending[AsyncPending[Any]]:
         """Waits until one of up to 100 has ended in any way, and returns it. Await that one for its outcome."""
         listed = self._listed(pending)
 
-        def get() -> AsyncPending[Any]:
+        async def get() -> AsyncPending[Any]:
             started = [it._started() for it in listed]
-            return listed[started.index(self._plain.first(name, started))]
+            return listed[started.index(await self._plain._first(name, started))]
 
         return self._later(f"'{_EntryKind.FIRST.prefix}{name}'", get)
 
@@ -223,4 +233,7 @@ class AsyncTask(_BaseTask):
 
     def continue_as_new(self, payload: Any = None) -> AsyncPending[NoReturn]:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
-        return self._later("continue_as_new()", lambda: self._plain.continue_as_new(payload))
+        async def leave() -> NoReturn:
+            raise await self._plain._continue_as_new(payload)
+
+        return self._later("continue_as_new()", leave)

@@ -3,37 +3,37 @@
 from __future__ import annotations
 
 import asyncio
-import gc
 import queue
 import types
-from typing import Any, Callable, Coroutine, Generator, Iterator, NoReturn
+from typing import Any, Awaitable, Callable, Coroutine, Generator, NoReturn
 
 from ._background import _running_loop
+from ._branches import _gathered, _owner_of_branch, _OwnFuture
 from ._entries import _EntryKind
 from ._errors import _Left
 from ._flow import _Flow
+from ._loop_host import _Jobs, _LoopHost, _settle
 from ._pending import Pending
-from ._run import _Outcome, _outcome_of
+from ._run import _Outcome
+from ._steps import _Step
 from ._values import T
 
-_RACE = ("the handler gives {} to asyncio.wait, wait_for, timeout, as_completed or a TaskGroup, or awaits it beside"
-         " other code, which a later run could not repeat; use asyncio.gather over calls of the task, task.first()"
-         " with task.timer(), or a time-out inside the step")
-_OTHER_TASK = ("the handler uses its task inside a step, on another thread or in another asyncio task; give"
-               " asyncio.gather the steps themselves, and let children run several steps beside each other")
+_NO_BRANCH = ("the handler uses its task inside a step or on another thread; use it only in the handler and its"
+              " asyncio tasks")
 
 
 class AsyncPending(Coroutine[Any, Any, T]):
-    """A call of an AsyncTask. Await it, or give it to asyncio.gather(), task.all() or task.first()."""
+    """A call of an AsyncTask. Await it, or give it to asyncio, task.all() or task.first()."""
 
-    def __init__(self, driver: _Driver, what: str, get: Callable[[], T],
+    def __init__(self, driver: _Driver, what: str, get: Callable[[], Awaitable[T]] | None,
                  start: Callable[[], Pending[T]] | None = None) -> None:
         self._driver = driver
         self._what = what
-        self._get = get  # blocks
+        self._get = get  # unless the call has begun
         self._start = start  # for a wait together with others
         self._pending: Pending[T] | None = None
         self._outcome: _Outcome | None = None  # of a call that has no Pending
+        self._wrapped: dict[object, Coroutine[Any, Any, T]] = {}  # by the asyncio task around the call
 
     def __repr__(self) -> str:
         return f"<{self._what}, which needs an await>"
@@ -42,63 +42,46 @@ class AsyncPending(Coroutine[Any, Any, T]):
         raise self._driver.refuse(f"the handler uses {self._what} as a condition; await it first")
 
     def __await__(self) -> Generator[Any, None, T]:
-        if not self._driver.is_handler():
-            raise self._driver.refuse(_OTHER_TASK)
-        result: Any = yield self
-        return result  # type: ignore[no-any-return]
+        return self._wait().__await__()
 
-    def _block(self) -> Any:
-        if self._pending:
-            return self._pending.get()
-        self._outcome = self._outcome or _outcome_of(self._get)
-        return self._outcome.get()
+    async def _wait(self) -> T:
+        self._driver.begin_wait([self])
+        if self._get and not self._pending:
+            try:
+                self._outcome = self._outcome or _Outcome(await self._get())
+            except Exception as error:
+                self._outcome = _Outcome(None, error)
+        result: T = (self._outcome or await self._driver.flow.get(self._started())).get()
+        return result
 
     def _started(self) -> Pending[T]:
         if not self._pending:
             if not self._start or self._outcome:
-                raise self._driver.run.refuse(f"the handler waits for {self._what} together with others; await it"
-                                              " alone, or use next_signal() and timer()")
+                raise self._driver.refuse(f"the handler waits for {self._what} together with others; await it"
+                                          " alone, or use next_signal() and timer()")
             self._pending = self._start()
         return self._pending
 
-    # -- asyncio wraps a call in a task of its own, which only passes the outcome on
+    # -- asyncio wraps a call in a task of its own
+
+    async def _wait_in_wrapper(self) -> T:
+        outcome = await self._driver.relay(self)
+        result: T = outcome.get() if outcome else await self._wait()
+        return result
 
     def send(self, value: Any) -> Any:
-        relay = self._driver.relay(self)
-        if not relay.done():
-            return next(relay.__await__())
-        try:
-            result = relay.result().get()
-        except StopIteration as error:
-            raise RuntimeError(f"{self._what} has raised StopIteration") from error
-        raise StopIteration(result)
+        if (wrapper := asyncio.current_task()) not in self._wrapped:
+            self._wrapped[wrapper] = self._wait_in_wrapper()
+        return self._wrapped[wrapper].send(value)
 
-    def throw(self, error: Any, *details: Any) -> NoReturn:
-        self._driver.note_cancel(self._what)
+    def throw(self, error: Any, *details: Any) -> Any:
+        if inner := self._wrapped.get(asyncio.current_task()):
+            return inner.throw(error)
+        self._driver.abandon(self)
         raise error
 
     def close(self) -> None:
         """Does nothing: a step that has been started stays so."""
-
-
-def _gathered(future: Any) -> Iterator[Any]:
-    """Yields the futures inside nested calls of asyncio.gather(), or else the future itself."""
-    if not hasattr(future, "_children"):
-        yield future
-    for child in getattr(future, "_children", ()):
-        yield from _gathered(child)
-
-
-def _is_under_timeout(coroutine: Any) -> bool:
-    """Returns whether a suspended coroutine is inside asyncio.timeout(), which wait_for() uses, too."""
-    timeout = getattr(asyncio, "Timeout", None)
-    while timeout and coroutine:
-        for held in gc.get_referents(coroutine):  # the frame holds the exit of each open `with`
-            manager: Any = held.__self__ if type(held) is types.MethodType else held
-            if type(manager) is timeout and manager.when() is not None and "[active]" in repr(manager):
-                return True
-        coroutine = getattr(coroutine, "cr_await", None)
-    return False
 
 
 @types.coroutine
@@ -107,136 +90,211 @@ def _pass_on(future: Any) -> Generator[Any, None, None]:
 
 
 class _Driver:
-    """Runs an async handler on the event loop, and its waits on the run's thread, as those of a plain one.
+    """Runs an async handler on the event loop, beside the _LoopHost that gives its waits their turns.
 
-    The driver sees all that the handler awaits. One call is a get(), and asyncio.gather() over calls is
-    an all(). Anything else goes to asyncio, unless a call of the task races with it.
+    The driver sees all that the handler itself awaits. There, asyncio.gather() over calls is one all(), and a
+    begun call in an asyncio task waits only once the handler awaits it. Release 0.4 has stored them that way.
     """
 
+    _host: _LoopHost
+
     def __init__(self, flow: _Flow) -> None:
-        self.run = flow.run
+        self.flow = flow
         self.unawaited: dict[AsyncPending[Any], None] = {}  # calls that do nothing without an await
-        self._flow = flow
-        self._jobs: queue.SimpleQueue[Callable[[], object] | _Outcome] = queue.SimpleQueue()
-        self._main: asyncio.Task[Any] | None = None
-        self._relays: dict[Any, asyncio.Future[_Outcome]] = {}  # by the asyncio task that wraps a call
-        self._open: dict[Any, AsyncPending[Any]] = {}  # the same, until the handler awaits that task
-        self._is_elsewhere = False  # whether the handler awaits something that is no call of its task
-        self._is_over = False
-        flow.is_handler, flow.refuse_caller = self.is_handler, lambda: self.refuse(_OTHER_TASK)
+        self._run = flow.run
+        self._jobs: _Jobs = queue.SimpleQueue()
+        self._relays: dict[Any, _OwnFuture] = {}  # by the asyncio task around a call
+        self._dormant: dict[Any, AsyncPending[Any]] = {}  # the same, until that task waits
+        self._released: set[Any] = set()  # those tasks that wait by themselves
+        self._callers: set[Any] = set()
 
     def call(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> Any:
-        """Blocks until the handler has ended."""
+        """Blocks until the handler has ended, and sends its requests meanwhile."""
+        flow, plain = self.flow, self.flow.host
         try:
-            return self.run.await_on_loop(self._drive(handler), jobs=self._jobs)
+            return self._run.await_on_loop(self._drive(handler), jobs=self._jobs)
         finally:
-            self._flow.upload_payloads()
+            flow.host, flow.steps.on_end, flow.names.rivals_of = plain, None, None
+            flow.history.unsent.upload()
 
-    def is_handler(self) -> bool:
-        return _running_loop() is not None and asyncio.current_task() is self._main
+    # -- for the calls
+
+    def _is_branch(self) -> bool:
+        """Returns whether a branch of the handler makes a call, and notes that."""
+        host = self._host
+        if _running_loop() is not host.loop or _owner_of_branch.get() is not host.branches:
+            return False
+        if (caller := asyncio.current_task()) and caller is not host.branches.main and caller not in self._callers:
+            self._callers.add(caller)
+            self.flow.has_branches = host.may_have_branches = True
+            caller.add_done_callback(_take_exception)
+        if host.is_over and not self._run.end and not self._run.is_lost:
+            raise asyncio.CancelledError()  # the handler has ended without this branch
+        host.note_call()
+        return True
+
+    def is_main(self) -> bool:
+        return asyncio.current_task() is self._host.branches.main
 
     def refuse(self, why: str) -> _Left:
-        left = self.run.refuse(why)
-        if self._is_elsewhere and self._main:
-            self._main.get_loop().call_soon_threadsafe(self._main.cancel)
+        left = self._run.refuse(why)
+        self._host.wake()
         return left
 
-    def note_cancel(self, what: str) -> None:
-        if not self._is_over:  # a loop that shuts down does this, too, so the task may be retried
-            self.run.leave({"error": f"asyncio has cancelled the wait for {what}, which a later run could not repeat;"
-                                     " use task.first() with task.timer()"})
-
-    def relay(self, call: AsyncPending[Any]) -> asyncio.Future[_Outcome]:
-        """Returns the future for which the asyncio task around a call waits."""
-        wrapper = asyncio.current_task()
-        if wrapper not in self._relays:
-            if self._is_elsewhere:
-                self.refuse(_RACE.format(call._what))
-            if self._is_elsewhere or self._is_over:
-                raise asyncio.CancelledError()
-            self._relays[wrapper], self._open[wrapper] = asyncio.Future(), call
-        return self._relays[wrapper]
-
-    async def _drive(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> Any:
-        self._main = asyncio.current_task()
-        coroutine, (value, error) = handler(), _Outcome(None)
-        try:
-            while True:
-                try:
-                    awaited = coroutine.send(value) if error is None else coroutine.throw(error)
-                except StopIteration as end:
-                    self._check_awaited()
-                    return end.value
-                try:
-                    value, error = await self._serve(coroutine, awaited)
-                except BaseException as thrown:
-                    value, error = None, thrown
-        finally:
-            self._is_over = True
-            for relay in self._relays.values():
-                relay.cancel()
-
-    def _check_awaited(self) -> None:
-        if self.unawaited and not self.run.end:
-            raise self.refuse(f"the handler goes on without waiting for {next(iter(self.unawaited))._what}; await it")
-
-    async def _serve(self, coroutine: Any, awaited: Any) -> _Outcome:
-        if isinstance(awaited, AsyncPending):
-            return await self._on_thread(coroutine, [awaited], awaited._block)
-        futures = dict.fromkeys(_gathered(awaited))
-        calls = {it: call for it in futures if isinstance(it, asyncio.Task)
-                 and isinstance(call := it.get_coro(), AsyncPending)}
-        if calls:
-            awaited.add_done_callback(lambda it: it.cancelled() or it.exception())  # the run may end before
-            if len(calls) < len(futures):
-                raise self.refuse(_RACE.format(next(iter(calls.values()))._what))
-            await self._settle(coroutine, calls, awaited in calls)
-        elif self._open and not self.run.end:
-            raise self.refuse(_RACE.format(next(iter(self._open.values()))._what))
-        self._is_elsewhere = not (calls or self.run.end)
-        try:
-            await _pass_on(awaited)
-        finally:
-            self._is_elsewhere = False
-        return _Outcome(None)
-
-    async def _settle(self, coroutine: Any, wrapped: dict[Any, AsyncPending[Any]], is_alone: bool) -> None:
-        """Waits for all calls, and then ends their asyncio tasks in the order of the list."""
-        calls = list(wrapped.values())
-
-        def block() -> list[_Outcome]:
-            if is_alone:
-                return [_Outcome(calls[0]._block())]
-            pending = [it._started() for it in calls]
-            with self._flow.call(pending) as flow:
-                return flow.outcomes(flow.names.next(_EntryKind.ALL), pending)
-
-        whole = await self._on_thread(coroutine, calls, block)
-        for wrapper, outcome in zip(wrapped, whole.value or [whole] * len(calls)):
-            if self._open.pop(wrapper, None) is not None:
-                self._relays[wrapper].set_result(outcome)
-
-    async def _on_thread(self, coroutine: Any, calls: list[AsyncPending[Any]], block: Callable[[], Any]) -> _Outcome:
-        self.run.check_goes_on()
+    def begin_wait(self, calls: list[AsyncPending[Any]]) -> None:
+        self.flow.check_call()
         for call in calls:
             self.unawaited.pop(call, None)
-        self._check_awaited()
-        if _is_under_timeout(coroutine):
-            raise self.refuse(_RACE.format(calls[0]._what))
-        done: asyncio.Future[_Outcome] = asyncio.Future()
+        if self.unawaited and not self._host.branches.is_stirring():
+            self._check_awaited()
 
-        def work() -> Any:
-            self._flow.upload_payloads()
-            return block()
+    def _check_awaited(self) -> None:
+        if self.unawaited and not self._run.end:
+            raise self.refuse(f"the handler goes on without waiting for {next(iter(self.unawaited))._what}; await it")
 
-        def finish(outcome: _Outcome) -> None:
-            if not done.cancelled():
-                done.set_result(outcome)
-
-        self._jobs.put(lambda: done.get_loop().call_soon_threadsafe(finish, _outcome_of(work)))
+    async def relay(self, call: AsyncPending[Any]) -> _Outcome | None:
+        """Returns the outcome for the asyncio task around a call, or None if that task must wait by itself."""
+        wrapper = asyncio.current_task()
+        self.unawaited.pop(call, None)
+        if self._host.is_over:
+            raise asyncio.CancelledError()
+        if wrapper not in self._relays:
+            self._relays[wrapper], self._dormant[wrapper] = _OwnFuture(), call
+            self._host.wake()
         try:
-            await done
+            outcome: _Outcome | None = await self._relays[wrapper]
+            return outcome
         except asyncio.CancelledError:
-            self.note_cancel(calls[0]._what)
-        self.run.check_goes_on()
-        return done.result()
+            if self._dormant.pop(wrapper, None) is not None:
+                self.abandon(call)
+            raise
+
+    def abandon(self, call: AsyncPending[Any]) -> None:
+        self.unawaited.pop(call, None)
+        self._host.abandon(call._what, [call._pending] if call._pending else [])
+
+    # -- the turns
+
+    async def _drive(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> Any:
+        flow = self.flow
+        host = flow.host = self._host = _LoopHost(flow, self._jobs)
+        flow.is_handler, flow.refuse_caller = self._is_branch, lambda: self.refuse(_NO_BRANCH)
+        flow.steps.on_end, flow.names.rivals_of = host.wake, host.rivals_of
+        main = host.branches.main = host.branches.context.run(host.loop.create_task, self._run_main(handler))
+        try:
+            await self._give_turns(main)
+        except asyncio.CancelledError:
+            if not self._run.is_lost:
+                self._run.leave({"error": "asyncio has cancelled the handler; stop the worker before its loop"})
+        finally:
+            host.close()
+            for relay in self._relays.values():
+                relay.cancel()
+            outcome = await main
+        return outcome.get()
+
+    async def _give_turns(self, main: asyncio.Task[_Outcome]) -> None:
+        host, turns, poll = self._host, self.flow.turns, self._host.FIRST_POLL
+        while True:
+            await host.until_idle(lambda: bool(turns.open or self._dormant) and not main.done())
+            if self._drop_leftovers(main.result().error is None) if main.done() else self._release_wrappers():
+                host.resume_turn()
+                continue
+            host.follow_time_limits()
+            if turns.open:
+                self._check_awaited()
+                poll = host.FIRST_POLL if await host.take_turn(poll) else min(2 * poll, host.LONGEST_POLL)
+            elif main.done():
+                return
+            else:
+                await host.pause(None)
+
+    def _release_wrappers(self) -> bool:
+        """Lets the asyncio tasks around calls wait by themselves, and returns whether there are any."""
+        is_needed = self.flow.has_branches or not self._host.is_main_in_call
+        wrappers = [it for it, call in self._dormant.items() if is_needed or not call._pending]
+        for wrapper in wrappers:
+            del self._dormant[wrapper]
+            self._released.add(wrapper)
+            _settle(self._relays[wrapper], None)
+        return bool(wrappers)
+
+    def _drop_leftovers(self, has_returned: bool) -> bool:
+        """Ends the branches of an ended handler, except inside uncancellable(), or after a success in a step."""
+        dropped = [it for it in self.flow.turns.open if not (
+            it.is_time_limit or it.shields or self.flow.cancels.is_sticking()
+            or (has_returned and any(isinstance(source, _Step) for source in it.sources)))]
+        if not dropped and all(it.is_time_limit for it in self.flow.turns.open):
+            dropped = list(self.flow.turns.open)
+        for wait in dropped:
+            self._host.drop(wait)
+        return bool(dropped)
+
+    # -- the handler itself
+
+    async def _run_main(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> _Outcome:
+        host, error = self._host, None
+        try:
+            coroutine = host.branches.handler = handler()
+            while True:
+                try:
+                    awaited = coroutine.send(None) if error is None else coroutine.throw(error)
+                except StopIteration as end:
+                    self._check_awaited()
+                    return _Outcome(end.value)
+                try:
+                    error = None
+                    await self._serve(awaited)
+                except BaseException as thrown:
+                    error = thrown
+        except BaseException as thrown:  # a SystemExit would stop the loop
+            return _Outcome(None, thrown)
+        finally:
+            host.wake()
+
+    async def _serve(self, awaited: Any) -> None:
+        host, calls = self._host, {}
+        host.may_have_branches = host.may_have_branches or host.branches.is_stirring()
+        if host.may_have_branches and not isinstance(awaited, _OwnFuture):
+            futures = dict.fromkeys(_gathered(awaited))
+            calls = {it: call for it in futures if isinstance(it, asyncio.Task) and it not in self._released
+                     and isinstance(call := it.get_coro(), AsyncPending)}
+            calls = calls if len(calls) == len(futures) else {}
+        is_call = host.is_main_in_call = bool(calls) or isinstance(awaited, _OwnFuture)
+        try:
+            if calls:
+                await self._wait_for_wrappers(awaited, calls)
+            await _pass_on(awaited)
+        finally:
+            host.is_main_in_call = False
+            if not is_call:
+                host.resume_main()
+
+    async def _wait_for_wrappers(self, awaited: Any, wrapped: dict[Any, AsyncPending[Any]]) -> None:
+        """Waits for all calls, and then ends their asyncio tasks in the order of the list."""
+        flow, calls = self.flow, list(wrapped.values())
+        awaited.add_done_callback(_take_exception)  # the run may end before
+        for wrapper in wrapped:
+            self._dormant.pop(wrapper, None)
+            self._relays.setdefault(wrapper, _OwnFuture())
+        try:
+            if awaited in wrapped:
+                outcomes = [_Outcome(await calls[0]._wait())]
+            else:
+                self.begin_wait(calls)
+                pending = [it._started() for it in calls]
+                flow.check_own(pending)
+                outcomes = await flow.outcomes(flow.names.next(_EntryKind.ALL), pending)
+        except Exception as error:
+            outcomes = [_Outcome(None, error)] * len(calls)
+        except BaseException:
+            awaited.cancel()
+            raise
+        for wrapper, outcome in zip(wrapped, outcomes):
+            _settle(self._relays[wrapper], outcome)
+
+
+def _take_exception(future: asyncio.Future[Any]) -> None:
+    """Keeps asyncio from logging the end of the run as an error that nobody has seen."""
+    if not future.cancelled():
+        future.exception()

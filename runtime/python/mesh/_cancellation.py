@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextvars
 from typing import Any
 
 from ._entries import _EntryKind
@@ -10,6 +11,8 @@ from ._history import _History
 from ._pending import Pending
 from ._signals import _Signal
 from ._steps import _Failure, _Steps
+
+_shields: contextvars.ContextVar[int] = contextvars.ContextVar("mesh_shields", default=0)
 
 
 class _Cancellation:
@@ -23,7 +26,6 @@ class _Cancellation:
     MAX_REPEATS = 100_000  # a handler that catches so many cancels in one run does so in a loop without end
 
     def __init__(self, history: _History, steps: _Steps, wants_sticky: bool) -> None:
-        self.shields = 0  # the depth of the blocks that a cancel must not skip
         self.known: set[Pending[Any]] = set()  # the outcomes that the handler has got
         self._history = history
         self._steps = steps
@@ -31,11 +33,21 @@ class _Cancellation:
         self._is_seen = False
         self._repeats = 0
 
+    @property
+    def shields(self) -> int:
+        """The depth of the blocks that a cancel must not skip. Each branch of an async handler has its own."""
+        return _shields.get()
+
+    @shields.setter
+    def shields(self, depth: int) -> None:
+        if depth != _shields.get():
+            _shields.set(depth)
+
     def is_pending(self) -> bool:
         return not self._is_seen and self._history.is_cleanup()
 
     def is_due(self) -> bool:
-        return self.shields == 0 and self.is_pending()
+        return self.is_pending() and self.shields == 0
 
     def is_sticking(self) -> bool:
         return self._is_seen and _EntryKind.STICKY_CANCEL.entry() in self._history
@@ -73,11 +85,14 @@ class _Cancellation:
                                              " let Cancelled leave the loop")
             raise Cancelled(self.MESSAGE)
 
-    def check_may_await(self, pending: Pending[Any]) -> None:
+    def may_await(self, pending: Pending[Any]) -> bool:
         """Lets a sticky clean-up ask only for outcomes from before the cancel, such as a booking."""
-        if self.is_sticking() and pending not in self.known:
-            position = self._history.position
-            entry, cancel = pending._entry(), position(_EntryKind.CANCEL.entry())
-            outcomes = (entry, _EntryKind.FAILED.entry(entry), _EntryKind.ENDED.entry(entry))
-            if isinstance(pending, _Signal) or not any(0 <= position(it) < cancel for it in outcomes):
-                self.check_may_start()
+        position = self._history.position
+        entry, cancel = pending._entry(), position(_EntryKind.CANCEL.entry())
+        outcomes = (entry, _EntryKind.FAILED.entry(entry), _EntryKind.ENDED.entry(entry))
+        return pending in self.known or (
+            not isinstance(pending, _Signal) and any(0 <= position(it) < cancel for it in outcomes))
+
+    def check_may_await(self, pending: Pending[Any]) -> None:
+        if self.is_sticking() and not self.may_await(pending):
+            self.check_may_start()

@@ -161,6 +161,11 @@ def _signal_in(entry: str) -> str:
     return _EntryKind.SIGNAL.parts(entry)[0]
 
 
+def _turn_entry(number: int, at_level_1: bool = False) -> str:
+    """Returns the entry that says which of several waits has ended. Peers of 0.3 refuse a name with "~"."""
+    return _EntryKind.FIRST.numbered(":turn" if at_level_1 else "~turn", number)
+
+
 def _chunk_entry(number: int, step: str) -> str:
     return _EntryKind.CHUNK.entry(f"{number}:{step}")
 

@@ -33,6 +33,7 @@ class _Execution:
         """Calls the handler, and returns the report of its end; None if the run is lost."""
         run, unsent, is_own_end = self.run, self.history.unsent, False
         with contextlib.suppress(_Left):
+            self.flow.cancels.shields = 0
             self.history.load()
             self.flow.values.choices.load()
             self.flow.names.load()
@@ -82,9 +83,8 @@ class _Execution:
                 if not is_cancel or not self.history.is_cleanup():
                     raise
                 result = b""
-            with self.flow.call():
-                self.flow.await_started()
-                self.flow.check_replayed("has ended")
+            self.flow.block(self.flow.await_started)
+            self.flow.check_replayed("has ended")
             return _field("result", self.run.upload("the result", result))
         except BaseException as error:
             self.run.check_goes_on()

@@ -4,53 +4,51 @@ from __future__ import annotations
 
 import contextlib
 import threading
-from typing import Any, Callable, Iterable, Iterator
+from typing import Any, Callable, Coroutine, Iterable, Iterator
 
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
 from ._entries import _EntryKind, _kind_of, _WaitNote
 from ._errors import WrongVersion, _Left
-from ._history import _OLD_WAY, _Entry, _History
+from ._history import _OLD_WAY, _History
 from ._large import _LONGEST_REFERENCE, _needs_reference, _reference_in
+from ._modes import _finish
 from ._names import _CallNames
 from ._old_releases import _Feature
 from ._pending import Pending, _entries_of
 from ._routes import _has_tags
 from ._rules import _HandlerRules
-from ._run import _BEGUN, _Outcome, _outcome_of, _Run
+from ._run import _Outcome, _outcome_of, _Run
 from ._run_values import _RunValues
 from ._signals import _Signal, _Signals
-from ._steps import _current_try, _Failure, _Step, _Steps
-from ._values import Json, Seconds, _dump, _field, _millis
-
-_MAX_AWAITED = 100
+from ._steps import _current_try, _Step, _Steps
+from ._turns import _Host, _Turns, _Wait
+from ._values import Json, Seconds, T, _dump, _field, _millis
 
 
 class _Flow:
     """The law of a history: a handler sees what it has seen before, and does something new only when
     it has come across everything that it has done before.
 
-    begin_new() is the border between the replay and new work. _await_any() runs steps until an
-    outcome is there, or ends the run for a wait. A `call` names a call in the same way in every run.
+    begin_new() is the border between the replay and new work. A `call` names a call in the same way in every run.
+    A call that may wait is a coroutine, which only the host of an async handler suspends. It returns a step's failure
+    as an _Outcome, because a coroutine cannot raise StopIteration.
 
-    The other rules are in its parts: the place of a replay in _History, retries in _Steps, marks in _Signals,
-    repeated names in _CallNames, stored failures in _CaughtFailures, cancels in _Cancellation, and values in
+    The other rules are in its parts: the place of a replay in _History, waits in _Turns, retries in _Steps, marks in
+    _Signals, repeated names in _CallNames, stored failures in _CaughtFailures, cancels in _Cancellation, and values in
     _RunValues.
     """
-
-    MAX_KEPT_PAYLOAD = 1024  # a cancelled task keeps no larger one for a late report of its first step
 
     def __init__(self, run: _Run, rules: _HandlerRules, payload_type: Any) -> None:
         self.run = run
         self.rules = rules
         self.payload_type = payload_type
-        # An async handler replaces these three.
-        self.is_handler: Callable[[], bool] = lambda: False  # whether the caller is that handler, on its loop
+        # An async handler replaces these three, and the host.
+        self.is_handler: Callable[[], bool] = lambda: False  # whether the caller is a branch of that handler
         self.wrap_request: Callable[[Any], Any] = lambda it: it
         self.refuse_caller: Callable[[], _Left] = lambda: run.refuse(
             "the handler uses its steps on another thread, or inside a step; use one step after the other,"
             " or let start() run them in parallel. An async handler takes a mesh.AsyncTask")
-        self._uploads: list[tuple[str, Json, bytes]] = []  # for the children that it has started since its last wait
         self.history = _History(run)
         self.values = _RunValues(self.history, rules.is_strict)
         self.steps = _Steps(run, self.history)
@@ -58,6 +56,9 @@ class _Flow:
         self.names = _CallNames(self.history, rules.numbers_repeated_names)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
         self.cancels = _Cancellation(self.history, self.steps, rules.has_sticky_cancel)
+        self.turns = _Turns(self.steps, self.signals, self.cancels, self.begin_new)
+        self.host = _Host(self.turns)
+        self.has_branches = False  # whether several asyncio tasks make calls
         self.knows_attempt = False
         self.unhandled: WrongVersion | None = None  # raised by the latest wait
         self.next_key_state: bytes | None = None  # leaves only with the end of the run
@@ -66,49 +67,68 @@ class _Flow:
         self._thread = threading.current_thread()
         self._is_in_call = False
         self._versions: dict[str, bool] = {}
-        self._noted = ""  # the call of the latest note
 
     # -- the calls of the handler
 
     @contextlib.contextmanager
     def call(self, pending: Iterable[Pending[Any]] = ()) -> Iterator[_Flow]:
-        if self._is_in_call or not self._is_own_caller():
-            raise self.refuse_caller()
-        self.run.check_goes_on()
-        if not all(isinstance(it, Pending) and it._flow is self for it in pending):
-            raise self.run.refuse("the handler waits for something that is no Pending of this run;"
-                                  " use start(), child(), timer() or next_signal() in each run")
-        if self.knows_attempt:  # the handler may take another way in each attempt
-            self.history.open_steps.clear()
+        self.check_call(pending)
         self._is_in_call = True
         try:
             yield self
         finally:
             self._is_in_call = False
 
+    def check_call(self, pending: Iterable[Pending[Any]] = ()) -> None:
+        if self._is_in_call or not self._is_own_caller():
+            raise self.refuse_caller()
+        self.run.check_goes_on()
+        self.check_own(pending)
+        if self.knows_attempt:  # the handler may take another way in each attempt
+            self.history.open_steps.clear()
+
+    def check_own(self, pending: Iterable[Pending[Any]]) -> None:
+        if not all(isinstance(it, Pending) and it._flow is self for it in pending):
+            raise self.run.refuse("the handler waits for something that is no Pending of this run;"
+                                  " use start(), child(), timer() or next_signal() in each run")
+
+    def block(self, call: Callable[..., Coroutine[Any, Any, T]], *args: Any) -> T:
+        """Makes a call that may wait for a plain handler."""
+        with self.call():
+            return _finish(call(*args))
+
     def _is_own_caller(self) -> bool:
+        if (current := _current_try.get()) and current.step._flow is self:
+            return False
         return threading.current_thread() is self._thread or self.is_handler()
 
-    def sleep(self, span: Seconds) -> None:
-        timer = self.names.next(_EntryKind.SLEEP)
-        is_late = self.history.is_late_timer(timer, bool(self.signals.marks))
-        self.get(self.start_timer(timer, span))
+    def next_sleep(self, span: Seconds) -> str:
+        return self.names.next(_EntryKind.SLEEP, effect=_millis(span))
+
+    async def sleep(self, span: Seconds) -> None:
+        timer = self.next_sleep(span)
+        is_late = self._is_late(timer)
+        (await self.get(self.start_timer(timer, span))).get()
         self._check_place(timer, is_late)
 
-    def comes_in_time(self, pending: _Signal, span: Seconds) -> bool:
+    async def comes_in_time(self, pending: _Signal, span: Seconds) -> bool:
         """Waits for a signal, and returns False if the time is over first."""
         timer = self.names.next(_EntryKind.TIMER, pending._name)
         first = self.names.next(_EntryKind.FIRST, pending._name)
-        is_late = self.history.is_late_timer(timer, bool(self.signals.marks))
+        is_late = self._is_late(timer)
         both: list[Pending[Any]] = [pending, self.start_timer(timer, span)]
         if is_late and timer in self.history and first not in self.history:
             # The decision would cross the border, and a wrong version stores nothing.
             self.history.meet_wait(_entries_of(both))
             self._check_place(timer, True)
-        if self.first(first, both) is pending:
+        if await self.first(first, both) is pending:
             return True
         self._check_place(timer, is_late)
         return False
+
+    def _is_late(self, timer: str) -> bool:
+        """Knows no place among branches, which may start their timers and children in any order within a turn."""
+        return not self.has_branches and self.history.is_late_timer(timer, bool(self.signals.marks))
 
     def _check_place(self, timer: str, is_late: bool) -> None:
         """Stops the run if a timer without a name has taken the place of one that the code has lost."""
@@ -132,7 +152,8 @@ class _Flow:
             data = b" " * _LONGEST_REFERENCE if is_put_off else self.run.upload(what, payload)
             task = {**task, **_field("payload", data)}
             if is_put_off:
-                self._uploads.append((what, task, payload))
+                self.history.unsent.uploads.append(
+                    lambda: task.update(_field("payload", self.run.upload(what, payload))))
             fields = {"task": task, "check": kind, "detached": is_detached or self.cancels.shields > 0}
             self.history.start(entry, fields, len(data) + len(_dump(task.get("tags"))))
         else:
@@ -142,25 +163,15 @@ class _Flow:
                     f"the handler asks for a task of kind '{kind}' as '{entry}', but an earlier run"
                     f" has started task '{child}' there, with the kind '{check}'; {_OLD_WAY}")
 
-    def upload_payloads(self) -> None:
-        """Does the uploads that would have blocked the event loop, before their children leave."""
-        uploads, self._uploads = self._uploads, []
-        try:
-            for what, task, payload in uploads:
-                task.update(_field("payload", self.run.upload(what, payload)))
-        except _Left:
-            self.history.unsent.drop_from_first_child()
-            raise
-
-    def child_id(self, name: str) -> str:
+    async def child_id(self, name: str) -> str:
         name = self.names.latest_use(_EntryKind.CHILD, name)
         child = _EntryKind.CHILD.entry(f"{name}")
         start = _EntryKind.START.entry(child)
         if child not in self.names.used or start not in self.history:
             raise self.run.refuse(f"the handler asks for the id of child '{name}'; start that child first")
         if not self.history.text(start):
-            self.history.flush()
-            self.history.refresh()
+            await self.host.blocking(self.history.flush)
+            await self.host.blocking(self.history.refresh)
         return self.history.text(start).partition(" ")[0]
 
     def _is_new(self, entry: str) -> bool:
@@ -192,19 +203,21 @@ class _Flow:
             self._versions[mark] = mark in history
         return self._versions[mark]
 
-    def reply(self, signal: str, data: bytes) -> None:
+    async def reply(self, signal: str, data: bytes) -> None:
         entry = _EntryKind.REPLY.entry(signal)
         self.run.require(_Feature.NOTES, f"the handler replies to '{signal}'")
         if entry in self.names.used:
             raise self.run.refuse(f"the handler replies to '{signal}' twice; reply once to each request")
         self.cancels.replay(entry)
         self.history.meet(entry)
-        if entry not in self.history:
+        is_new = entry not in self.history
+        if is_new:
             self.begin_new(entry)
             self.history.add_state()  # the caller may read it right after the reply
             self.history.store(entry, data)
-            self.history.flush()
         self.names.used.add(entry)
+        if is_new:
+            await self.host.blocking(self.history.flush)
 
     def emit(self, data: bytes) -> None:
         """Adds a chunk for the step whose work calls this. Thread-safe."""
@@ -225,21 +238,21 @@ class _Flow:
             raise run.refuse("a thread emits while steps work, and its step is unknown; let the step start"
                              " that thread's function with contextvars.copy_context().run")
 
-    def prepare_continuation(self) -> None:
+    async def prepare_continuation(self) -> None:
         """Returns when the task may start afresh. A cancelled task may not."""
         self.cancels.replay(_EntryKind.CONTINUE_AS_NEW.entry())
-        self.await_started()
+        await self.await_started()
         self.begin_new(_EntryKind.CONTINUE_AS_NEW.entry())
         if self.history.is_cleanup():
             raise self.cancels.cancel()
 
-    def await_started(self) -> None:
+    async def await_started(self) -> None:
         shield = int(self.cancels.is_sticking())  # after a sticky cancel, these are steps of the clean-up
         self.cancels.shields += shield
         try:
             for step in self.steps.all:
                 if step.is_wanted and not step.is_seen:
-                    self._await_success(step)
+                    (await self._await_success(step)).get()
         finally:
             self.cancels.shields -= shield
 
@@ -261,71 +274,14 @@ class _Flow:
         self.steps.store_unseen_failures()
         self.signals.store_marks()
 
-    # -- waiting
-
-    def _position(self, pending: Pending[Any]) -> int | None:
-        """Returns the position of an outcome in the history; None if there is none yet."""
-        entries, name = self.history.entries, pending._entry()
-        if failed := entries.get(_EntryKind.FAILED.entry(name)):
-            return failed.position
-        found: _Entry | _Failure | None = entries.get(name)
-        if self.cancels.is_due():
-            cancel = entries[_EntryKind.CANCEL.entry()]
-            if found and not isinstance(pending, _Step) and found.position > cancel.position:
-                found = None  # the cancel came first, and has caused the ends of the children
-        elif isinstance(pending, _Step):
-            found = found or pending.failure
-        elif not found and self.history.text(_EntryKind.ENDED.entry(name)):
-            found = entries[_EntryKind.ENDED.entry(name)]
-        return found.position if found else None
-
-    def _await_any(self, call: str, awaited: list[Pending[Any]]) -> Pending[Any]:
-        self.unhandled = None
-        self.cancels.replay(call)
-        self.history.meet_wait(_entries_of(awaited))
-        poll = 0.02
-        while True:
-            ended = [(at, i) for i, it in enumerate(awaited) if (at := self._position(it)) is not None]
-            if ended:
-                position, index = min(ended)
-                self.history.reach(position)
-                return awaited[index]
-            self.begin_new(call)
-            self._advance(call, awaited, poll)
-            self.run.check_goes_on()
-            poll = min(2 * poll, 0.5)
-
-    def _advance(self, call: str, awaited: list[Pending[Any]], poll: float) -> None:
-        """Returns when something may have changed, or ends the run for a wait."""
-        steps = self.steps
-        own = [it for it in awaited if isinstance(it, _Step)]
-        events = [it._entry() for it in awaited if not isinstance(it, _Step)]
-        for step in own:
-            steps.want(step)
-        due = steps.take_due(lambda it: not self.cancels.is_pending() or it.is_shielded or it in own)
-        if not steps.running:
-            entries = dict.fromkeys(events + [it.retry_timer() for it in (*own, *steps.paused)])
-            raise self.run.leave({"waitFor": list(entries)[:_MAX_AWAITED]})
-        if due or call != self._noted:
-            self._noted, self.history.awaited = call, _entries_of(awaited)
-            self._note()
-        if due:
-            steps.start(due, awaited)
-        steps.await_work(poll if events or steps.paused else None)
-
-    def _note(self) -> None:
-        """Notes where the handler stands. The very first steps do not wait for that, which saves a commit."""
-        run, history = self.run, self.history
-        has_long_payload = len(run.payload) > self.MAX_KEPT_PAYLOAD or _reference_in(run.payload)
-        if run.has_run_step or history.entries or has_long_payload:
-            if not run.has_run_step and not run.is_begun_stored:
-                history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
-            history.note(self.steps.working())
-        else:
-            notes = [history.note_of(self.steps.working())] if run.has(_Feature.NOTES) else []
-            history.unsent.add_start([_BEGUN, *notes])
-
     # -- outcomes
+
+    async def _await_any(self, call: str, awaited: list[Pending[Any]]) -> Pending[Any]:
+        await self.host.wait(_Wait(call, awaited, self.cancels.shields))
+        self.unhandled = None
+        position, index = self.turns.earliest(awaited) or (-1, 0)
+        self.history.reach(position)
+        return awaited[index]
 
     def _failure_of(self, pending: Pending[Any]) -> Exception | None:
         self.cancels.known.add(pending)
@@ -338,48 +294,55 @@ class _Flow:
             self.unhandled = error
         raise error
 
-    def _result_of(self, pending: Pending[Any]) -> Any:
-        return pending._read(self.history.entries[pending._entry()].value)
+    async def _result_of(self, pending: Pending[Any]) -> _Outcome:
+        stored = self.history.entries[pending._entry()].value
+        if _reference_in(stored):
+            return await self.host.blocking(_outcome_of, pending._read, stored)
+        return _outcome_of(pending._read, stored)
 
-    def _await_success(self, pending: Pending[Any]) -> None:
+    async def _await_success(self, pending: Pending[Any]) -> _Outcome:
         self.cancels.check_may_await(pending)
-        self._await_any(pending._entry(), [pending])
+        await self._await_any(pending._entry(), [pending])
         pending._take()
-        self._raise_failure(pending)
+        return _outcome_of(self._raise_failure, pending)
 
-    def get(self, pending: Pending[Any]) -> Any:
-        self._await_success(pending)
-        return self._result_of(pending)
+    async def get(self, pending: Pending[Any]) -> _Outcome:
+        failure = await self._await_success(pending)
+        return await self._result_of(pending) if failure.error is None else failure
 
-    def _await_all(self, call: str, awaited: list[Pending[Any]]) -> None:
+    async def _await_all(self, call: str, awaited: list[Pending[Any]]) -> None:
         for pending in awaited:
             self.cancels.check_may_await(pending)
         for pending in awaited:
             pending._take()
             if isinstance(pending, _Step):
                 self.steps.want(pending)
-        for pending in reversed(awaited):  # the last most likely ends last, which saves wake-ups
-            self._await_any(call, [pending])
+        if awaited:
+            await self.host.wait(_Wait(call, awaited, self.cancels.shields, needs_all=True))
+            self.unhandled = None
         for pending in awaited:
             self._failure_of(pending)
 
-    def outcomes(self, call: str, awaited: list[Pending[Any]]) -> list[_Outcome]:
-        self._await_all(call, awaited)
+    async def outcomes(self, call: str, awaited: list[Pending[Any]]) -> list[_Outcome]:
+        await self._await_all(call, awaited)
         failures = [_outcome_of(self._raise_failure, it) for it in awaited]
-        return [_outcome_of(self._result_of, it) if failure.error is None else failure
+        return [await self._result_of(it) if failure.error is None else failure
                 for it, failure in zip(awaited, failures)]
 
-    def get_all(self, call: str, awaited: list[Pending[Any]]) -> list[Any]:
-        self._await_all(call, awaited)
+    async def get_all(self, call: str, awaited: list[Pending[Any]]) -> _Outcome:
+        await self._await_all(call, awaited)
         for pending in awaited:
-            self._raise_failure(pending)
-        return [self._result_of(it) for it in awaited]
+            if (failure := _outcome_of(self._raise_failure, pending)).error is not None:
+                return failure
+        return _Outcome([(await self._result_of(it)).get() for it in awaited])
 
-    def first(self, entry: str, awaited: list[Pending[Any]]) -> Pending[Any]:
+    async def first(self, entry: str, awaited: list[Pending[Any]]) -> Pending[Any]:
         self.cancels.check_may_start()
-        self.history.meet_call(entry)
-        if entry not in self.history:
-            self._decide(entry, awaited)
+        if entry in self.history:
+            await self.host.wait(_Wait(entry, awaited, self.cancels.shields))
+            self.history.meet_call(entry)
+        else:
+            await self._decide(entry, awaited)
         stored = self.history.text(entry)
         winner = next((it for it in awaited if it._entry() == stored), None)
         if winner is None:
@@ -394,11 +357,8 @@ class _Flow:
         self.cancels.known.add(winner)
         return winner
 
-    def _decide(self, entry: str, awaited: list[Pending[Any]]) -> None:
-        self.cancels.replay(entry)
-        self.history.meet_wait(_entries_of(awaited))
-        self.begin_new(entry)
-        winner = self._await_any(entry, awaited)._entry()
+    async def _decide(self, entry: str, awaited: list[Pending[Any]]) -> None:
+        winner = (await self._await_any(entry, awaited))._entry()
         self.history.store(entry, winner.encode())
         signals = [it._entry() for it in awaited if isinstance(it, _Signal)]
         if _kind_of(winner).is_timer and signals:

@@ -48,6 +48,7 @@ class _History:
         self.last_call = ""
         self.state: bytes | None = None
         self.tags: dict[str, str] = {}  # set by the handler, and not yet requested
+        self.first_fresh = 0  # the first position that this run has added
         self._reached = -1
         self._read = 0
 
@@ -62,11 +63,11 @@ class _History:
         return self.entries[name].value.decode(errors="replace") if name in self.entries else ""
 
     def has_trace(self, call: str) -> bool:
-        """Returns whether a step, a timer or a child has begun."""
+        """Returns whether a step, a timer or a child has begun in an earlier run."""
         start = _EntryKind.START.entry
         traces = (call, start(call), _EntryKind.FAILED.entry(call), _EntryKind.UNSEEN.numbered(call, 1),
                   start(_EntryKind.RETRY.numbered(call, 1)))
-        return call in self._begun_steps or any(map(self.entries.__contains__, traces))
+        return call in self._begun_steps or any(0 <= self.position(it) < self.first_fresh for it in traces)
 
     def is_cleanup(self) -> bool:
         """Returns whether this task cleans up after a cancelled one."""
@@ -81,6 +82,7 @@ class _History:
 
     def load(self) -> None:
         self._read_on(self.run.claimed)
+        self.first_fresh = next(self.positions)
         self.unreplayed = {name: None for name in self.entries if _kind_of(name).is_replayed}
         self.run.is_begun_stored = any(map(_shows_steps, self.entries))
         note = _WaitNote.parse(self.text(_EntryKind.NOTE.entry()))
@@ -200,6 +202,10 @@ class _History:
         """Returns when the mesh has all requests."""
         self.add_state()
         self.unsent.flush()
+
+    def needs_flush(self) -> bool:
+        self.add_state()
+        return not self.unsent.is_empty()
 
     def add_tags(self) -> None:
         """Adds the latest value of each tag, but none that a replay has only passed through."""

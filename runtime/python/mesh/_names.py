@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from typing import Callable
 
 from ._entries import _EntryKind
 from ._history import _History
@@ -30,13 +31,16 @@ class _Uses:
 class _CallNames:
     """Gives each call of one run the entry that it has in every run.
 
-    The note CALLS has a line for each name: its entry, and then NUMBER=FINGERPRINT for each use.
+    The note CALLS has a line for each name: its entry, and then NUMBER=FINGERPRINT for each use. The word 0=? says
+    that the order of concurrent branches has decided which call has got an entry.
     """
 
     MAX_NOTE_BYTES = 4 * 1024
 
     def __init__(self, history: _History, numbers_repeats: bool) -> None:
         self.used: set[str] = set()  # entries
+        # Takes a call's series, its entry and its effect, and returns the calls that it might have changed places with.
+        self.rivals_of: Callable[[str, str, object], list[str]] | None = None
         self._history = history
         self._run = history.run
         self._numbers_repeats = numbers_repeats
@@ -83,6 +87,8 @@ class _CallNames:
                 uses.taken.add(1)
             uses.latest = self._match(entry, uses, fingerprint) if fingerprint else uses.lowest_free()
             uses.taken.add(uses.latest)
+            is_noted = uses.fingerprints.get(uses.latest) == fingerprint
+            self._check_order(f"{entry} {fingerprint * is_noted}", kind.entry(self.latest_use(kind, name)))
             if uses.latest > 1:
                 return self.unique(kind, self.latest_use(kind, name))
         if entry in self.used:
@@ -110,6 +116,19 @@ class _CallNames:
             uses.unmatched.add(uses.fingerprints.get(number, ""))
         return number
 
+    def _check_order(self, series: str, entry: str, effect: object = None) -> str:
+        """Stops a run that replays a call whose place among the calls of its series is not certain."""
+        if self.rivals_of:
+            rivals = self.rivals_of(series, entry, effect)
+            uncertain = [entry, *rivals] if rivals or 0 in self._uses[entry].fingerprints else []
+            if any(map(self._history.has_trace, uncertain)):
+                raise self._run.refuse(
+                    f"concurrent branches reach '{entry}' after they have awaited other things, so one could get the"
+                    " outcome of another; move those awaits into steps, or give each call its own name or arguments")
+            for it in uncertain if self._run.has(_Feature.FINGERPRINTS) else ():
+                self._note(it, 0, "?")
+        return entry
+
     def latest_use(self, kind: _EntryKind, name: str) -> str:
         """Returns the name that the latest call with this name has got, such as NAME.2."""
         number = self._uses[kind.entry(f"{name}")].latest
@@ -118,10 +137,10 @@ class _CallNames:
     def next_step(self, series: str) -> str:
         """Returns the name of a step of the library, like mesh.now.1."""
         self._counts[series] += 1
-        return f"{series}.{self._counts[series]}"
+        return self._check_order(series, f"{series}.{self._counts[series]}")
 
-    def next(self, kind: _EntryKind, subject: str = "") -> str:
-        """Returns the entry of a call that is known by its order."""
+    def next(self, kind: _EntryKind, subject: str = "", effect: object = None) -> str:
+        """Returns the entry of a call that is known by its order. Calls with the same effect may change places."""
         series = kind.entry(f"{subject}")
         self._counts[series] += 1
-        return kind.numbered(subject, self._counts[series])
+        return self._check_order(series, kind.numbered(subject, self._counts[series]), effect)

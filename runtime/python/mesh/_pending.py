@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any, ContextManager, Generic, Protocol
+from typing import Any, Callable, Coroutine, Generic, Protocol
 
 from ._errors import WrongVersion
-from ._run import _Run
+from ._run import _Outcome, _Run
 from ._run_values import _RunValues
 from ._values import T
 
@@ -17,9 +17,9 @@ class _Waits(Protocol):
     values: _RunValues
     unhandled: WrongVersion | None
 
-    def call(self) -> ContextManager[object]: ...
+    def block(self, call: Callable[..., Coroutine[Any, Any, T]], *args: Any) -> T: ...
 
-    def get(self, pending: Pending[Any]) -> Any: ...
+    async def get(self, pending: Pending[Any]) -> _Outcome: ...
 
 
 class Pending(Generic[T]):
@@ -32,9 +32,8 @@ class Pending(Generic[T]):
 
     def get(self) -> T:
         """Waits for the outcome, and returns the result or raises the failure."""
-        with self._flow.call():
-            result: T = self._flow.get(self)
-            return result
+        result: T = self._flow.block(self._flow.get, self).get()
+        return result
 
     def _entry(self) -> str:
         return self._name

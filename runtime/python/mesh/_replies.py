@@ -22,10 +22,12 @@ class Request:
 
     def reply(self, value: Any = None) -> None:
         """Sends the one reply, of at most 256 KiB. Call it outside steps, and before continue_as_new()."""
-        with self._flow.call() as flow:
-            place = _Place(f"the reply to '{self._signal}'", self._reply, _MAX_VALUE_BYTES)
-            is_sent = _EntryKind.REPLY.entry(self._signal) in flow.history
-            flow.reply(self._signal, b"" if is_sent else flow.values.write(value, place))
+        self._flow.block(self._send, value)
+
+    async def _send(self, value: Any) -> None:
+        flow, place = self._flow, _Place(f"the reply to '{self._signal}'", self._reply, _MAX_VALUE_BYTES)
+        is_sent = _EntryKind.REPLY.entry(self._signal) in flow.history
+        await flow.reply(self._signal, b"" if is_sent else flow.values.write(value, place))
 
 
 class _PendingRequest(_Signal):

@@ -10,9 +10,9 @@ import queue
 import threading
 import time
 from datetime import datetime, timezone
-from typing import Any, Awaitable, Callable, NamedTuple
+from typing import Any, Awaitable, Callable, Coroutine, NamedTuple
 
-from ._background import _shared
+from ._background import _shared, _start_thread
 from ._client import Client
 from ._entries import _EntryKind
 from ._errors import MeshError, PermanentFailure, _Left, _log
@@ -66,6 +66,7 @@ class _Run:
     """A claimed task, and the end that one of its handler's calls has decided. Thread-safe."""
 
     ROOM_TRIES = 30  # a second apart, while the kind's share of the disk is full
+    HAS_PARALLEL_STEPS = True
 
     def __init__(self, client: Client, claimed: Json, keeper: _LeaseKeeper, asked_at: float) -> None:
         self.client = client
@@ -219,6 +220,24 @@ class _Run:
         with self._lock:
             threading.Thread(target=use, name="mesh-step", daemon=True).start()
             self._users += 1
+
+    def spawn_on_loop(self, work: Coroutine[Any, Any, Any], is_cancellable: bool) -> asyncio.Task[Any]:
+        """Does the work of a step on the caller's event loop."""
+        def end(task: asyncio.Task[Any]) -> None:
+            del self._on_loop[task]
+            if self.is_lost:
+                _start_thread("mesh-step", self.let_go)  # that may send a request
+            else:
+                self.let_go()
+
+        with self._lock:
+            self._users += 1
+        task = asyncio.get_running_loop().create_task(work)
+        task.add_done_callback(end)
+        self._on_loop[task] = is_cancellable
+        if self._is_cancelling and is_cancellable:
+            task.cancel()
+        return task
 
     def later(self, seconds: float, action: Callable[[], None]) -> None:
         with contextlib.suppress(RuntimeError):  # without a thread, the handler's next call does the same

@@ -22,6 +22,7 @@ from ._failures import _thaw
 from ._hints import _function_in, _hint_of
 from ._history import _Entry, _History
 from ._json_forms import _write_json
+from ._large import _needs_reference
 from ._old_releases import _LooseAnnotation
 from ._packing import _Place
 from ._pending import Pending, _Waits
@@ -58,7 +59,9 @@ class _Step(Pending[Any]):
         self.is_shielded = False  # whether it was started inside uncancellable()
         self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
         self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
+        self.is_drained = False  # whether a failed attempt waits for it, although it is not wanted
         self.is_seen = False
+        self.runs_on_loop = False  # whether its work needs no thread
         self.loose: _LooseAnnotation | None = None  # set if the result need not fit its annotation
         self.retried = 0
         self.forgiven = 0  # the retries before the latest manual retry, which no longer count
@@ -157,6 +160,16 @@ class _Try:
             with self.lock:
                 self.is_over = True
 
+    async def call_on_loop(self) -> Any:
+        try:
+            returned = self.step.work()
+            while inspect.isawaitable(returned) or isinstance(returned, concurrent.futures.Future):
+                returned = await (returned if inspect.isawaitable(returned) else asyncio.wrap_future(returned))
+            return returned
+        finally:
+            with self.lock:
+                self.is_over = True
+
     async def _until_deadline(self, work: Awaitable[Any]) -> Any:
         """Cancels async work when the time is over."""
         task = asyncio.ensure_future(work)
@@ -195,6 +208,10 @@ class _Steps:
         self.all: list[_Step] = []
         self.running: dict[_Step, None] = {}
         self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
+        self.on_end: Callable[[], None] | None = None  # is called on any thread when a try has ended
+        self._on_loop: dict[_Step, asyncio.Task[None]] = {}
+        self._abandoned: set[_Step] = set()  # whose work on the loop is cancelled
+        self._ending = threading.Lock()  # gives results the same order here and in the mesh
         self._queued: dict[_Step, None] = {}
         self._failed: list[_Step] = []  # whose failure is in no entry
         self._done: queue.SimpleQueue[tuple[_Step, bytes | BaseException]] = queue.SimpleQueue()
@@ -210,9 +227,13 @@ class _Steps:
         while step.unseen_entry(1) in history:
             step.unseen += 1
             history.meet(step.unseen_entry())
+        self._restore(step)
+
+    def _restore(self, step: _Step) -> None:
+        """Gives a step the failure that the history has for it, or else lets it wait for its start."""
         if unseen := self._unseen_failure(step):
             step.failure = _Failure(unseen.position, self.thaw(step.name, unseen.value), unseen.value)
-        self.want(step)
+        self._enqueue(step)
 
     def thaw(self, name: str, frozen: bytes) -> Exception:
         try:
@@ -274,6 +295,18 @@ class _Steps:
         self._queued.pop(step, None)
         self.paused.pop(step, None)
 
+    def abandon(self, step: _Step) -> None:
+        """Gives a step up, and cancels its work on the event loop."""
+        self.give_up(step)
+        if step in self._on_loop and self._on_loop[step].cancel():
+            self._abandoned.add(step)
+
+    def is_idle(self) -> bool:
+        return not (self.running or self._queued)
+
+    def has_ends(self) -> bool:
+        return not self._done.empty()
+
     def take_due(self, may_start: Callable[[_Step], bool]) -> list[_Step]:
         for step in [it for it in self.paused if it.retry_timer() in self.history]:
             del self.paused[step]
@@ -288,11 +321,12 @@ class _Steps:
                 self._store_unseen(step, step._flow.values.freeze(unknown, f"the failure of step '{step.name}'"))
         return due
 
-    def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
+    def start(self, due: list[_Step], is_all_awaited: bool) -> None:
+        """Starts steps when the mesh has all requests. The only one that anything waits for works on this thread."""
         self.history.flush()
         self.run.has_run_step = True
         self.run.check_goes_on()
-        if len(self.running) == 1 and not self.paused and awaited == due:
+        if len(self.running) == 1 and not self.paused and is_all_awaited:
             self._attempt(due[0])
             return
         for step in due:
@@ -302,21 +336,55 @@ class _Steps:
                 raise self.run.leave({"error": f"step '{step.name}' has no thread: {error}"}) from None
 
     def _attempt(self, step: _Step) -> None:
-        outcome: bytes | BaseException
         try:
-            result, what = _Try(step).call(), f"step '{step.name}' has run, but its result"
-            try:
-                step.fresh = step.write(result, what)
-            except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
-                outcome = self.run.refuse(str(error))
-            else:
-                outcome = self.run.upload(what, step.fresh)
-                needs_additions = (step._hint is not bytes and _ADDITIONS_STEP not in self.history
-                                   and _changes_value(_split_additions(step.fresh)[1]))
-                self.history.unsent.add_result(step.name, outcome, step.has_async_handler, needs_additions)
+            data = self._write(step, _Try(step).call())
+            self._hand_in(step, data, self._upload(step, data))
         except BaseException as error:
-            outcome = error
+            self._end(step, error)
+
+    def start_on_loop(self, step: _Step) -> None:
+        """Starts async work on the caller's event loop. The mesh must have all requests."""
+        async def attempt() -> None:
+            try:
+                stored = data = self._write(step, await current.call_on_loop())
+                if _needs_reference(data):
+                    stored = await asyncio.to_thread(self._upload, step, data)
+                self._hand_in(step, data, stored)
+            except BaseException as error:  # a SystemExit would stop the loop
+                self._end(step, error)
+
+        def end_if_never_begun(task: asyncio.Task[None]) -> None:
+            if task.cancelled():
+                self._end(step, asyncio.CancelledError())
+
+        self.run.has_run_step, current = True, _Try(step)
+        self.run.check_goes_on()
+        context = (step.context or contextvars.copy_context()).copy()
+        context.run(_current_try.set, current)
+        self._on_loop[step] = context.run(self.run.spawn_on_loop, attempt(), not step.is_shielded)
+        self._on_loop[step].add_done_callback(end_if_never_begun)
+
+    def _write(self, step: _Step, result: Any) -> bytes:
+        try:
+            return step.write(result, f"step '{step.name}' has run, but its result")
+        except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
+            raise self.run.refuse(str(error)) from None
+
+    def _upload(self, step: _Step, data: bytes) -> bytes:
+        return self.run.upload(f"step '{step.name}' has run, but its result", data)
+
+    def _hand_in(self, step: _Step, data: bytes, stored: bytes) -> None:
+        step.fresh = data
+        needs_additions = (step._hint is not bytes and _ADDITIONS_STEP not in self.history
+                           and _changes_value(_split_additions(data)[1]))
+        with self._ending:
+            self.history.unsent.add_result(step.name, stored, step.has_async_handler, needs_additions)
+            self._end(step, stored)
+
+    def _end(self, step: _Step, outcome: bytes | BaseException) -> None:
         self._done.put((step, outcome))
+        if on_end := self.on_end:
+            on_end()
 
     def await_work(self, poll: float | None) -> None:
         """Records the ends of steps. With `poll`, waits only so long, and reads events first."""
@@ -330,19 +398,27 @@ class _Steps:
             self.history.refresh()  # events during a step come before that step's end
         if end:
             self._record(*end)
+        self.record_ends()
+
+    def record_ends(self) -> None:
         while not self._done.empty():
             self._record(*self._done.get())
 
     def drain(self) -> None:
         """Records the ends of all wanted steps that work now, so that a retry finds them."""
-        while any(it.is_wanted for it in self.running):
+        while any(it.is_wanted or it.is_drained for it in self.running):
             self.await_work(None)
 
     def _record(self, step: _Step, outcome: bytes | BaseException) -> None:
         del self.running[step]
+        self._on_loop.pop(step, None)
+        is_abandoned = step in self._abandoned
+        self._abandoned.discard(step)
         history, used = self.history, step.retried - step.forgiven
         if isinstance(outcome, bytes):
             history.entries.setdefault(step.name, _Entry(next(history.positions), outcome))
+        elif is_abandoned and isinstance(outcome, asyncio.CancelledError):
+            self._restore(step)
         elif not isinstance(outcome, Exception):
             raise self.run.leave({"error": _describe(outcome)})
         elif used < step.retries and not isinstance(outcome, (PermanentFailure, WrongVersion)):

@@ -11,18 +11,20 @@ from uuid import UUID, uuid4
 from ._base_task import _BaseTask
 from ._classes import _UNSET
 from ._entries import _EntryKind, _signal_entry
+from ._errors import _Left
 from ._fingerprints import _fingerprint
-from ._flow import _MAX_AWAITED
 from ._kinds import Kind, P, R, Signal
 from ._old_releases import _Feature
 from ._packing import _Place
 from ._pending import Pending
 from ._replies import Request, _PendingRequest
 from ._routes import _task_fields
+from ._run import _Outcome
 from ._signals import _Signal
 from ._step_calls import _Returns, _start_step, _StepOptions
 from ._steps import _Step
 from ._streams import _MAX_CHUNK_BYTES
+from ._turns import _MAX_AWAITED
 from ._values import _MAX_VALUE_BYTES, Seconds, T, _dump, _field
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
 
@@ -123,13 +125,17 @@ class Task(_BaseTask):
         return self._start_random().get()
 
     def _start_now(self) -> Pending[datetime]:
-        return self.start(self._flow.names.next_step("mesh.now"), self._flow.run.now, returns=datetime)
+        return self._start_own("mesh.now", self._flow.run.now, datetime)
 
     def _start_uuid(self) -> Pending[UUID]:
-        return self.start(self._flow.names.next_step("mesh.uuid"), uuid4, returns=UUID)
+        return self._start_own("mesh.uuid", uuid4, UUID)
 
     def _start_random(self) -> Pending[float]:
-        return self.start(self._flow.names.next_step("mesh.random"), random.SystemRandom().random, returns=float)
+        return self._start_own("mesh.random", random.SystemRandom().random, float)
+
+    def _start_own(self, series: str, work: Callable[[], T], hint: type[T]) -> Pending[T]:
+        self._flow.check_call()
+        return self.start(self._flow.names.next_step(series), work, returns=hint)
 
     @overload
     def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> Pending[R]: ...
@@ -177,13 +183,11 @@ class Task(_BaseTask):
 
     def child_id(self, name: str) -> str:
         """Returns the id of a child that was started. It is ID:name, unless another task has that id."""
-        with self._flow.call() as flow:
-            return flow.child_id(name)
+        return self._flow.block(self._flow.child_id, name)
 
     def sleep(self, span: Seconds) -> None:
         """Waits without a thread or a slot. Sleeps are known by their order."""
-        with self._flow.call() as flow:
-            flow.sleep(span)
+        self._flow.block(self._flow.sleep, span)
 
     def timer(self, name: str, span: Seconds) -> Pending[None]:
         """Starts a timer, for example as a time-out in first()."""
@@ -198,7 +202,7 @@ class Task(_BaseTask):
 
     def signal(self, name: Signal[Any] | str, timeout: Seconds | None = None) -> Any:
         """Waits for the next signal of a name. After a TimeoutError, a late one is left for later."""
-        return self._take(_Signal, name, timeout)
+        return self._flow.block(self._take, _Signal, name, timeout)
 
     def _next(self, kind: type[_Signal], name: Signal[Any] | str) -> _Signal:
         flow = self._flow
@@ -206,12 +210,11 @@ class Task(_BaseTask):
             return kind(flow, flow.signals, name.name, name.value, name.reply)
         return kind(flow, flow.signals, flow.names.checked(name))
 
-    def _take(self, kind: type[_Signal], name: Signal[Any] | str, timeout: Seconds | None) -> Any:
-        with self._flow.call() as flow:
-            pending = self._next(kind, name)
-            if timeout is not None and not flow.comes_in_time(pending, timeout):
-                raise TimeoutError(f"the signal '{pending._name}' has not come in time")
-            return flow.get(pending)
+    async def _take(self, kind: type[_Signal], name: Signal[Any] | str, timeout: Seconds | None) -> Any:
+        flow, pending = self._flow, self._next(kind, name)
+        if timeout is not None and not await flow.comes_in_time(pending, timeout):
+            raise TimeoutError(f"the signal '{pending._name}' has not come in time")
+        return (await flow.get(pending)).get()
 
     def next_signal(self, name: Signal[Any] | str) -> Pending[Any]:
         """Returns the next signal of a name. It is taken only by get(), or by coming first."""
@@ -220,7 +223,7 @@ class Task(_BaseTask):
 
     def request(self, name: Signal[Any] | str, timeout: Seconds | None = None) -> Request:
         """Waits like signal() for the next request of a name, which the handler then replies to."""
-        request: Request = self._take(_PendingRequest, name, timeout)
+        request: Request = self._flow.block(self._take, _PendingRequest, name, timeout)
         return request
 
     def next_request(self, name: Signal[Any] | str) -> Pending[Request]:
@@ -230,28 +233,35 @@ class Task(_BaseTask):
 
     def result_of(self, task_id: str, *, type: Any = Any) -> Any:
         """Returns the result of a task in `after` or `afterAny`, or raises NotCompleted."""
-        with self._flow.call() as flow:
-            entry = _EntryKind.AFTER.entry(task_id)
-            if entry not in flow.history and _EntryKind.ENDED.entry(entry) not in flow.history:
-                raise flow.run.refuse(f"the handler asks for the result of task '{task_id}', which"
-                                      " its task has not waited for; name it in 'after'")
-            flow.history.meet(entry)
-            return flow.get(Pending(flow, entry, type))
+        return self._flow.block(self._result_of, task_id, type)
+
+    async def _result_of(self, task_id: str, hint: Any) -> Any:
+        flow, entry = self._flow, _EntryKind.AFTER.entry(task_id)
+        if entry not in flow.history and _EntryKind.ENDED.entry(entry) not in flow.history:
+            raise flow.run.refuse(f"the handler asks for the result of task '{task_id}', which"
+                                  " its task has not waited for; name it in 'after'")
+        flow.history.meet(entry)
+        return (await flow.get(Pending(flow, entry, hint))).get()
 
     def all(self, pending: Iterable[Pending[T]]) -> list[T]:
         """Waits until all have ended. Returns their results, or raises the first failure listed."""
-        listed = list(pending)  # a generator may start the steps only now
-        with self._flow.call(listed) as flow:
-            return flow.get_all(flow.names.next(_EntryKind.ALL), listed)
+        results: list[T] = self._flow.block(self._all, list(pending)).get()  # a generator may start the steps only now
+        return results
+
+    async def _all(self, listed: list[Pending[Any]]) -> _Outcome:
+        self._flow.check_own(listed)
+        return await self._flow.get_all(self._flow.names.next(_EntryKind.ALL), listed)
 
     def first(self, name: str, pending: Iterable[Pending[Any]]) -> Pending[Any]:
         """Waits until one of up to 100 has ended in any way, and returns it. The others go on."""
-        listed = list(pending)
-        with self._flow.call(listed) as flow:
-            if not 1 <= len(listed) <= _MAX_AWAITED:
-                raise flow.run.refuse(
-                    f"'{name}' waits for the first of {len(listed)}; give it 1 to {_MAX_AWAITED}")
-            return flow.first(flow.names.unique(_EntryKind.FIRST, name), listed)
+        return self._flow.block(self._first, name, list(pending))
+
+    async def _first(self, name: str, listed: list[Pending[Any]]) -> Pending[Any]:
+        flow = self._flow
+        flow.check_own(listed)
+        if not 1 <= len(listed) <= _MAX_AWAITED:
+            raise flow.run.refuse(f"'{name}' waits for the first of {len(listed)}; give it 1 to {_MAX_AWAITED}")
+        return await flow.first(flow.names.unique(_EntryKind.FIRST, name), listed)
 
     def give_up(self, pending: Pending[Any]) -> None:
         """Keeps a step, such as a loser of first(), from starting or being retried until it is awaited again.
@@ -266,9 +276,12 @@ class Task(_BaseTask):
 
     def continue_as_new(self, payload: Any = None) -> NoReturn:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
-        with self._flow.call() as flow:
-            data = flow.values.write(payload, _Place("the new payload", flow.payload_type))
-            flow.prepare_continuation()
-            data = flow.run.upload("the new payload", data)
-            taken = [_signal_entry(*it) for it in flow.signals.taken.items()]
-            raise flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": taken}})
+        raise self._flow.block(self._continue_as_new, payload)
+
+    async def _continue_as_new(self, payload: Any) -> _Left:
+        flow = self._flow
+        data = flow.values.write(payload, _Place("the new payload", flow.payload_type))
+        await flow.prepare_continuation()
+        data = await flow.host.blocking(flow.run.upload, "the new payload", data)
+        taken = [_signal_entry(*it) for it in flow.signals.taken.items()]
+        return flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": taken}})

@@ -38,6 +38,7 @@ class _UnsentRequests:
     POLICY_LINGER = 0.05  # a run that ends sooner needs no report of its time-out
 
     def __init__(self, run: _Run) -> None:
+        self.uploads: collections.deque[Callable[[], None]] = collections.deque()  # that children need first
         self._run = run
         self._lock = threading.Lock()
         self._sending = threading.Lock()  # one report is under way at a time
@@ -82,6 +83,9 @@ class _UnsentRequests:
             is_full = self._chunk_bytes + (-request.size if _running_loop() else request.size) > self.BATCH_BYTES
         if is_full:
             self.send_ahead()
+
+    def is_empty(self) -> bool:
+        return not (self._results or self._others)
 
     def is_half_full(self) -> bool:
         return 2 * self._chunk_bytes > self.BATCH_BYTES
@@ -136,10 +140,20 @@ class _UnsentRequests:
             try:
                 self._send(is_flush=True)
             except MeshError as error:
-                self.drop_from_first_child()
+                self._drop_from_first_child()
                 raise self._run.refuse(str(error)) from error
 
-    def drop_from_first_child(self) -> None:
+    def upload(self) -> None:
+        """Does the uploads that would have blocked the event loop."""
+        try:
+            while self.uploads:
+                self.uploads.popleft()()
+        except _Left:
+            self.uploads.clear()
+            self._drop_from_first_child()
+            raise
+
+    def _drop_from_first_child(self) -> None:
         with self._lock:
             self._others = list(itertools.takewhile(lambda it: "task" not in it.body, self._others))
             self._bytes = 0
@@ -167,6 +181,8 @@ class _UnsentRequests:
         with self._lock:
             queued = collections.deque(self._results + (self._others if is_flush else []))
             self._rounds, self._shortest_linger, self._chunk_bytes = self._rounds + 1, math.inf, 0
+        if is_flush:
+            self.upload()
         while batch := self._next_batch(queued, is_flush):
             if run.is_lost:
                 raise _Left()

@@ -10,7 +10,6 @@ import json
 import logging
 import os
 import random
-import sys
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -31,6 +30,7 @@ class Mesh:
         self.random = random.Random(seed)
         self.token = 0
         self.takes_notes = True
+        self.kind: mesh.Kind[Any, Any] | None = None  # with one, the mesh is at level 3
         self.lock = threading.Lock()
 
     def store(self, token: int, requests: list[Any]) -> bool:
@@ -38,8 +38,8 @@ class Mesh:
         with self.lock:
             luck = self.random.random() if token == self.token else -1
             for it in requests if luck >= self.crashes / 2 else ():
-                if it["name"] == "note:":
-                    self.history["note:"] = it["value"]
+                if it["name"] in ("note:", "note:calls", "note:warnings"):
+                    self.history[it["name"]] = it["value"]
                 elif "value" not in it:
                     self.history.setdefault("start:" + it["name"], "id k attached")
                 elif not it["name"].startswith("note:"):
@@ -51,7 +51,7 @@ class Mesh:
         with self.lock:
             self.token += 1
             run = Run(self)
-        end = internals.execute(run, handler, False)
+        end = internals.execute(run, handler, False, self.kind)
         if not (end and self.store(run.token, end["steps"])):
             return None
         if "waitFor" not in end:
@@ -67,7 +67,7 @@ class Mesh:
 class Run(internals._Run):
     def __init__(self, peer: Mesh) -> None:
         claimed = {"id": "t", "kind": "k", "token": peer.token, "attempt": 1, "payload": json.dumps(peer.payload),
-                   "notes": peer.takes_notes,
+                   "notes": peer.takes_notes, "level": 3 if peer.kind else 0,
                    "steps": [{"name": name, "value": it} for name, it in peer.history.items()]}
         super().__init__(None, claimed, internals._LeaseKeeper(None, 1, False), 0)
         self.peer = peer
@@ -186,42 +186,20 @@ class Asyncio(unittest.TestCase):
                 self.assertRegex(end["error"], reason)
                 self.assertEqual((True, {}), (end["permanent"], peer.history))
 
-    def test_races_fail_before_any_step_runs(self) -> None:
-        def both(task: mesh.AsyncTask) -> list[Any]:
-            return [task.step("a", int), task.next_signal("b")]
+    def test_a_step_and_a_thread_make_no_calls(self) -> None:
+        async def nested(task: mesh.AsyncTask) -> None:
+            await task.step("inner", int)
 
-        self.assert_refused(
-            r"task\.first\(\)",
-            lambda task: asyncio.wait(map(asyncio.ensure_future, both(task)), return_when=asyncio.FIRST_COMPLETED),
-            lambda task: asyncio.wait_for(task.signal("b"), 60),
-            lambda task: asyncio.wait_for(asyncio.gather(*both(task)), 60),
-            lambda task: next(iter(asyncio.as_completed(both(task)))),
-            lambda task: asyncio.gather(task.step("a", int), asyncio.sleep(0)))
+        for use in (lambda task: task.step("a", nested, task), lambda task: task.step("a", task.timer, "t", 1),
+                    lambda task: asyncio.to_thread(task.timer, "t", 1)):
+            async def handler(task: mesh.AsyncTask, *, use: Any = use) -> None:
+                await use(task)
 
-    @unittest.skipIf(sys.version_info < (3, 11), "asyncio has no timeout() and no TaskGroup")
-    def test_blocks_that_cancel_fail_before_any_step_runs(self) -> None:
-        async def limited(task: mesh.AsyncTask) -> None:
-            async with asyncio.timeout(60):
-                await task.signal("go")
+            self.assertIn("inside a step or on another thread", Mesh().run(handler)["error"])
 
-        async def grouped(task: mesh.AsyncTask) -> None:
-            async with asyncio.TaskGroup() as group:
-                group.create_task(task.step("a", int))
-
-        async def harmless(task: mesh.AsyncTask) -> Any:
-            async with asyncio.timeout(60) as limit:
-                await asyncio.sleep(0)
-            return await task.step("a", limit.expired)
-
-        self.assert_refused(r"task\.first\(\)", limited, grouped)
-        self.assertEqual("false", Mesh().run(harmless)["result"])
-
-    def test_only_the_handler_itself_makes_calls(self) -> None:
-        async def branch(task: mesh.AsyncTask, name: str) -> None:
-            await task.step(name, int)
-
-        self.assert_refused("another asyncio task", lambda task: asyncio.gather(branch(task, "a"), branch(task, "b")),
-                            lambda task: asyncio.gather(branch(task, "a"), asyncio.sleep(600), return_exceptions=True))
+    def test_a_forgotten_wait_swallows_no_signal(self) -> None:
+        self.assert_refused("twice at the same time",
+                            lambda task: asyncio.wait([asyncio.ensure_future(task.signal("a")) for _ in range(2)]))
 
     def test_a_wait_without_await_fails_and_a_step_runs(self) -> None:
         async def handler(task: mesh.AsyncTask) -> None:

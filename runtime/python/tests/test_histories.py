@@ -313,6 +313,8 @@ class Run(internals._Run):
             except StopIteration as end:
                 return end.value
 
+        # On the event loop, a later step would overtake an upload.
+        self.HAS_PARALLEL_STEPS = not any(it.get("large") for it in statements(program))
         is_sticky = self.given.get("sticky", False)
         end = internals.execute(self, plain if style == "plain" else handler, is_sticky)
         assert end is not None, "nothing stops a run of the suite"

@@ -102,6 +102,8 @@ class _KitWorker(Worker):
 class _KitRun(_Run):
     """Does the work of parallel steps one after the other, and has no lease."""
 
+    HAS_PARALLEL_STEPS = False
+
     def __init__(self, kit: WorkflowKit, claimed: Json) -> None:
         super().__init__(kit.client, claimed, kit.worker._keeper, math.inf)
         self._task = kit._ledger.find(self.id)

@@ -1,0 +1,148 @@
+"""Finds the asyncio tasks of a handler, and what each one waits for. Only this module looks inside asyncio."""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import enum
+import functools
+import gc
+import types
+from typing import Any, Callable, Iterator, NamedTuple
+
+from ._steps import _current_try
+
+_owner_of_branch: contextvars.ContextVar[object] = contextvars.ContextVar("mesh_branches", default=None)
+_TIMEOUT: Any = getattr(asyncio, "Timeout", None)  # from Python 3.11 on
+
+
+class _OwnFuture(asyncio.Future[Any]):
+    """A future that the library settles."""
+
+
+class _Awaits(enum.Enum):
+    CALL = enum.auto()  # a call of the handler's task
+    BRANCH = enum.auto()  # other asyncio tasks
+    LOCK = enum.auto()  # a lock, an event or a queue, which another branch may serve
+    LOOKUP = enum.auto()  # anything else, which takes its own time
+
+
+class _TimeLimit(NamedTuple):
+    """The time-out of asyncio.timeout(), wait_for() or wait()."""
+
+    owner: object
+    seconds: float
+    disarm: Callable[[], object]
+    expire: Callable[[], object]
+    is_active: Callable[[], bool]
+
+
+def _gathered(future: Any) -> Iterator[Any]:
+    """Yields the futures inside nested calls of asyncio.gather(), or else the future itself."""
+    if not hasattr(future, "_children"):
+        yield future
+    for child in getattr(future, "_children", ()):
+        yield from _gathered(child)
+
+
+def _awaiting_chain(coroutine: Any) -> Iterator[Any]:
+    while getattr(coroutine, "cr_frame", None):
+        yield coroutine
+        coroutine = coroutine.cr_await
+
+
+def _module_of(coroutine: Any) -> str:
+    return str(coroutine.cr_frame.f_globals.get("__name__"))
+
+
+def _time_limits_in(coroutine: Any) -> Iterator[_TimeLimit]:
+    """Yields the running time-outs of a suspended coroutine, the outermost first."""
+    for it in _awaiting_chain(coroutine):
+        if _module_of(it) == "asyncio.tasks":
+            names = it.cr_frame.f_locals
+            if (timer := names.get("timeout_handle")) and not timer.cancelled():
+                yield _limit_of_waiter(names["waiter"], names["timeout"], timer)
+        for held in gc.get_referents(it) if _TIMEOUT else ():  # the frame holds the exit of each open `with`
+            manager: Any = held.__self__ if type(held) is types.MethodType else None
+            if type(manager) is _TIMEOUT and manager.when() is not None and _is_entered(manager):
+                now = asyncio.get_running_loop().time()
+                yield _TimeLimit(manager, manager.when() - now, functools.partial(manager.reschedule, None),
+                                 functools.partial(manager.reschedule, now), functools.partial(_is_entered, manager))
+
+
+def _limit_of_waiter(waiter: asyncio.Future[None], seconds: float, timer: asyncio.TimerHandle) -> _TimeLimit:
+    return _TimeLimit(waiter, seconds, timer.cancel, lambda: waiter.set_result(None), lambda: not waiter.done())
+
+
+def _is_entered(timeout: Any) -> bool:
+    return "[active]" in repr(timeout)
+
+
+class _Branches:
+    """The asyncio tasks of one run of a handler. They inherit a mark in their context; those of steps do not count."""
+
+    BLIND_ROUNDS = 16  # after so many rounds of a loop that hides its queue, like uvloop, the handler counts as idle
+
+    def __init__(self) -> None:
+        self.context = contextvars.copy_context()
+        self.context.run(_owner_of_branch.set, self)
+        self.main: asyncio.Task[Any] | None = None
+        self.handler: Any = None  # the coroutine that `main` drives
+        self._ready = getattr(asyncio.get_running_loop(), "_ready", None)
+        self._known: dict[asyncio.Task[Any], tuple[object, _Awaits]] = {}  # each with its future
+
+    def _owns(self, context: contextvars.Context) -> bool:
+        return context.get(_owner_of_branch) is self and context.get(_current_try) is None
+
+    def is_stirring(self, rounds: int = 0) -> bool:
+        """Returns whether code of the handler is about to run. rounds: those of the loop since its last call"""
+        if self._ready is None:
+            return rounds < self.BLIND_ROUNDS
+        return any(self._owns(it._context) for it in tuple(self._ready))
+
+    def suspended(self) -> dict[asyncio.Task[Any], _Awaits]:
+        """Looks at all tasks of the loop, because Python 3.11 shows a task's context only at its future."""
+        known, self._known = self._known, {}
+        for task in asyncio.all_tasks():
+            if (future := getattr(task, "_fut_waiter", None)) is None:
+                continue
+            if task in known:
+                is_same = known[task][0] is future
+                self._known[task] = known[task] if is_same else (future, self._awaits(task, future))
+            elif any(getattr(call, "__self__", None) is task and self._owns(context)
+                     for call, context in future._callbacks or ()):
+                self._known[task] = future, self._awaits(task, future)
+        return {task: awaits for task, (_, awaits) in self._known.items()}
+
+    def when_resumed(self, task: asyncio.Task[Any], action: Callable[[Any], None]) -> None:
+        future: Any = self._known[task][0]
+        future.remove_done_callback(action)
+        future.add_done_callback(action)
+
+    def time_limits(self, tasks: list[asyncio.Task[Any]]) -> list[_TimeLimit]:
+        """Returns the running time-outs of some branches, in the order in which asyncio has numbered those."""
+        in_order = sorted(tasks, key=lambda it: (len(it.get_name()), it.get_name()))
+        return [it for task in in_order for it in _time_limits_in(self._coroutine_of(task))]
+
+    def _coroutine_of(self, task: asyncio.Task[Any]) -> Any:
+        return self.handler if task is self.main else task.get_coro()
+
+    def _awaits(self, task: asyncio.Task[Any], future: Any) -> _Awaits:
+        if isinstance(future, _OwnFuture):
+            return _Awaits.CALL
+        is_shield = any(getattr(it, "__qualname__", "").startswith("shield.") for it, _ in future._callbacks or ())
+        if isinstance(future, asyncio.Task) or hasattr(future, "_children") or is_shield:
+            return _Awaits.BRANCH
+        chain = list(_awaiting_chain(self._coroutine_of(task)))
+        module = _module_of(chain[-1]) if chain else ""
+        if module in ("asyncio.tasks", "asyncio.taskgroups") and chain[-1].cr_code.co_name != "sleep":
+            return _Awaits.BRANCH
+        if module in ("asyncio.locks", "asyncio.queues") and not any(map(self._is_of_library, chain)):
+            return _Awaits.LOCK
+        return _Awaits.LOOKUP
+
+    def _is_of_library(self, coroutine: Any) -> bool:
+        """Recognizes installed packages, because a client like httpx waits for its socket with an event."""
+        own = _module_of(self.handler) if getattr(self.handler, "cr_frame", None) else ""
+        return ("-packages" in coroutine.cr_code.co_filename
+                and _module_of(coroutine).partition(".")[0] != own.partition(".")[0])

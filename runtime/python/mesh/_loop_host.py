@@ -1,0 +1,277 @@
+"""Gives the waits of an async handler their turns, on its event loop."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import queue
+import time
+from typing import Any, Callable
+
+from ._background import _running_loop
+from ._branches import _Awaits, _Branches, _OwnFuture, _TimeLimit
+from ._entries import _EntryKind
+from ._errors import _Left
+from ._flow import _Flow
+from ._pending import Pending
+from ._run import _Outcome, _outcome_of
+from ._steps import _Step
+from ._turns import _Host, _Wait
+from ._values import T
+
+_Jobs = queue.SimpleQueue["Callable[[], object] | _Outcome"]
+
+
+class _LoopHost(_Host):
+    """Lets one wait end, and then the handler run until it is idle. Only requests go to the run's thread.
+
+    A turn lasts until the lookups of all branches have ended, so each run has the same waits open at each turn.
+    Within a turn that has a lookup, the order of calls is not certain; rivals_of() tells _CallNames.
+    """
+
+    PATIENCE = 10  # for the lookups of a turn, and for a branch that a replay still misses
+    GRACE = 0.5  # for a blocked branch, before the run ends for a wait
+    MAX_ROUNDS = 1000  # of the loop in one turn, because a branch may spin with sleep(0)
+
+    def __init__(self, flow: _Flow, jobs: _Jobs) -> None:
+        super().__init__(flow.turns)
+        self.branches = _Branches()
+        self.may_have_branches = False
+        self.is_main_in_call = False
+        self.is_over = False
+        self.loop = asyncio.get_running_loop()
+        self._flow = flow
+        self._run = flow.run
+        self._jobs = jobs
+        self._open_jobs = 0
+        self._futures: dict[_Wait, _OwnFuture] = {}
+        self._limits: dict[_Wait, _TimeLimit] = {}
+        self._strays: set[asyncio.Task[Any]] = set()  # the branches whose lookups have outlasted the patience
+        self._bell: asyncio.Future[None] | None = None
+        self._is_shaken = False  # whether a call has come between two turns
+        self._calls: dict[str, list[tuple[object, str, object]]] = {}  # by series: the branch, the entry, the effect
+        self.begin_turn()
+
+    def begin_turn(self, is_time_out: bool = False) -> None:
+        self._is_time_out = is_time_out
+        self._has_lookup = self._is_between_turns = False
+        self._held_since: float | None = None
+        if not self._is_shaken:
+            self._calls.clear()
+
+    def resume_turn(self) -> None:
+        """Lets the turn go on, because the library itself has woken a branch."""
+        self._is_between_turns = False
+
+    # -- for the branches
+
+    async def wait(self, wait: _Wait) -> None:
+        self.turns.open.append(wait)
+        future = self._futures[wait] = _OwnFuture()
+        self.wake()
+        try:
+            (await future).get()
+        except asyncio.CancelledError:
+            if self._futures.pop(wait, None) is not None:
+                self.turns.open.remove(wait)
+                self.abandon(f"'{wait.call}'", wait.sources)
+            raise
+
+    def abandon(self, what: str, sources: list[Pending[Any]]) -> None:
+        """Follows asyncio, which has cancelled a wait."""
+        if self.is_over:
+            return
+        self.wake()
+        if self._is_between_turns:  # a loop that shuts down does this, too, so the task may be retried
+            self._run.leave({"error": f"something outside the handler has cancelled its wait for {what}, which a later"
+                                      " run could not repeat; use a signal, a timer or asyncio.wait_for()"})
+        elif self._has_lookup:
+            self._flow.values.warn(f"the wait for {what} is cancelled after an await outside steps, which a later run"
+                                   " may not repeat; move that await into a step, or use task.sleep()")
+        for step in sources:
+            if isinstance(step, _Step) and not any(step in it.sources for it in self.turns.open):
+                step.is_drained = not self._is_time_out
+                self._flow.steps.abandon(step)
+
+    def note_call(self) -> None:
+        self._is_shaken |= self._is_between_turns and self.may_have_branches
+        self.wake()
+
+    def rivals_of(self, series: str, entry: str, effect: object) -> list[str]:
+        branch, earlier = asyncio.current_task(), self._calls.setdefault(series, [])
+        rivals = [other for owner, other, its_effect in (earlier if self._has_lookup or self._is_shaken else ())
+                  if owner is not branch and (effect is None or effect != its_effect)]
+        earlier.append((branch, entry, effect))
+        return rivals
+
+    def resume_main(self) -> None:
+        """Begins a turn after a lookup of the handler itself, if nothing else of it is under way."""
+        if (self._is_between_turns or self._has_lookup) and not self.turns.open and not (
+                self.may_have_branches and self.branches.suspended()):
+            self.begin_turn()
+            self.wake()
+
+    async def blocking(self, work: Callable[..., T], *args: Any) -> T:
+        future = _OwnFuture()
+        self._jobs.put(lambda: self.loop.call_soon_threadsafe(_settle, future, _outcome_of(work, *args)))
+        self._open_jobs += 1
+        try:
+            result: T = (await future).get()
+            return result
+        finally:
+            self._open_jobs -= 1
+            self.wake()
+
+    # -- for _Turns
+
+    async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
+        steps, on_threads = self._flow.steps, [it for it in due if not it.runs_on_loop]
+        if on_threads or self._flow.history.needs_flush():
+            await self.blocking(steps.start, on_threads, awaited == on_threads and not self._flow.has_branches)
+        for step in due:
+            if step.runs_on_loop:
+                steps.start_on_loop(step)
+
+    async def await_work(self, poll: float | None) -> None:
+        steps, history = self._flow.steps, self._flow.history
+        if not steps.has_ends() and history.needs_flush():
+            await self.blocking(history.flush)
+        if not (steps.has_ends() or self._run.end) and self.turns.has_crossed():
+            await self.pause(poll)
+        if poll:
+            await self.blocking(history.refresh)  # events during a step come before that step's end
+        steps.record_ends()
+
+    # -- the turns
+
+    def wake(self, _: object = None) -> None:
+        """Ends a pause. Thread-safe."""
+        if _running_loop() is not self.loop:
+            with contextlib.suppress(RuntimeError):  # the loop is closed
+                self.loop.call_soon_threadsafe(self.wake)
+        elif self._bell:
+            _settle(self._bell, None)
+
+    async def pause(self, seconds: float | None) -> None:
+        self._bell = self.loop.create_future()
+        timer = None if seconds is None else self.loop.call_later(seconds, self.wake)
+        try:
+            await self._bell
+        finally:
+            self._bell = None
+            if timer:
+                timer.cancel()
+
+    async def until_idle(self, has_waits: Callable[[], bool]) -> None:
+        """Returns when each branch awaits a call, a lock or another branch, or when no call is open."""
+        rounds = 0
+        while True:
+            suspended = self.branches.suspended() if self._is_watching() else {}
+            lookups = [it for it, awaits in suspended.items() if awaits is _Awaits.LOOKUP and it not in self._strays]
+            self._has_lookup |= bool(lookups)
+            if rounds < self.MAX_ROUNDS and self.branches.is_stirring(rounds):
+                rounds += 1
+                await asyncio.sleep(0)
+                continue
+            self._run.check_goes_on()
+            if self._open_jobs:
+                await self.pause(None)
+            elif lookups and has_waits():
+                await self._await_lookups(lookups)
+            else:
+                self._is_between_turns = not lookups
+                return
+            rounds = 0
+
+    def _is_watching(self) -> bool:
+        """Spares a handler that makes all calls itself the search for its branches."""
+        return self.may_have_branches and (self._flow.has_branches or not self.is_main_in_call)
+
+    def _time_left(self, seconds: float) -> float:
+        self._held_since = self._held_since or time.monotonic()
+        return self._held_since + seconds - time.monotonic()
+
+    async def _await_lookups(self, lookups: list[asyncio.Task[Any]]) -> None:
+        if (left := self._time_left(self.PATIENCE)) > 0:
+            for task in lookups:
+                self.branches.when_resumed(task, self.wake)
+            await self.pause(left)
+        else:
+            self._strays.update(lookups)
+            self._flow.values.warn(f"a branch of the handler has awaited something outside steps for {self.PATIENCE} s,"
+                                   " so the others go on without it; move that await into a step")
+
+    async def take_turn(self, poll: float) -> bool:
+        """Lets a wait end, and returns True; or else works, or ends the run."""
+        if len(self.turns.open) > 1:
+            self.turns.check_no_rivals()
+        if not (wait := self.turns.choose()):
+            if not await self._await_blocked_branch():
+                await self.turns.advance(self, poll)
+            return False
+        outcome = _outcome_of(self.turns.finish, wait)
+        self._run.check_goes_on()
+        self.begin_turn(wait.is_time_limit)
+        if wait.is_time_limit:
+            self.branches.context.run(self._limits.pop(wait).expire)
+        else:
+            _settle(self._futures.pop(wait), outcome)
+        return True
+
+    async def _await_blocked_branch(self) -> bool:
+        """Gives a branch time that a shared limiter may hold, before the run ends without its calls."""
+        history = self._flow.history
+        seconds = self.PATIENCE if not history.is_replayed() else self.GRACE if self._flow.steps.is_idle() else 0
+        if not (seconds and self.may_have_branches and any(
+                awaits in (_Awaits.LOCK, _Awaits.LOOKUP) and it not in self._strays
+                for it, awaits in self.branches.suspended().items()) and self._time_left(seconds) > 0):
+            return False
+        if history.is_replayed() and history.needs_flush():
+            await self.blocking(history.flush)
+        else:
+            await self.pause(self.FIRST_POLL)
+        return True
+
+    def follow_time_limits(self) -> None:
+        """Replaces each time-out of asyncio around a call by a timer of the task, which outlasts the run."""
+        flow, branches, found = self._flow, self.branches, []
+        if self._futures and self._is_watching():
+            found = branches.time_limits([task for task, awaits in branches.suspended().items()
+                                          if awaits in (_Awaits.CALL, _Awaits.BRANCH)])
+        elif self._futures and branches.main:
+            found = branches.time_limits([branches.main])
+        for wait, limit in list(self._limits.items()):
+            if not limit.is_active() or any(it.owner is limit.owner for it in found):
+                self.drop(wait)
+        for limit in found:
+            limit.disarm()
+            flow.cancels.shields = 1  # a cancel goes to the call inside
+            timer = flow.start_timer(flow.names.next(_EntryKind.TIMER, "mesh.timeout"), limit.seconds)
+            self.turns.open.append(wait := _Wait(timer._entry(), [timer], 0))
+            wait.is_time_limit, self._limits[wait] = True, limit
+        for wait in self._limits:
+            wait.shields = min((it.shields for it in self._futures), default=1)
+
+    def drop(self, wait: _Wait) -> None:
+        """Ends a wait without a turn. Its steps go on."""
+        self.turns.open.remove(wait)
+        self._limits.pop(wait, None)
+        if future := self._futures.pop(wait, None):
+            future.cancel()
+
+    def close(self) -> None:
+        """Takes the handler out of its wait, and cancels its other branches."""
+        self.is_over, main = True, self.branches.main
+        if main and not main.done():
+            own = getattr(main, "_fut_waiter", None)
+            if isinstance(own, _OwnFuture):
+                _settle(own, _Outcome(None, _Left()))
+            else:
+                main.cancel()
+        for wait in list(self.turns.open):
+            self.drop(wait)
+
+
+def _settle(future: asyncio.Future[Any], value: object) -> None:
+    if not future.done():
+        future.set_result(value)

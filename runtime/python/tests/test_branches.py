@@ -1,0 +1,162 @@
+"""Tests async handlers whose own asyncio tasks make calls."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import sys
+import threading
+import unittest
+from typing import Any
+from unittest import mock
+
+import internals
+import mesh
+from test_async import Mesh
+from test_handlers import Case
+
+needs_3_11 = unittest.skipIf(sys.version_info < (3, 11), "asyncio has no timeout() and no TaskGroup")
+
+
+async def approval(task: mesh.AsyncTask) -> Any:
+    await task.step("ask", int)
+    return await task.signal("approved")
+
+
+class TimeOuts(Case):
+    def check(self, limited: Any) -> None:
+        async def handler(task: mesh.AsyncTask) -> Any:
+            try:
+                answer = await limited(task)
+            except asyncio.TimeoutError:
+                answer = "late"
+            return [answer, await task.signal("approved")]
+
+        for seconds, expected in ((3590, ["Ada", "Bob"]), (3610, ["late", "Ada"])):
+            task = self.start(handler, 0)
+            self.kit.run_for(seconds)
+            for name in filter(str.istitle, expected):
+                task.signal("approved", name, id=name)
+                self.kit.run_for(20)
+            self.assertEqual(expected, task.result())
+
+    def test_wait_for_outlasts_the_run(self) -> None:
+        self.check(lambda task: asyncio.wait_for(approval(task), 3600))
+        self.check(lambda task: asyncio.wait_for(task.signal("approved"), 3600))
+
+    @needs_3_11
+    def test_a_timeout_block_outlasts_the_run(self) -> None:
+        async def limited(task: mesh.AsyncTask) -> Any:
+            async with asyncio.timeout(3600):
+                return await approval(task)
+
+        async def in_branch(task: mesh.AsyncTask) -> Any:
+            return (await asyncio.gather(limited(task), task.step("other", int)))[0]
+
+        self.check(limited)
+        self.check(in_branch)
+
+    def test_the_cancelled_loser_of_a_race_leaves_its_signal(self) -> None:
+        async def race(task: mesh.AsyncTask) -> Any:
+            both = [asyncio.ensure_future(it) for it in (approval(task), task.sleep(3600))]
+            _, [loser] = await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
+            loser.cancel()
+            return both[0].result() if loser is both[1] else "late"
+
+        self.check(race)
+
+
+class Branches(Case):
+    @needs_3_11
+    def test_a_task_group_passes_a_final_failure_on_and_cancels_async_work(self) -> None:
+        is_cancelled = threading.Event()
+
+        async def hang() -> None:
+            try:
+                await asyncio.Event().wait()
+            finally:
+                is_cancelled.set()
+
+        async def handler(task: mesh.AsyncTask) -> None:
+            async with asyncio.TaskGroup() as group:
+                group.create_task(task.step("hang", hang))
+                group.create_task(task.step("pay", divmod, 1, 0, final_failure=True))
+
+        self.assertTrue(Mesh().finish(handler)["permanent"])
+        self.assertTrue(is_cancelled.is_set())
+
+    def test_each_branch_gets_the_cancel_and_cleans_up(self) -> None:
+        async def book(task: mesh.AsyncTask, name: str) -> None:
+            try:
+                await task.step("book", self.pay, name)
+                await task.signal(name)
+            except mesh.Cancelled:
+                with task.uncancellable():
+                    await task.sleep(1)
+                    await task.step("release", self.pay, name.upper())
+                raise
+
+        async def handler(task: mesh.AsyncTask) -> None:
+            await asyncio.gather(book(task, "a"), book(task, "b"))
+
+        task = self.start(handler, 0)
+        self.kit.run_until_idle()
+        task.cancel()
+        self.kit.client.result(task.id + ":cleanup")
+        self.assertEqual([*"abAB"], self.effects)
+
+    def test_a_turn_that_positions_do_not_repeat_is_stored(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> Any:
+            async def branch(name: str) -> None:
+                with contextlib.suppress(ZeroDivisionError):
+                    await task.step(name, divmod, 1, int(name == "b"))
+                order.append(name)
+
+            order: list[str] = []
+            await asyncio.gather(branch("a"), branch("b"))
+            await task.sleep(1)
+            return order
+
+        task = self.start(handler, 0)
+        self.assertEqual(["a", "b"], task.result())
+        self.assertEqual(b"a", self.kit._ledger.tasks[task.id].history["first:~turn:1"])
+
+    def test_calls_that_nothing_tells_apart_stop_a_replay_only_after_lookups(self) -> None:
+        for pauses, is_certain in (([], True), ([0.01, 0.02], False), ([0, 0, 0.02, 0.01], False)):
+            async def handler(task: mesh.AsyncTask, *, pauses: list[float] = pauses) -> None:
+                async def branch() -> None:
+                    await asyncio.sleep(pauses.pop(0) if pauses else 0)
+                    await task.uuid()
+
+                await asyncio.sleep(0.001)
+                await asyncio.gather(branch(), branch())
+                await task.sleep(1)
+
+            task = self.start(handler, 0)
+            self.kit.run_until_idle()
+            self.assertEqual(is_certain, "could get the outcome of another" not in task.get().get("error", ""))
+            self.assertEqual(is_certain, task.get()["status"] == "completed")
+
+    def test_a_branch_that_never_returns_gives_a_warning(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> Any:
+            forever = asyncio.ensure_future(asyncio.sleep(600))
+            result = await asyncio.wait_for(task.step("pay", self.pay), 60)
+            forever.cancel()
+            return result
+
+        with mock.patch.object(internals._LoopHost, "PATIENCE", 0.05):
+            task = self.start(handler, 0)
+            self.assertEqual("pay", task.result())
+        self.assertIn("the others go on without it", task.get()["warnings"][0])
+
+    def test_a_call_in_an_asyncio_task_waits_only_with_the_handler_as_in_release_0_4(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> Any:
+            early = asyncio.ensure_future(task.next_signal("go"))
+            return [await task.step("a", int), await task.step("b", int), await early]
+
+        peer = Mesh(**{"signal:go": "7", "a": "1", "b": "2", "taken:signal:go": ""})
+        self.assertEqual("[1,2,7]", peer.run(handler)["result"])
+
+
+if __name__ == "__main__":
+    unittest.main()

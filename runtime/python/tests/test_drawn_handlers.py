@@ -1,0 +1,151 @@
+"""Draws concurrent handlers, varies their lookups between runs, and crashes them. The oracle knows only effects.
+
+MESH_SEEDS=FIRST,COUNT draws other programs, half as many as COUNT.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import json
+import logging
+import random
+import sys
+import unittest
+from collections import Counter
+from typing import Any
+from unittest import mock
+
+import internals
+import mesh
+from test_async import Mesh
+from test_drawn_values import COUNT, FIRST
+
+user: contextvars.ContextVar[str] = contextvars.ContextVar("user", default="nobody")
+
+
+class Program:
+    """Each user has a branch with some calls. All branches use the same names."""
+
+    def __init__(self, seed: int) -> None:
+        self.random = draw = random.Random(seed)
+        self.style = draw.choice(["plain", "gather", "wait", "group" if sys.version_info >= (3, 11) else "gather"])
+        calls = ["token", "token", "thread", "pay", "decline", "lookup", "lookup", "sleep", "limited", "both"]
+        calls += ["unnamed"] * (seed % 5 == 0)
+        self.branches = {name: draw.choices(calls, k=draw.randint(1, 4)) for name in "abcd"[:draw.randint(2, 4)]}
+        self.permits = draw.choice([1, 2, 9])
+        self.peer = Mesh(crashes=draw.choice([0, 0.15, 0.3]), seed=seed)
+        self.peer.kind = mesh.Kind("k", retries=0)
+        self.effects: list[tuple[str, str, str]] = []  # what, for whom, and in whose context
+        self.orders: list[list[str]] = []  # the ends of calls that the handler had seen at each effect
+
+    def work(self, what: str, whom: str, order: list[str]) -> str:
+        self.effects.append((what, whom, user.get()))
+        self.orders.append(order)
+        if what == "decline":
+            raise ValueError(whom)
+        return whom
+
+    async def async_work(self, *args: Any) -> str:
+        await asyncio.sleep(self.random.choice([0, 0.001, 0.003]))
+        return self.work(*args)
+
+    def step(self, task: Any, what: str, whom: str, order: list[str]) -> Any:
+        work = self.work if what == "thread" or self.style == "plain" else self.async_work
+        return task.start(what, work, what, whom, list(order), at_most_once=what == "pay",
+                          final_failure=what == "decline")
+
+    async def call(self, task: mesh.AsyncTask, what: str, whom: str, order: list[str]) -> str:
+        if what == "limited":
+            return await asyncio.wait_for(self.step(task, what, whom, order), 600)
+        if what == "both":
+            return (await task.all([self.step(task, it, whom, order) for it in ("left", "right")]))[0]
+        if what == "sleep":
+            return await task.sleep(1) or whom
+        if what == "unnamed":
+            return await task.step(what, lambda: self.work(what, whom, []))
+        return await self.step(task, what, whom, order)
+
+    async def handler(self, task: mesh.AsyncTask) -> Any:
+        async def branch(name: str) -> None:
+            user.set(name)
+            async with limiter:
+                for at, what in enumerate(self.branches[name]):
+                    if what == "lookup":
+                        await asyncio.sleep(self.random.choice([0.0001, 0.001, 0.003]))
+                        continue
+                    try:
+                        seen[f"{name}{at}"] = await self.call(task, what, f"{name}{at}", order)
+                    except (ValueError, mesh.OutcomeUnknown) as error:
+                        seen[f"{name}{at}"] = str(error) if isinstance(error, ValueError) else "unknown"
+                    order.append(f"{name}{at}")
+
+        seen: dict[str, str] = {}
+        order: list[str] = []
+        limiter = asyncio.Semaphore(self.permits)
+        if self.style == "group":
+            async with asyncio.TaskGroup() as group:
+                for name in self.branches:
+                    group.create_task(branch(name))
+        elif self.style == "wait":
+            await asyncio.wait([asyncio.ensure_future(branch(it)) for it in self.branches])
+        else:
+            await asyncio.gather(*map(branch, self.branches))
+        await task.signal("end")
+        return [seen, order]
+
+    def plain(self, task: mesh.Task) -> Any:
+        """Starts its steps in the order in which its lookups have ended, which is another one in each run."""
+        started, seen = {}, {}
+        for name in self.random.sample(list(self.branches), len(self.branches)):
+            user.set(name)
+            for at, what in enumerate(self.branches[name]):
+                if what != "lookup":
+                    started[f"{name}{at}"] = self.step(task, what, f"{name}{at}", [])
+        for whom in sorted(started):
+            try:
+                seen[whom] = started[whom].get()
+            except (ValueError, mesh.OutcomeUnknown) as error:
+                seen[whom] = str(error) if isinstance(error, ValueError) else "unknown"
+        task.signal("end")
+        return [seen, []]
+
+
+class DrawnHandlers(unittest.TestCase):
+    def test_each_ends_with_the_effects_of_a_run_without_a_crash_or_with_a_reason(self) -> None:
+        logging.disable()
+        self.addCleanup(logging.disable, logging.NOTSET)
+        grace = mock.patch.object(internals._LoopHost, "GRACE", 0)  # no limiter is shared with other tasks
+        grace.start()
+        self.addCleanup(grace.stop)
+        completed, count = 0, COUNT // 2
+        for seed in range(FIRST, FIRST + count):
+            program = Program(seed)
+            with self.subTest(seed=seed, style=program.style, branches=program.branches):
+                completed += self.check(program)
+        self.assertGreater(completed, 0.85 * count)
+
+    def check(self, program: Program) -> bool:
+        end = program.peer.finish(program.plain if program.style == "plain" else program.handler)
+        calls = {f"{name}{at}": what for name, whats in program.branches.items() for at, what in enumerate(whats)
+                 if what != "lookup"}
+        counts = Counter(whom for _, whom, _ in program.effects)
+        self.assertEqual([], [it for it in program.effects if it[1][0] != it[2]])
+        self.assertEqual([], [whom for whom, what in calls.items() if what == "pay" and counts[whom] > 1])
+        if "error" in end:
+            self.assertIn("could get the outcome of another", end["error"])
+            self.assertIn("unnamed", calls.values())
+            return False
+        seen, order = json.loads(end["result"])
+        self.assertEqual(calls.keys(), seen.keys())
+        for whom, what in calls.items():
+            if not (what == "pay" and seen[whom] == "unknown" and program.peer.crashes):
+                self.assertEqual(whom, seen[whom])
+                expected = {"sleep": 0, "both": 2}.get(what, 1) if program.style != "plain" else 1
+                (self.assertGreaterEqual if program.peer.crashes else self.assertEqual)(counts[whom], expected, whom)
+        self.assertEqual([], [it for it in program.orders if it != order[:len(it)]])
+        return True
+
+
+if __name__ == "__main__":
+    unittest.main()
