@@ -27,10 +27,10 @@ The modules stand in floors, from the ground up. A module imports only those tha
     async     _branches _loop_host _awaiting _async_task
     worker    _handlers _claims _worker
 
-Begin with Client, Worker and Task. _Flow has the rules of a replay, _Turns those of waits, and _Execution ends
-a run. _Driver and _LoopHost apply them to async handlers. They follow
-docs/histories.md, like the Java package dev.mesh.task.replay. _EntryKind lists the entries of a history,
-_HandlerRules says what a Kind changes, and _old_releases has what serves only older releases.
+Begin with Client, Worker and Task. _Flow has the rules of a replay, _Turns those of waits, and _Execution ends a run.
+They follow docs/histories.md, like the Java package dev.mesh.task.replay. _Driver and _LoopHost apply the same rules
+to async handlers. _EntryKind lists the entries of a history, _HandlerRules says what a Kind changes, and
+_old_releases has what serves only older releases.
 
 Each value goes through _pack, which reads it back with _Converter, and stores what the JSON lacks as _additions.
 

@@ -17,7 +17,7 @@ from ._kinds import Kind, P, R, Signal
 from ._pending import Pending
 from ._replies import Request, _PendingRequest
 from ._signals import _Signal
-from ._step_calls import _Returns, _StepOptions
+from ._step_calls import _Later, _StepOptions
 from ._task import Task
 from ._values import Seconds, T
 from ._votes import Verdict
@@ -99,11 +99,19 @@ class AsyncTask(_BaseTask):
         return _Rest(unsent.send_ahead if unsent.is_half_full() else None)
 
     @overload
-    def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], _Returns[T]],
+    def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], _Later[T]],
              *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncPending[T]: ...
 
     @overload
-    def step(self, name: str, work: Callable[_AsyncArguments, _Returns[T]], /, *args: _AsyncArguments.args,
+    def step(self, name: str, work: Callable[_AsyncArguments, _Later[T]], /, *args: _AsyncArguments.args,
+             **keywords: _AsyncArguments.kwargs) -> AsyncPending[T]: ...
+
+    @overload
+    def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], T],
+             *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncPending[T]: ...
+
+    @overload
+    def step(self, name: str, work: Callable[_AsyncArguments, T], /, *args: _AsyncArguments.args,
              **keywords: _AsyncArguments.kwargs) -> AsyncPending[T]: ...
 
     def step(self, name: str, work: Callable[..., Any], *args: Any,  # type: ignore[misc]

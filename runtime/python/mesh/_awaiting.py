@@ -120,18 +120,17 @@ class _Driver:
     # -- for the calls
 
     def _is_branch(self) -> bool:
-        """Returns whether a branch of the handler makes a call, and notes that."""
+        return _running_loop() is self._host.loop and _owner_of_branch.get() is self._host.branches
+
+    def _note_call(self) -> None:
         host = self._host
-        if _running_loop() is not host.loop or _owner_of_branch.get() is not host.branches:
-            return False
-        if (caller := asyncio.current_task()) and caller is not host.branches.main and caller not in self._callers:
-            self._callers.add(caller)
-            self.flow.has_branches = host.may_have_branches = True
-            caller.add_done_callback(_take_exception)
-        if host.is_over and not self._run.end and not self._run.is_lost:
-            raise asyncio.CancelledError()  # the handler has ended without this branch
-        host.note_call()
-        return True
+        if self._is_branch():
+            if not self.is_main():
+                self._callers.add(asyncio.current_task())
+                self.flow.has_branches = host.may_have_branches = True
+            if host.is_over:  # the run has ended without this branch
+                raise _Left() if self.is_main() else asyncio.CancelledError()
+            host.note_call()
 
     def is_main(self) -> bool:
         return asyncio.current_task() is self._host.branches.main
@@ -179,7 +178,8 @@ class _Driver:
         flow = self.flow
         host = flow.host = self._host = _LoopHost(flow, self._jobs)
         flow.is_handler, flow.refuse_caller = self._is_branch, lambda: self.refuse(_NO_BRANCH)
-        flow.steps.on_end, flow.names.rivals_of = host.wake, host.rivals_of
+        flow.note_call = self._note_call
+        flow.steps.on_end, flow.names.rivals_of, self._run.offer = host.wake, host.rivals_of, host.offer
         main = host.branches.main = host.branches.context.run(host.loop.create_task, self._run_main(handler))
         try:
             await self._give_turns(main)
@@ -190,24 +190,26 @@ class _Driver:
             host.close()
             for relay in self._relays.values():
                 relay.cancel()
+            for caller in filter(None, self._callers) if self._run.end or self._run.is_lost else ():
+                caller.add_done_callback(_take_exception)
             outcome = await main
         return outcome.get()
 
     async def _give_turns(self, main: asyncio.Task[_Outcome]) -> None:
-        host, turns, poll = self._host, self.flow.turns, self._host.FIRST_POLL
+        host, poll = self._host, self._host.FIRST_POLL
         while True:
-            await host.until_idle(lambda: bool(turns.open or self._dormant) and not main.done())
+            await host.until_idle(lambda: bool(host.has_calls() or self._dormant) and not main.done())
             if self._drop_leftovers(main.result().error is None) if main.done() else self._release_wrappers():
                 host.resume_turn()
                 continue
             host.follow_time_limits()
-            if turns.open:
+            if host.has_calls():
                 self._check_awaited()
                 poll = host.FIRST_POLL if await host.take_turn(poll) else min(2 * poll, host.LONGEST_POLL)
             elif main.done():
                 return
             else:
-                await host.pause(None)
+                await host.await_call()
 
     def _release_wrappers(self) -> bool:
         """Lets the asyncio tasks around calls wait by themselves, and returns whether there are any."""

@@ -31,7 +31,7 @@ class _TimeLimit(NamedTuple):
     """The time-out of asyncio.timeout(), wait_for() or wait()."""
 
     owner: object
-    seconds: float
+    deadline: float  # by the loop's clock
     disarm: Callable[[], object]
     expire: Callable[[], object]
     is_active: Callable[[], bool]
@@ -61,17 +61,16 @@ def _time_limits_in(coroutine: Any) -> Iterator[_TimeLimit]:
         if _module_of(it) == "asyncio.tasks":
             names = it.cr_frame.f_locals
             if (timer := names.get("timeout_handle")) and not timer.cancelled():
-                yield _limit_of_waiter(names["waiter"], names["timeout"], timer)
+                yield _limit_of_waiter(names["waiter"], timer)
         for held in gc.get_referents(it) if _TIMEOUT else ():  # the frame holds the exit of each open `with`
             manager: Any = held.__self__ if type(held) is types.MethodType else None
             if type(manager) is _TIMEOUT and manager.when() is not None and _is_entered(manager):
-                now = asyncio.get_running_loop().time()
-                yield _TimeLimit(manager, manager.when() - now, functools.partial(manager.reschedule, None),
-                                 functools.partial(manager.reschedule, now), functools.partial(_is_entered, manager))
+                yield _TimeLimit(manager, manager.when(), functools.partial(manager.reschedule, None),
+                                 functools.partial(manager.reschedule, 0), functools.partial(_is_entered, manager))
 
 
-def _limit_of_waiter(waiter: asyncio.Future[None], seconds: float, timer: asyncio.TimerHandle) -> _TimeLimit:
-    return _TimeLimit(waiter, seconds, timer.cancel, lambda: waiter.set_result(None), lambda: not waiter.done())
+def _limit_of_waiter(waiter: asyncio.Future[None], timer: asyncio.TimerHandle) -> _TimeLimit:
+    return _TimeLimit(waiter, timer.when(), timer.cancel, lambda: waiter.set_result(None), lambda: not waiter.done())
 
 
 def _is_entered(timeout: Any) -> bool:

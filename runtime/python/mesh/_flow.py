@@ -43,8 +43,9 @@ class _Flow:
         self.run = run
         self.rules = rules
         self.payload_type = payload_type
-        # An async handler replaces these three, and the host.
+        # An async handler replaces these four, and the host.
         self.is_handler: Callable[[], bool] = lambda: False  # whether the caller is a branch of that handler
+        self.note_call: Callable[[], None] = lambda: None
         self.wrap_request: Callable[[Any], Any] = lambda it: it
         self.refuse_caller: Callable[[], _Left] = lambda: run.refuse(
             "the handler uses its steps on another thread, or inside a step; use one step after the other,"
@@ -82,6 +83,7 @@ class _Flow:
     def check_call(self, pending: Iterable[Pending[Any]] = ()) -> None:
         if self._is_in_call or not self._is_own_caller():
             raise self.refuse_caller()
+        self.note_call()
         self.run.check_goes_on()
         self.check_own(pending)
         if self.knows_attempt:  # the handler may take another way in each attempt

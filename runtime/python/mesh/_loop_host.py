@@ -113,14 +113,20 @@ class _LoopHost(_Host):
 
     async def blocking(self, work: Callable[..., T], *args: Any) -> T:
         future = _OwnFuture()
-        self._jobs.put(lambda: self.loop.call_soon_threadsafe(_settle, future, _outcome_of(work, *args)))
         self._open_jobs += 1
+        self._jobs.put(lambda: self.loop.call_soon_threadsafe(_settle, future, _outcome_of(work, *args)))
         try:
             result: T = (await future).get()
             return result
         finally:
             self._open_jobs -= 1
             self.wake()
+
+    def offer(self, job: Callable[[], None]) -> bool:
+        """Gives a job to the run's thread unless that is busy, and returns whether it has. Thread-safe."""
+        if is_idle := not (self._open_jobs or self.is_over):
+            self._jobs.put(job)
+        return is_idle
 
     # -- for _Turns
 
@@ -201,6 +207,18 @@ class _LoopHost(_Host):
             self._flow.values.warn(f"a branch of the handler has awaited something outside steps for {self.PATIENCE} s,"
                                    " so the others go on without it; move that await into a step")
 
+    def has_calls(self) -> bool:
+        return bool(self._futures)
+
+    async def await_call(self) -> None:
+        """Waits while the handler awaits only other things. Its time-outs then go by the clock of the loop again."""
+        wait, limit = min(self._limits.items(), key=lambda it: it[1].deadline, default=(None, None))
+        if wait and limit and limit.deadline <= self.loop.time():
+            self.drop(wait)
+            self.branches.context.run(limit.expire)
+        else:
+            await self.pause(limit.deadline - self.loop.time() if limit else None)
+
     async def take_turn(self, poll: float) -> bool:
         """Lets a wait end, and returns True; or else works, or ends the run."""
         if len(self.turns.open) > 1:
@@ -246,8 +264,9 @@ class _LoopHost(_Host):
         for limit in found:
             limit.disarm()
             flow.cancels.shields = 1  # a cancel goes to the call inside
-            timer = flow.start_timer(flow.names.next(_EntryKind.TIMER, "mesh.timeout"), limit.seconds)
-            self.turns.open.append(wait := _Wait(timer._entry(), [timer], 0))
+            entry = flow.names.next(_EntryKind.TIMER, "mesh.timeout")
+            timer = flow.start_timer(entry, limit.deadline - self.loop.time())
+            self.turns.open.append(wait := _Wait(entry, [timer], 0))
             wait.is_time_limit, self._limits[wait] = True, limit
         for wait in self._limits:
             wait.shields = min((it.shields for it in self._futures), default=1)

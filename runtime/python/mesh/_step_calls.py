@@ -17,7 +17,7 @@ from ._old_releases import _LooseAnnotation
 from ._steps import _result_hint, _Step
 from ._values import Json, Seconds, T, _seconds
 
-_Returns = Union["concurrent.futures.Future[T]", Awaitable[T], T]
+_Later = Union["concurrent.futures.Future[T]", Awaitable[T]]
 
 
 class _StepOptions(TypedDict, total=False):

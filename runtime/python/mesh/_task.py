@@ -21,7 +21,7 @@ from ._replies import Request, _PendingRequest
 from ._routes import _task_fields
 from ._run import _Outcome
 from ._signals import _Signal
-from ._step_calls import _Returns, _start_step, _StepOptions
+from ._step_calls import _Later, _start_step, _StepOptions
 from ._steps import _Step
 from ._streams import _MAX_CHUNK_BYTES
 from ._turns import _MAX_AWAITED
@@ -67,11 +67,19 @@ class Task(_BaseTask):
             self._flow.emit(data)
 
     @overload
-    def step(self, name: str, work: Callable[[Unpack[_Positional]], _Returns[T]], *args: Unpack[_Positional],
+    def step(self, name: str, work: Callable[[Unpack[_Positional]], _Later[T]], *args: Unpack[_Positional],
              **options: Unpack[_StepOptions]) -> T: ...
 
     @overload
-    def step(self, name: str, work: Callable[_WorkArguments, _Returns[T]], /, *args: _WorkArguments.args,
+    def step(self, name: str, work: Callable[_WorkArguments, _Later[T]], /, *args: _WorkArguments.args,
+             **keywords: _WorkArguments.kwargs) -> T: ...
+
+    @overload
+    def step(self, name: str, work: Callable[[Unpack[_Positional]], T], *args: Unpack[_Positional],
+             **options: Unpack[_StepOptions]) -> T: ...
+
+    @overload
+    def step(self, name: str, work: Callable[_WorkArguments, T], /, *args: _WorkArguments.args,
              **keywords: _WorkArguments.kwargs) -> T: ...
 
     def step(self, name: str, work: Callable[..., Any], *args: Any, retries: int | None = None,  # type: ignore[misc]
@@ -96,11 +104,19 @@ class Task(_BaseTask):
         return step.get()
 
     @overload
-    def start(self, name: str, work: Callable[[Unpack[_Positional]], _Returns[T]], *args: Unpack[_Positional],
+    def start(self, name: str, work: Callable[[Unpack[_Positional]], _Later[T]], *args: Unpack[_Positional],
               **options: Unpack[_StepOptions]) -> Pending[T]: ...
 
     @overload
-    def start(self, name: str, work: Callable[_WorkArguments, _Returns[T]], /, *args: _WorkArguments.args,
+    def start(self, name: str, work: Callable[_WorkArguments, _Later[T]], /, *args: _WorkArguments.args,
+              **keywords: _WorkArguments.kwargs) -> Pending[T]: ...
+
+    @overload
+    def start(self, name: str, work: Callable[[Unpack[_Positional]], T], *args: Unpack[_Positional],
+              **options: Unpack[_StepOptions]) -> Pending[T]: ...
+
+    @overload
+    def start(self, name: str, work: Callable[_WorkArguments, T], /, *args: _WorkArguments.args,
               **keywords: _WorkArguments.kwargs) -> Pending[T]: ...
 
     def start(self, name: str, work: Callable[..., Any], *args: Any, retries: int | None = None,  # type: ignore[misc]

@@ -136,10 +136,11 @@ class _Turns:
     def check_no_rivals(self) -> None:
         """Refuses a second wait for the same signal, because a forgotten first one would swallow that signal."""
         awaited: dict[str, _Wait] = {}
-        for wait, signal in ((wait, it) for wait in self.open for it in wait.sources if isinstance(it, _Signal)):
-            if awaited.setdefault(signal._entry(), wait) is not wait:
-                raise self._run.refuse(f"the handler waits for the signal '{signal._name}' twice at the same time;"
-                                       " use task.all() for several, and cancel the branch that has lost a race")
+        for wait in self.open:
+            for signal in wait.sources:
+                if isinstance(signal, _Signal) and awaited.setdefault(signal._entry(), wait) is not wait:
+                    raise self._run.refuse(f"the handler waits for the signal '{signal._name}' twice at the same time;"
+                                           " use task.all() for several, and cancel the branch that has lost a race")
 
     def choose(self) -> _Wait | None:
         """Returns the wait that has the next turn, if any can end. A due cancel ends one only when no outcome does."""

@@ -56,6 +56,17 @@ class TimeOuts(Case):
         self.check(limited)
         self.check(in_branch)
 
+    @needs_3_11
+    def test_a_time_out_also_covers_a_lookup_between_calls(self) -> None:
+        async def handler(task: mesh.AsyncTask, seconds: list[float]) -> None:
+            async with asyncio.timeout(seconds[0]):
+                await task.step("a", int)
+                await asyncio.sleep(seconds[1])
+            await task.sleep(1000)
+
+        self.assertIsNone(self.start(handler, 0, payload=[600, 0.01]).result())
+        self.assertRaisesRegex(mesh.NotCompleted, "TimeoutError", self.start(handler, 0, payload=[0.3, 600]).result)
+
     def test_the_cancelled_loser_of_a_race_leaves_its_signal(self) -> None:
         async def race(task: mesh.AsyncTask) -> Any:
             both = [asyncio.ensure_future(it) for it in (approval(task), task.sleep(3600))]
@@ -140,9 +151,9 @@ class Branches(Case):
     def test_a_branch_that_never_returns_gives_a_warning(self) -> None:
         async def handler(task: mesh.AsyncTask) -> Any:
             forever = asyncio.ensure_future(asyncio.sleep(600))
-            result = await asyncio.wait_for(task.step("pay", self.pay), 60)
+            [paid], _ = await asyncio.wait([asyncio.ensure_future(task.step("pay", self.pay))])
             forever.cancel()
-            return result
+            return paid.result()
 
         with mock.patch.object(internals._LoopHost, "PATIENCE", 0.05):
             task = self.start(handler, 0)
