@@ -67,6 +67,18 @@ class RepeatedNames(Case):
         self.assertEqual({"x": "a", "y": "b"}, self.finish(call, "ab", "xy").result())
         self.assertRaisesRegex(mesh.NotCompleted, "in another order", self.finish(call, "ab", "xa").result)
 
+    def test_a_call_finds_its_outcome_behind_a_use_that_has_not_begun(self) -> None:
+        peer, order = Mesh(), ["a", "b"]
+        peer.kind = mesh.Kind("k")
+
+        def handler(task: mesh.Task) -> list[str]:
+            return [*task.all([task.start("pay", self.pay, it) for it in order]), task.signal("go")][:2]
+
+        peer.run(handler)
+        del peer.history["pay"]
+        order.reverse()
+        self.assertEqual(('["b","a"]', [*"aab"]), (peer.finish(handler)["result"], sorted(self.effects)))
+
     def test_the_note_is_bounded_and_a_foreign_one_is_ignored(self) -> None:
         task = self.start(lambda task: [task.step("pay", str, it) for it in range(400)] + [task.sleep(1)])
         history = self.kit._ledger.tasks[task.id].history
