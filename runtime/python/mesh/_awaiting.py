@@ -179,7 +179,7 @@ class _Driver:
         host = flow.host = self._host = _LoopHost(flow, self._jobs)
         flow.is_handler, flow.refuse_caller = self._is_branch, lambda: self.refuse(_NO_BRANCH)
         flow.note_call = self._note_call
-        flow.steps.on_end, flow.names.rivals_of, self._run.offer = host.wake, host.rivals_of, host.offer
+        flow.steps.on_end, flow.names.rivals_of = host.wake, host.rivals_of
         main = host.branches.main = host.branches.context.run(host.loop.create_task, self._run_main(handler))
         try:
             await self._give_turns(main)

@@ -8,6 +8,7 @@ import functools
 import hashlib
 import itertools
 import pathlib
+import types
 import uuid
 from datetime import date, time as time_of_day, timedelta
 from decimal import Decimal
@@ -25,7 +26,9 @@ def _fingerprint(arguments: Iterable[Any], with_mutable: bool = False) -> str:
     """Returns 48 bits that are the same in each process. A part that may change counts by its class alone."""
     words, parts = [], list(itertools.islice(arguments, _MAX_PARTS))
     for part in parts:  # the list grows
-        if isinstance(part, enum.Enum):
+        if type(part) is types.FunctionType:  # the most common part
+            words.append("function")
+        elif isinstance(part, enum.Enum):
             words.append(str(part.name))
         elif isinstance(part, (str, bytes)):
             words.append(ascii((len(part), part[:_MAX_PART_LENGTH], part[_MAX_PART_LENGTH:][-_MAX_PART_LENGTH:])))

@@ -85,7 +85,8 @@ class _Flow:
             raise self.refuse_caller()
         self.note_call()
         self.run.check_goes_on()
-        self.check_own(pending)
+        if pending:
+            self.check_own(pending)
         if self.knows_attempt:  # the handler may take another way in each attempt
             self.history.open_steps.clear()
 

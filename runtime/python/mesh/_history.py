@@ -64,6 +64,8 @@ class _History:
 
     def has_trace(self, call: str) -> bool:
         """Returns whether a step, a timer or a child has begun in an earlier run."""
+        if not self.first_fresh:
+            return False
         start = _EntryKind.START.entry
         traces = (call, start(call), _EntryKind.FAILED.entry(call), _EntryKind.UNSEEN.numbered(call, 1),
                   start(_EntryKind.RETRY.numbered(call, 1)))

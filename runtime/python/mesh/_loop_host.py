@@ -122,12 +122,6 @@ class _LoopHost(_Host):
             self._open_jobs -= 1
             self.wake()
 
-    def offer(self, job: Callable[[], None]) -> bool:
-        """Gives a job to the run's thread unless that is busy, and returns whether it has. Thread-safe."""
-        if is_idle := not (self._open_jobs or self.is_over):
-            self._jobs.put(job)
-        return is_idle
-
     # -- for _Turns
 
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:

@@ -87,8 +87,9 @@ class _CallNames:
                 uses.taken.add(1)
             uses.latest = self._match(entry, uses, fingerprint) if fingerprint else uses.lowest_free()
             uses.taken.add(uses.latest)
-            is_noted = uses.fingerprints.get(uses.latest) == fingerprint
-            self._check_order(f"{entry} {fingerprint * is_noted}", kind.entry(self.latest_use(kind, name)))
+            if self.rivals_of:
+                noted = fingerprint if uses.fingerprints.get(uses.latest) == fingerprint else ""
+                self._check_order(f"{entry} {noted}", kind.entry(self.latest_use(kind, name)))
             if uses.latest > 1:
                 return self.unique(kind, self.latest_use(kind, name))
         if entry in self.used:

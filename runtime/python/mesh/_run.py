@@ -82,7 +82,6 @@ class _Run:
         self.renewal_error: MeshError | None = None
         self.reports: _Reports | None = None  # of the worker
         self.loop: asyncio.AbstractEventLoop | None = None  # for async code; by default the shared one
-        self.offer: Callable[[Callable[[], None]], bool] = lambda job: False  # to the run's thread, if that is idle
         self._on_loop: dict[asyncio.Task[_Outcome], bool] = {}  # each with whether a loss cancels it
         self._features = _features_of(claimed)
         self._keeper = keeper

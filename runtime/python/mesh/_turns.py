@@ -26,7 +26,7 @@ class _Wait:
         self.sources = sources
         self.shields = shields
         self.needs_all = needs_all
-        self.is_race = _kind_of(call) is _EntryKind.FIRST  # the history keeps its winner
+        self.is_race = call.startswith(_EntryKind.FIRST.prefix)  # the history keeps its winner
         self.is_time_limit = False  # it stands for a time-out of asyncio, and so never gets the cancel
         # A wait for all goes from the last source to the first. The last most likely ends last, which saves wake-ups.
         self.missing = list(sources)
@@ -116,6 +116,8 @@ class _Turns:
                 wait.unmet.append((wait.missing.pop()._entry(), at))
                 wait.highest = max(wait.highest, at)
             return None if wait.missing else wait.highest
+        if len(wait.sources) == 1 and not wait.is_race:
+            return self.position_of(wait.sources[0])
         if self._is_decided(wait):
             winner = self.earliest([it for it in wait.sources if it._entry() == history.text(wait.call)])
             return min(history.position(wait.call), winner[0]) if winner else history.position(wait.call)
@@ -144,6 +146,8 @@ class _Turns:
 
     def choose(self) -> _Wait | None:
         """Returns the wait that has the next turn, if any can end. A due cancel ends one only when no outcome does."""
+        if len(self.open) == 1 and not self._history.is_cleanup():
+            return None if self._position(self.open[0]) is None else self.open[0]
         stored = self._history.text(self._turn()) if len(self.open) > 1 else ""
         candidates = [it for it in self.open if it.call == stored] if stored else self.open
         ended = [(at, i) for i, it in enumerate(candidates)

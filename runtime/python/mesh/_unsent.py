@@ -165,7 +165,7 @@ class _UnsentRequests:
                 self._send_ahead_if(is_due)
 
         def check() -> None:
-            if is_due() and not self._is_closed and not self._run.offer(send):
+            if is_due() and not self._is_closed:
                 _start_thread("mesh-outbox", send)
 
         self._run.later(seconds, check)
