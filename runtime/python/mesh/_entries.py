@@ -45,6 +45,8 @@ class _EntryKind(enum.Enum):
     NEXT_KEY_STATE = "note:key", _REPLACING
     TYPES = "note:types", _REPLACING
     WARNINGS = "note:warnings", _REPLACING
+    STACK = "note:stack", _REPLACING
+    CALLS = "note:calls", _REPLACING
 
     # Requests that add no entry.
     TAG = "note:tag:"
@@ -157,6 +159,11 @@ def _signal_entry(name: str, number: int) -> str:
 def _signal_in(entry: str) -> str:
     """Returns the name of the signal that has an entry."""
     return _EntryKind.SIGNAL.parts(entry)[0]
+
+
+def _turn_entry(number: int, at_level_1: bool = False) -> str:
+    """Returns the entry that says which of several waits has ended. Peers of 0.3 refuse a name with "~"."""
+    return _EntryKind.FIRST.numbered(":turn" if at_level_1 else "~turn", number)
 
 
 def _chunk_entry(number: int, step: str) -> str:

@@ -40,6 +40,7 @@ class _History:
         self.unreplayed: dict[str, None] = {}  # what this run has yet to meet, oldest first
         self.open_steps: dict[str, None] = {}  # the same for the steps that an earlier run was in
         self.wait_ahead: set[str] = set()
+        self._begun_steps: set[str] = set()  # all that the note has listed as working
         # The signals that an earlier run has taken at another point, with the position of the last mark.
         self._moved: dict[str, int] = {}
         self._late: dict[str, int] = {}  # the reached position at the last late timer, by the timer's prefix
@@ -47,6 +48,7 @@ class _History:
         self.last_call = ""
         self.state: bytes | None = None
         self.tags: dict[str, str] = {}  # set by the handler, and not yet requested
+        self.first_fresh = 0  # the first position that this run has added
         self._reached = -1
         self._read = 0
 
@@ -59,6 +61,15 @@ class _History:
 
     def text(self, name: str) -> str:
         return self.entries[name].value.decode(errors="replace") if name in self.entries else ""
+
+    def has_trace(self, call: str) -> bool:
+        """Returns whether a step, a timer or a child has begun in an earlier run."""
+        if not self.first_fresh:
+            return False
+        start = _EntryKind.START.entry
+        traces = (call, start(call), _EntryKind.FAILED.entry(call), _EntryKind.UNSEEN.numbered(call, 1),
+                  start(_EntryKind.RETRY.numbered(call, 1)))
+        return call in self._begun_steps or any(0 <= self.position(it) < self.first_fresh for it in traces)
 
     def is_cleanup(self) -> bool:
         """Returns whether this task cleans up after a cancelled one."""
@@ -73,10 +84,12 @@ class _History:
 
     def load(self) -> None:
         self._read_on(self.run.claimed)
+        self.first_fresh = next(self.positions)
         self.unreplayed = {name: None for name in self.entries if _kind_of(name).is_replayed}
         self.run.is_begun_stored = any(map(_shows_steps, self.entries))
         note = _WaitNote.parse(self.text(_EntryKind.NOTE.entry()))
         self.open_steps, self.wait_ahead = dict.fromkeys(note.working), set(note.awaited)
+        self._begun_steps = set(note.working)
 
     def refresh(self) -> None:
         """Reads the events that have happened during this run."""
@@ -102,6 +115,10 @@ class _History:
 
     def is_replayed(self) -> bool:
         return not (self.unreplayed or self.open_steps or self._moved)
+
+    def is_at_end(self) -> bool:
+        """Returns whether no earlier run has gone on from here."""
+        return self.is_replayed() and not self.wait_ahead
 
     def left_out(self, what: str) -> str:
         """Says that the handler does something although the history is not replayed."""
@@ -187,6 +204,10 @@ class _History:
         """Returns when the mesh has all requests."""
         self.add_state()
         self.unsent.flush()
+
+    def needs_flush(self) -> bool:
+        self.add_state()
+        return not self.unsent.is_empty()
 
     def add_tags(self) -> None:
         """Adds the latest value of each tag, but none that a replay has only passed through."""

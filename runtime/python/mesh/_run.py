@@ -10,9 +10,9 @@ import queue
 import threading
 import time
 from datetime import datetime, timezone
-from typing import Any, Awaitable, Callable, NamedTuple
+from typing import Any, Awaitable, Callable, Coroutine, NamedTuple
 
-from ._background import _shared
+from ._background import _shared, _start_thread
 from ._client import Client
 from ._entries import _EntryKind
 from ._errors import MeshError, PermanentFailure, _Left, _log
@@ -66,6 +66,7 @@ class _Run:
     """A claimed task, and the end that one of its handler's calls has decided. Thread-safe."""
 
     ROOM_TRIES = 30  # a second apart, while the kind's share of the disk is full
+    HAS_PARALLEL_STEPS = True
 
     def __init__(self, client: Client, claimed: Json, keeper: _LeaseKeeper, asked_at: float) -> None:
         self.client = client
@@ -85,6 +86,7 @@ class _Run:
         self._features = _features_of(claimed)
         self._keeper = keeper
         self._is_lost = False
+        self._is_cancelling = False
         self._process = os.getpid()
         self._lock = threading.Lock()
         self._users = 1  # the handler, and each parallel step that works
@@ -98,13 +100,17 @@ class _Run:
     def is_lost(self, is_lost: bool) -> None:
         was_lost, self._is_lost = self._is_lost, is_lost
         if is_lost and not was_lost:
-            for task, is_cancellable in self._on_loop.copy().items():
-                if is_cancellable:
-                    with contextlib.suppress(RuntimeError):  # the loop is closed
-                        task.get_loop().call_soon_threadsafe(task.cancel)
+            self.cancel_async_work()
             self._keeper.release(self)
             if not self.has_returned:  # or else its own report may have ended the run
                 self._keeper.explain_loss(self)
+
+    def cancel_async_work(self) -> None:
+        self._is_cancelling = True
+        for task, is_cancellable in self._on_loop.copy().items():
+            if is_cancellable:
+                with contextlib.suppress(RuntimeError):  # the loop is closed
+                    task.get_loop().call_soon_threadsafe(task.cancel)
 
     def is_forked(self) -> bool:
         return os.getpid() != self._process
@@ -215,6 +221,24 @@ class _Run:
             threading.Thread(target=use, name="mesh-step", daemon=True).start()
             self._users += 1
 
+    def spawn_on_loop(self, work: Coroutine[Any, Any, Any], is_cancellable: bool) -> asyncio.Task[Any]:
+        """Does the work of a step on the caller's event loop."""
+        def end(task: asyncio.Task[Any]) -> None:
+            del self._on_loop[task]
+            if self.is_lost:
+                _start_thread("mesh-step", self.let_go)  # that may send a request
+            else:
+                self.let_go()
+
+        with self._lock:
+            self._users += 1
+        task = asyncio.get_running_loop().create_task(work)
+        task.add_done_callback(end)
+        self._on_loop[task] = is_cancellable
+        if self._is_cancelling and is_cancellable:
+            task.cancel()
+        return task
+
     def later(self, seconds: float, action: Callable[[], None]) -> None:
         with contextlib.suppress(RuntimeError):  # without a thread, the handler's next call does the same
             _shared.later(seconds, action)
@@ -234,7 +258,7 @@ class _Run:
             task = loop.create_task(guarded(), name=f"mesh task {self.id}")
             task.add_done_callback(end)
             self._on_loop[task] = is_cancellable
-            if self.is_lost and is_cancellable:
+            if self._is_cancelling and is_cancellable:
                 loop.call_soon(task.cancel)
 
         def end(task: asyncio.Task[_Outcome]) -> None:

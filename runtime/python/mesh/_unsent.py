@@ -38,12 +38,14 @@ class _UnsentRequests:
     POLICY_LINGER = 0.05  # a run that ends sooner needs no report of its time-out
 
     def __init__(self, run: _Run) -> None:
+        self.uploads: collections.deque[Callable[[], None]] = collections.deque()  # that children need first
         self._run = run
         self._lock = threading.Lock()
         self._sending = threading.Lock()  # one report is under way at a time
         self._results: list[_Request] = []  # with the chunks
         self._others: list[_Request] = []
         self._start: list[_Request] = []  # says that the very first steps have begun
+        self._riders: dict[str, _Request] = {}
         self._bytes = 0
         self._rounds = 0  # how often the requests were taken for sending
         self._shortest_linger = math.inf  # since the last round
@@ -82,6 +84,9 @@ class _UnsentRequests:
         if is_full:
             self.send_ahead()
 
+    def is_empty(self) -> bool:
+        return not (self._results or self._others)
+
     def is_half_full(self) -> bool:
         return 2 * self._chunk_bytes > self.BATCH_BYTES
 
@@ -100,6 +105,11 @@ class _UnsentRequests:
         """Adds a note that leaves with the next report, in front of all that may depend on it."""
         with self._lock:
             self._add_ahead(note, math.inf)
+
+    def add_rider(self, note: _Request) -> None:
+        """Adds a note that causes no report, but leaves with any. It replaces an unsent one of its name."""
+        with self._lock:
+            self._riders[note.entry] = note
 
     def _add_ahead(self, request: _Request, linger: float) -> None:
         if self._is_closed:
@@ -130,10 +140,20 @@ class _UnsentRequests:
             try:
                 self._send(is_flush=True)
             except MeshError as error:
-                self.drop_from_first_child()
+                self._drop_from_first_child()
                 raise self._run.refuse(str(error)) from error
 
-    def drop_from_first_child(self) -> None:
+    def upload(self) -> None:
+        """Does the uploads that would have blocked the event loop."""
+        try:
+            while self.uploads:
+                self.uploads.popleft()()
+        except _Left:
+            self.uploads.clear()
+            self._drop_from_first_child()
+            raise
+
+    def _drop_from_first_child(self) -> None:
         with self._lock:
             self._others = list(itertools.takewhile(lambda it: "task" not in it.body, self._others))
             self._bytes = 0
@@ -161,6 +181,8 @@ class _UnsentRequests:
         with self._lock:
             queued = collections.deque(self._results + (self._others if is_flush else []))
             self._rounds, self._shortest_linger, self._chunk_bytes = self._rounds + 1, math.inf, 0
+        if is_flush:
+            self.upload()
         while batch := self._next_batch(queued, is_flush):
             if run.is_lost:
                 raise _Left()
@@ -174,6 +196,7 @@ class _UnsentRequests:
                     self._start = []
                 self._results = [it for it in self._results if id(it) not in sent]
                 self._others = [it for it in self._others if id(it) not in sent]
+                self._riders = {name: it for name, it in self._riders.items() if id(it) not in sent}
                 self._bytes = sum(it.size for it in self._results + self._others)
 
     def _next_batch(self, queued: collections.deque[_Request], is_flush: bool) -> list[_Request]:
@@ -188,7 +211,7 @@ class _UnsentRequests:
                 batch = self._start + batch
             if lacks_note and not self._start:
                 batch.append(_storing(_EntryKind.WORKING.entry()))
-            return batch
+            return batch and [*self._riders.values(), *batch]
 
     def close(self) -> None:
         """Lets nothing leave by itself any more, and waits for the report that is under way."""
@@ -200,9 +223,9 @@ class _UnsentRequests:
         if self._bytes + len(json.dumps(end)) > 2 * self.BATCH_BYTES:
             self.flush()
 
-    def rest(self) -> list[Json]:
+    def rest(self, end: Json) -> list[Json]:
         """Returns the requests that go with the end of the run."""
-        rest = self._results + self._others
+        rest = [*(() if "result" in end else self._riders.values()), *self._results, *self._others]
         if self._run.has_unknown_step() and not any(_shows_steps(it.entry) for it in rest):
             rest.insert(0, _BEGUN)
         return [it.body for it in rest]

@@ -95,12 +95,14 @@ class _AsyncKitClient(AsyncClient):
 
 
 class _KitWorker(Worker):
-    def start(self) -> Worker:
+    def _start(self, loop: object) -> Worker:
         raise _unmodelled("the start of a worker, because it runs the handlers itself")
 
 
 class _KitRun(_Run):
     """Does the work of parallel steps one after the other, and has no lease."""
+
+    HAS_PARALLEL_STEPS = False
 
     def __init__(self, kit: WorkflowKit, claimed: Json) -> None:
         super().__init__(kit.client, claimed, kit.worker._keeper, math.inf)
