@@ -18,6 +18,7 @@ import dev.mesh.workflow.TaskHandle;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +81,33 @@ class OrdinaryCodeTest extends KitFixture {
     assertEquals(List.of("bob:bob", "ada:ada"), task.result());
   }
 
+  static final class Customer {
+    String id;
+  }
+
+  @Test
+  void anIdOrAKeyTellsCallsApartWhateverTheClockSays() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              List<String> got = new ArrayList<>();
+              for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
+                Customer bean = new Customer();
+                bean.id = user;
+                Map.Entry<String, Integer> entry = Map.entry(user, runs.get());
+                Instant now = kit.now();
+                got.add(
+                    steps.step(
+                        "bean", String.class, () -> now.isAfter(Instant.EPOCH) ? bean.id : ""));
+                got.add(steps.step("entry", String.class, entry::getKey));
+              }
+              steps.sleep(HOUR);
+              return got;
+            });
+    assertEquals(List.of("bob", "bob", "ada", "ada"), task.result());
+    assertEquals(List.of(), task.view().warnings());
+  }
+
   @Test
   void aSwapThatNoArgumentCouldPreventStopsTheTask() {
     start(
@@ -110,6 +138,7 @@ class OrdinaryCodeTest extends KitFixture {
               return seen;
             });
     assertEquals(List.of(1, 2, 3, 4, 5), task.result());
+    assertContains("'poll' has other arguments", task.view().warnings().toString());
   }
 
   @Test
@@ -126,6 +155,7 @@ class OrdinaryCodeTest extends KitFixture {
               return seen;
             });
     assertEquals(all, task.result());
+    assertContains("too many calls to note", task.view().warnings().toString());
   }
 
   @Test
@@ -163,7 +193,8 @@ class OrdinaryCodeTest extends KitFixture {
             (none, steps) -> {
               steps.step("mono", () -> Mono.fromRunnable(() -> effects.add("mono")));
               steps.step("flux", () -> Flux.just("a", "b").doOnNext(effects::add));
-              return Mono.fromCallable(() -> effects.add("handler"));
+              return CompletableFuture.completedStage(
+                  Mono.fromCallable(() -> effects.add("handler")));
             });
     assertEquals(true, task.result());
     assertEffects("mono", "a", "b", "handler");

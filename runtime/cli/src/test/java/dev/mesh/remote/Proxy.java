@@ -26,6 +26,9 @@ final class Proxy implements AutoCloseable {
   /** Says by the body of an answer whether the connection breaks in its place. */
   volatile Predicate<String> loses = answer -> false;
 
+  /** Says by the body of a request whether the proxy itself answers with 403. */
+  volatile Predicate<String> forbids = request -> false;
+
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -48,6 +51,11 @@ final class Proxy implements AutoCloseable {
     String path = exchange.getRequestURI().toString().substring(PREFIX.length());
     byte[] body = exchange.getRequestBody().readAllBytes();
     requests.add(path + " " + new String(body, StandardCharsets.UTF_8));
+    if (forbids.test(new String(body, StandardCharsets.UTF_8))) {
+      exchange.sendResponseHeaders(403, -1);
+      exchange.close();
+      return;
+    }
     HttpRequest request =
         HttpRequest.newBuilder(URI.create(peer + path))
             .header("Content-Type", exchange.getRequestHeaders().getFirst("Content-Type"))

@@ -356,6 +356,26 @@ abstract class WorkerCases extends RemoteFixture {
   }
 
   @Test
+  void keepsTheResultOfAStepThroughABrief403() throws Exception {
+    AtomicInteger refused = new AtomicInteger();
+    AtomicInteger worked = new AtomicInteger();
+    try (Proxy proxy = new Proxy(url())) {
+      proxy.forbids = request -> request.contains("\"pay\"") && refused.incrementAndGet() <= 4;
+      worker(
+          RemoteMesh.at(proxy.url()),
+          ONE_SLOT,
+          "gated",
+          steps -> {
+            steps.step("pay", Integer.class, worked::incrementAndGet);
+            return completedStage(DONE);
+          });
+      assertEquals(1, mesh.run(Task.of("gated"), LONG).attempt());
+      assertEquals(List.of(1, true), List.of(worked.get(), refused.get() > 4));
+      workers.get(0).close();
+    }
+  }
+
+  @Test
   void saysWhenItCanClaimTasksAgain() throws Exception {
     List<String> messages = new CopyOnWriteArrayList<>();
     Logger log = Logger.getLogger(RemoteWorker.class.getName());

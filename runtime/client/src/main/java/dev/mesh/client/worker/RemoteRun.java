@@ -49,6 +49,9 @@ final class RemoteRun implements RunHost {
   /** How long a request is repeated at most. After that, the worker gives the task back. */
   private static final long RETRY_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /** How long a request is repeated that a gateway refuses, as with a brief 403. */
+  private static final long GATEWAY_NANOS = Duration.ofSeconds(10).toNanos();
+
   /** The largest report that may share a request with others. */
   private static final int MAX_CARRIED_BYTES = 8 * 1024;
 
@@ -297,13 +300,19 @@ final class RemoteRun implements RunHost {
         if (Thread.interrupted()) {
           throw new InterruptedException();
         }
-        boolean mayPass = e.isTemporary() || !e.outcomeKnown();
-        if (!mayPass || !session.isAlive() || System.nanoTime() - firstNanos > RETRY_NANOS) {
+        long patienceNanos =
+            e.isTemporary() || !e.outcomeKnown() ? RETRY_NANOS : isOfGateway(e) ? GATEWAY_NANOS : 0;
+        if (!session.isAlive() || System.nanoTime() - firstNanos >= patienceNanos) {
           throw e;
         }
         Thread.sleep(PAUSE_MILLIS);
       }
     }
+  }
+
+  /** Every refusal of a peer has a code. */
+  private static boolean isOfGateway(ClientException failure) {
+    return failure.reason() == Reason.FAILED && failure.code().isEmpty();
   }
 
   /** Sends the latest note, unless that was done. A note that gets lost is not sent again. */

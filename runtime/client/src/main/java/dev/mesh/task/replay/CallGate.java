@@ -25,13 +25,17 @@ final class CallGate {
   private final RunHistory history;
   private final StepRunner steps;
   private final StoredFailures failures;
+  private final RunHost host;
 
   /** The thread that is inside a call now. */
   private final AtomicReference<Thread> caller = new AtomicReference<>();
 
   private volatile boolean mayLeaveOpenSteps;
+  private volatile boolean isClosed;
 
-  CallGate(RunEnd end, RunHistory history, StepRunner steps, StoredFailures failures) {
+  CallGate(
+      RunEnd end, RunHistory history, StepRunner steps, StoredFailures failures, RunHost host) {
+    this.host = host;
     this.end = end;
     this.history = history;
     this.steps = steps;
@@ -57,6 +61,10 @@ final class CallGate {
             .filter(it -> !it.equals(thread))
             .isPresent();
     if (isAfterOtherThread || steps.isOnStepThread() || !caller.compareAndSet(null, thread)) {
+      if (isClosed) {
+        host.warn(
+            "a thread has made a call after its handler had ended, and that call is lost; let the handler wait for its threads");
+      }
       throw end.refuse(OVERLAP);
     }
     try {
@@ -102,6 +110,7 @@ final class CallGate {
 
   /** Keeps the gate for this thread, and returns false if a call is under way. */
   boolean close() {
+    isClosed = true;
     return caller.compareAndSet(null, Thread.currentThread());
   }
 

@@ -106,11 +106,11 @@ public final class HandlerRun implements KindHandler.Run {
     steps = new StepRunner(history, unsent, host, failures, end, values, log);
     cancels = new Cancellation(history, steps, end, present);
     ReadTypes types = new ReadTypes(history);
-    namesakes = new Namesakes(history, host, end);
+    namesakes = new Namesakes(history, host, end, warnings);
     Waits waits = new Waits(task, host, history, unsent, steps, end, cancels, types, namesakes);
     flow = new Flow(history, steps, end, failures, cancels, waits, host);
 
-    gate = new CallGate(end, history, steps, failures);
+    gate = new CallGate(end, history, steps, failures, host);
     checks = new CallChecks(task, host, values, end);
     defaults = new StoredDefaults(history, host, gate, values, warnings, this::isOnHandlerThread);
     RunValues typed = new RunValues(host, warnings, defaults, present);

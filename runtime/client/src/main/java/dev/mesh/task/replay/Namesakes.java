@@ -39,12 +39,14 @@ final class Namesakes {
   private final RunHistory history;
   private final RunHost host;
   private final RunEnd end;
+  private final RunWarnings warnings;
   private final Map<String, Uses> byName = new HashMap<>();
   private final Map<String, List<String>> noted = new LinkedHashMap<>();
   private int noteBytes;
   private boolean isChanged;
 
-  Namesakes(RunHistory history, RunHost host, RunEnd end) {
+  Namesakes(RunHistory history, RunHost host, RunEnd end, RunWarnings warnings) {
+    this.warnings = warnings;
     this.history = history;
     this.host = host;
     this.end = end;
@@ -83,6 +85,9 @@ final class Namesakes {
           "the handler makes the calls named '%s' in another order than an earlier run, and with other arguments, so that one would get the result of another; give each call a name of its own, or let a step return the list that decides their order"
               .formatted(name));
     } else if (differs) {
+      warnings.add(
+          "a call named '%s' has other arguments than in an earlier run, and gets the outcome of that earlier call; let a step return each value or list that can differ between runs"
+              .formatted(name));
       owners.stream().filter(it -> !it.equals(print)).forEach(uses.displaced::add);
       // The outcome of an unfinished step may yet come from this call.
       boolean joins =
@@ -135,6 +140,10 @@ final class Namesakes {
       own.set(use, word);
       noteBytes += growth;
       isChanged = true;
+    } else if (!word.equals(old) && use > 0 && Behaviour.FINGERPRINTS.isAt(host.level())) {
+      warnings.add(
+          "the task has too many calls to note their arguments, so only their order tells the later ones named '%s' apart; keep that order the same in each run, or continue the task as new"
+              .formatted(name));
     }
   }
 

@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.StepWork.State;
+import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.task.transfer.ValueTransfers;
@@ -267,10 +268,12 @@ final class StepRunner {
     } catch (ExecutionException e) {
       throw e.getCause();
     } catch (TimeoutException e) {
-
-      throw new TimeoutException(
+      String why =
           "step '%s' has not ended within its time-out of %d ms"
-              .formatted(step.name, timeout.toMillis()));
+              .formatted(step.name, timeout.toMillis());
+      throw step.isAtMostOnce
+          ? new OutcomeUnknown(why + "; find out whether it has had its effect")
+          : new TimeoutException(why);
     } finally {
       work.cancel(true);
     }

@@ -4,7 +4,8 @@ import dev.mesh.protocols.MeshException;
 
 /**
  * The failure of a step that may start {@linkplain Step#atMostOnce at most once}, and whose run has
- * ended before the mesh had its outcome. The work may or may not have had its effect.
+ * ended before the mesh had its outcome, or that has timed out. The work may or may not have had
+ * its effect.
  */
 public final class OutcomeUnknown extends MeshException {
   private static final long serialVersionUID = 1L;

@@ -8,10 +8,13 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.temporal.TemporalAccessor;
+import java.time.LocalDate;
+import java.time.YearMonth;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -22,7 +25,8 @@ import java.util.zip.CRC32C;
  * A hash of the arguments of a call, which is the same in every process.
  *
  * <p>The arguments of a step are the values that its lambda has captured. Only immutable ones
- * count, because a replay skips the steps that have changed the others.
+ * count, because a replay skips the steps that have changed the others. Readings of a clock do not
+ * count, because they differ in each run.
  */
 public final class Fingerprint {
   /** The fingerprint of a call without arguments. */
@@ -45,22 +49,23 @@ public final class Fingerprint {
           BigInteger.class,
           BigDecimal.class,
           UUID.class,
-          URI.class);
+          URI.class,
+          LocalDate.class,
+          YearMonth.class);
 
-  /**
-   * The fields of a record, or those in which a lambda or an anonymous class keeps its captures.
-   */
+  /** The fields of a record, the captures of a lambda or an anonymous class, or else the id. */
   private static final ClassValue<List<Field>> FIELDS =
       new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
-          return type.isRecord() || type.isSynthetic() || type.isAnonymousClass()
-              ? Stream.of(type.getDeclaredFields())
-                  .filter(it -> !Modifier.isStatic(it.getModifiers()))
-                  .filter(it -> Modifier.isFinal(it.getModifiers()) && it.trySetAccessible())
-                  .sorted(Comparator.comparing(Field::getName))
-                  .toList()
-              : List.of();
+          try {
+            return fieldsOf(type)
+                .filter(it -> !Modifier.isStatic(it.getModifiers()) && it.trySetAccessible())
+                .sorted(Comparator.comparing(Field::getName))
+                .toList();
+          } catch (LinkageError ofOptionalLibrary) {
+            return List.of();
+          }
         }
       };
 
@@ -91,6 +96,8 @@ public final class Fingerprint {
       addText(constant.name());
     } else if (value != null && isSimple(value)) {
       addText(value.toString());
+    } else if (value instanceof Map.Entry<?, ?> entry && ++fields <= MAX_FIELDS) {
+      addValue(entry.getKey());
     } else if (value != null) {
       for (Field field : FIELDS.get(value.getClass())) {
         if (++fields <= MAX_FIELDS) {
@@ -101,10 +108,16 @@ public final class Fingerprint {
   }
 
   private static boolean isSimple(Object value) {
-    return SIMPLE.contains(value.getClass())
-        || value instanceof Path
-        || (value instanceof TemporalAccessor
-            && value.getClass().getPackageName().equals("java.time"));
+    return SIMPLE.contains(value.getClass()) || value instanceof Path;
+  }
+
+  private static Stream<Field> fieldsOf(Class<?> type) {
+    if (type.isRecord() || type.isSynthetic() || type.isAnonymousClass()) {
+      return Stream.of(type.getDeclaredFields()).filter(it -> Modifier.isFinal(it.getModifiers()));
+    }
+    return Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
+        .flatMap(it -> Stream.of(it.getDeclaredFields()))
+        .filter(it -> it.getName().equals("id"));
   }
 
   private static Object read(Field field, Object owner) {

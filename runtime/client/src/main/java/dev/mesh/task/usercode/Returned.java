@@ -23,9 +23,9 @@ public final class Returned {
   /** Returns the value of such work, a list for a {@code Flux}, and any other object as it is. */
   public static Object valueOf(Object returned) throws Exception {
     if (returned instanceof CompletionStage<?> stage) {
-      return await(stage.toCompletableFuture());
+      return valueOf(await(stage.toCompletableFuture()));
     } else if (returned instanceof Future<?> future) {
-      return await(future);
+      return valueOf(await(future));
     }
     Optional<Class<?>> reactive =
         Optional.ofNullable(returned).flatMap(it -> reactiveBase(it.getClass()));
@@ -36,7 +36,7 @@ public final class Returned {
     }
     Future<?> subscription = (Future<?>) call(reactive.get(), "toFuture", returned);
     try {
-      return await(subscription);
+      return valueOf(await(subscription));
     } finally {
       subscription.cancel(true);
     }
@@ -51,6 +51,7 @@ public final class Returned {
     return declared instanceof ParameterizedType it && !type.getName().equals(FLUX)
         ? Optional.of(it.getActualTypeArguments()[0])
             .filter(value -> value instanceof Class || value instanceof ParameterizedType)
+            .flatMap(Returned::typeOfValue)
         : Optional.empty();
   }
 

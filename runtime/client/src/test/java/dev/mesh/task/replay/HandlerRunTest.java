@@ -12,9 +12,11 @@ import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Handler;
@@ -147,6 +149,28 @@ class HandlerRunTest {
 
     assertEquals(Outcome.SUCCESS, end.outcome());
     assertEquals("false", end.output().asUtf8());
+  }
+
+  @Test
+  void aTimeOutLeavesTheOutcomeOfAStepUnknownIfItStartsAtMostOnce() {
+    Step<Boolean> pay =
+        Step.of("pay", Boolean.class, () -> hanging.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
+    RunOutput end =
+        runHere(
+            steps ->
+                assertThrows(
+                    OutcomeUnknown.class,
+                    steps.start(pay.atMostOnce().timeout(Duration.ofMillis(1)))::get));
+
+    assertEquals(Outcome.SUCCESS, end.outcome(), end.output()::asUtf8);
+  }
+
+  @Test
+  void aCallAfterTheHandlersEndIsLogged() {
+    runHere(steps -> "done");
+
+    assertThrows(PermanentFailure.class, () -> run.step("late", () -> {}));
+    assertTrue(warnings.get(0).contains("after its handler had ended"), warnings::toString);
   }
 
   private Future<RunOutput> begin(Script script) {
