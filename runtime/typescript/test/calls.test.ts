@@ -91,6 +91,48 @@ test("other arguments alone stop nothing, but a proven swap is a wrong version",
   assert.ok((await steps(["x", "y"], ["w", "x"]))?.wrongVersion);
 });
 
+/** Returns a handler that makes a call for each argument, with a sleep after each. A step returns its place. */
+function inTurn(...list: string[]): ContextHandler {
+  return async (_, task) => {
+    const places = [];
+    for (const [at, args] of list.entries()) places.push((await task.all([task.step("a", () => at, { args }), task.sleep(1)]))[0]);
+    return places;
+  };
+}
+
+/** Runs each handler once on one history, and returns the last report. */
+async function inRuns(ledger: Ledger, ...handlers: ContextHandler[]): Promise<Report | undefined> {
+  let report;
+  for (const handler of handlers) {
+    report = await ledger.run(job, handler);
+    ledger.entries.push(...ledger.coming.splice(0));
+  }
+  return report;
+}
+
+const atOnce = (...list: string[]): ContextHandler => async (_, task) =>
+  [await task.all(list.map((args) => task.step("a", () => args, { args }))), await task.sleep(1)][0];
+
+test("arguments that differ between runs, but not within one, leave each call in its place", async () => {
+  for (const last of ["x", "y", "z"]) {
+    assert.equal((await inRuns(atLevel3(), inTurn("x", "x"), inTurn("y", "y"), inTurn(last, last)))?.result, "[0,1]");
+  }
+});
+
+test("a call that displaces a fingerprint after a later use was taken is a wrong version", async () => {
+  assert.ok((await inRuns(atLevel3(), atOnce("x", "y"), atOnce("y", "w")))?.wrongVersion);
+});
+
+test("a run that stops before the border leaves no use loose", async () => {
+  assert.equal((await inRuns(atLevel3(), atOnce("x", "y"), atOnce("w", "x"), atOnce("y", "x")))?.result, '["y","x"]');
+});
+
+test("the first caller of an unfinished use does not get the result of the call that has finished it", async () => {
+  const ledger = atLevel3();
+  const fails: ContextHandler = (_, task) => task.step("a", () => assert.fail("down"), { args: "x", retries: 1 });
+  assert.ok((await inRuns(ledger, fails, atOnce("y"), atOnce("x", "y")))?.error?.includes("come in another order"));
+});
+
 test("children are matched by their payloads, and a large fan-out keeps its note small", async () => {
   const ledger = atLevel3();
   const items = [...Array(600).keys()];

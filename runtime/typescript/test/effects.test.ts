@@ -14,6 +14,8 @@ import { Ledger } from "./ledger.js";
 import { random } from "./peer.js";
 
 const OPS = ["lookup", "token", "token", "limited", "child", "sleep", "pay", "declined", "final"] as const;
+/** The parts of a step's arguments. The host differs between runs, but not within one. */
+const ARGS = ["", "", "id", "id", "host", "host id"] as const;
 const REASONS = /several branches call|not its task's|come in another order|has left out|no longer waits for it|at a later point/;
 
 type Chance = (bound: number) => number;
@@ -23,7 +25,7 @@ interface Program {
   readonly users: readonly string[];
   readonly ops: readonly Op[];
   readonly isConcurrent: boolean;
-  readonly hasArgs: boolean;
+  readonly args: (typeof ARGS)[number];
 }
 
 const context = new AsyncLocalStorage<string>();
@@ -32,7 +34,8 @@ async function dawdle(ticks: number): Promise<void> {
   for (let left = ticks; left > 0; left--) await tick();
 }
 
-function handlerOf({ users, ops, isConcurrent, hasArgs }: Program, chance: Chance, effects: string[]): ContextHandler {
+function handlerOf({ users, ops, isConcurrent, args }: Program, chance: Chance, effects: string[]): ContextHandler {
+  let host = "";
   const perform = async (task: TaskContext, limit: ReturnType<typeof pLimit>, op: Op, id: string): Promise<unknown> => {
     const work = async (): Promise<string> => {
       effects.push(context.getStore() === id ? id : `${id} in the context of ${context.getStore()}`);
@@ -40,10 +43,10 @@ function handlerOf({ users, ops, isConcurrent, hasArgs }: Program, chance: Chanc
       if (op === "declined" || op === "final") throw new Error(id);
       return id;
     };
-    const step = (options = {}) => task.step(op, work, { ...options, ...(hasArgs && { args: id }) });
+    const step = (options = {}) => task.step(op, work, { ...options, ...(args && { args: args.replace("host", host).replace("id", id) }) });
     const caught = (error: Error): string => (error instanceof OutcomeUnknown ? "unknown" : error.message);
-    // A cache answers without a turn of the event loop, which only arguments make safe for concurrent calls.
-    if (op === "lookup") return dawdle((hasArgs || !isConcurrent) && chance(3) === 0 ? 0 : 1 + 25 * chance(6)).then(() => id);
+    // A cache answers without a turn of the event loop, which only stable arguments make safe for concurrent calls.
+    if (op === "lookup") return dawdle((args === "id" || !isConcurrent) && chance(3) === 0 ? 0 : 1 + 25 * chance(6)).then(() => id);
     if (op === "sleep") return task.sleep(1).then(() => id);
     if (op === "child") return task.child("child", "mirror", id);
     if (op === "limited") return limit(step);
@@ -51,6 +54,7 @@ function handlerOf({ users, ops, isConcurrent, hasArgs }: Program, chance: Chanc
     return step(op === "final" ? { finalFailure: true } : { atMostOnce: true }).catch(caught);
   };
   return async (_, task) => {
+    host = `node-${chance(2)}`;
     const [limit, results] = [pLimit(2), [] as unknown[][]];
     const serve = async (user: string, index: number): Promise<void> => {
       const own: unknown[] = (results[index] = []);
@@ -68,7 +72,7 @@ async function check(seed: number): Promise<boolean> {
   const chance = random(`effects ${seed}`);
   const ops = Array.from({ length: 1 + chance(3) }, () => OPS[chance(OPS.length)]!);
   if (chance(2) === 0) ops.unshift("lookup");
-  const program = { users: ["ada", "bob", "eve"].slice(chance(2)), ops, isConcurrent: chance(3) > 0, hasArgs: chance(2) === 0 };
+  const program = { users: ["ada", "bob", "eve"].slice(chance(2)), ops, isConcurrent: chance(3) > 0, args: ARGS[chance(ARGS.length)]! };
   const effects: string[] = [];
   const ledger = Object.assign(new Ledger(), { level: 3 });
   let [crashes, crashed] = [chance(4), 0];

@@ -146,6 +146,7 @@ export class Flow {
     const { history } = this;
     if (!history.isReplayed) throw this.host.wrongVersion(history.leftOut(what));
     history.addTags();
+    this.names.store();
     this.values.defaults.store();
     for (const [name, failure] of this.caught) {
       history.store(`failed:${name}`, failure.frozen);

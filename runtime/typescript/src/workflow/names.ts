@@ -7,8 +7,10 @@ import { checkName } from "./kinds.js";
 import { storing } from "./outbox.js";
 import { follows, type Point } from "./points.js";
 
-/** Has a line `NAME FP FP FP` by the number of the use, and a line `?SERIES` for each series in an uncertain order. */
+/** Has a line `NAME FP *FP,FP FP` with a word for each use, and a line `?SERIES` for each series in an uncertain order. */
 const NOTE = "note:calls";
+/** Marks a use that a call with another fingerprint has taken, so that only its place counts. */
+const LOOSE = "*";
 const MAX_NOTE_BYTES = 4 * 1024;
 /** Leaves room for the uncertain series. */
 const MAX_FINGERPRINT_BYTES = 3_500;
@@ -23,7 +25,16 @@ interface Series {
 /** The uses of one name: NAME, NAME.2 and so on. */
 interface Uses {
   lowestFree: number;
+  highestTaken: number;
   readonly taken: Set<number>;
+  /** The fingerprints whose outcomes calls with other fingerprints have got. */
+  readonly displaced: Set<string>;
+}
+
+/** Returns the fingerprints of the calls from which the outcome of a use may come. */
+function ownersOf(word: string): string[] {
+  const list = word.replace(LOOSE, "");
+  return list ? list.split(",") : [];
 }
 
 export class Names {
@@ -32,8 +43,9 @@ export class Names {
   private readonly series = new Map<string, Series>();
   private readonly noted = new Map<string, string[]>();
   private readonly uncertain = new Set<string>();
-  /** `NAME FP` of each traced use that a call with another fingerprint has taken. */
-  private readonly mismatched = new Set<string>();
+  /** The lines of `noted` at the last border. */
+  private storedLines: string[] = [];
+  private isChanged = false;
   private noteBytes = 0;
 
   constructor(private readonly host: Host, private readonly history: History) {}
@@ -46,29 +58,39 @@ export class Names {
       if (line.startsWith("?")) this.uncertain.add(line.slice(1));
       else if (name) this.noted.set(name, fingerprints);
     }
+    this.storedLines = this.lines();
+  }
+
+  /** Requests the note. Only the border does, so that a run that stops earlier leaves the fingerprints as they were. */
+  store(): void {
+    if (!this.isChanged) return;
+    this.isChanged = false;
+    this.storedLines = this.lines();
+    this.sendNote();
   }
 
   /** Returns the entry of a call with a name: the use that an earlier run has made with these arguments, or else the next one. */
   named(prefix: string, name: string, args?: unknown): string {
     const base = prefix + checkName(name);
     const fingerprint = args !== undefined && this.host.isAtLevel3 ? fingerprintOf(args) : "";
-    const own = `${base} ${fingerprint}`;
-    const match = this.matchOf(base, fingerprint);
-    if (!match && fingerprint && this.mismatched.has(own)) {
+    const uses = this.usesOf(base);
+    const number = this.choose(base, fingerprint);
+    const entry = this.take(prefix, name, number);
+    const isTraced = this.isTraced(entry);
+    const owners = isTraced ? ownersOf(this.noted.get(base)?.[number - 1] ?? "") : [];
+    const others = owners.filter((it) => it !== fingerprint);
+    const isMatch = owners.length > 0 && others.length === 0;
+    if ((!isMatch && uses.displaced.has(fingerprint)) || (others.length > 0 && uses.highestTaken > number)) {
       throw this.host.wrongVersion(
         `the calls named '${base}' come in another order than in an earlier run, and one has got the outcome of another;` +
           " give each call its own name, or read what decides their order inside a step",
       );
     }
-    const number = match ?? this.usesOf(base).lowestFree;
-    const entry = this.take(prefix, name, number);
-    const isTraced = this.isTraced(entry);
-    this.follow(base, isTraced && !match);
-    if (fingerprint) this.follow(own, match !== undefined);
-    const earlier = this.noted.get(base)?.[number - 1] ?? "";
-    if (earlier === fingerprint) return entry;
-    if (isTraced) this.mismatched.add(`${base} ${earlier}`);
-    else this.noteFingerprint(base, number, fingerprint);
+    this.follow(base, isTraced && !isMatch);
+    if (fingerprint) this.follow(`${base} ${fingerprint}`, isMatch);
+    for (const other of others) if (other) uses.displaced.add(other);
+    if (others.length > 0) this.loosen(base, number, this.isOpen(entry) ? [...owners, fingerprint] : owners);
+    else if (!isTraced) this.note(base, number, fingerprint);
     return entry;
   }
 
@@ -92,6 +114,7 @@ export class Names {
     const series = this.series.get(name) ?? { last: branches.point, hasReplayed: false };
     if (!follows(branches.point, series.last) && !this.uncertain.has(name)) {
       this.uncertain.add(name);
+      this.noteBytes += name.length + 2;
       this.sendNote();
     }
     series.last = branches.point;
@@ -104,14 +127,18 @@ export class Names {
     );
   }
 
-  private matchOf(base: string, fingerprint: string): number | undefined {
-    const noted = (fingerprint && this.noted.get(base)) || [];
-    const { taken } = this.usesOf(base);
-    return noted.findIndex((it, at) => it === fingerprint && !taken.has(at + 1) && this.isTraced(at === 0 ? base : `${base}.${at + 1}`)) + 1 || undefined;
+  /** Returns the number of the use that a call takes. */
+  private choose(base: string, fingerprint: string): number {
+    const words = this.noted.get(base) ?? [];
+    const { lowestFree, taken } = this.usesOf(base);
+    const next = words[lowestFree - 1];
+    if (!fingerprint || next === fingerprint || next?.startsWith(LOOSE)) return lowestFree;
+    const match = words.findIndex((it, at) => it === fingerprint && !taken.has(at + 1) && this.isTraced(at === 0 ? base : `${base}.${at + 1}`));
+    return match < 0 ? lowestFree : match + 1;
   }
 
   private usesOf(base: string): Uses {
-    const uses = this.uses.get(base) ?? { lowestFree: 1, taken: new Set() };
+    const uses = this.uses.get(base) ?? { lowestFree: 1, highestTaken: 0, taken: new Set(), displaced: new Set() };
     this.uses.set(base, uses);
     return uses;
   }
@@ -120,6 +147,7 @@ export class Names {
   private take(prefix: string, name: string, number: number): string {
     const uses = this.usesOf(prefix + name);
     uses.taken.add(number);
+    uses.highestTaken = Math.max(uses.highestTaken, number);
     while (uses.taken.has(uses.lowestFree)) uses.lowestFree++;
     if (number === 1) return prefix + name;
     const numbered = checkName(`${name}.${number}`);
@@ -131,20 +159,36 @@ export class Names {
     return this.history.openSteps.has(entry) || traces.some((it) => this.history.has(it));
   }
 
-  private noteFingerprint(base: string, number: number, fingerprint: string): void {
+  /** Returns whether the outcome of a use may yet come from the call that takes it. */
+  private isOpen(entry: string): boolean {
+    return ![entry, `failed:${entry}`, `start:${entry}`].some((it) => this.history.has(it));
+  }
+
+  /** Marks a use as loose. In a full note, the mark replaces the fingerprints. */
+  private loosen(base: string, number: number, owners: string[]): void {
+    if (!this.note(base, number, LOOSE + [...new Set(owners)].join())) this.note(base, number, LOOSE);
+  }
+
+  /** Sets the word of a use. Returns false if the note has no room. */
+  private note(base: string, number: number, word: string): boolean {
     const line = this.noted.get(base) ?? [];
-    const growth = line[number - 1] ? 0 : (line.length > 0 ? 0 : base.length + 1) + Math.max(0, number - line.length) + fingerprint.length;
-    if (growth > 0 && this.noteBytes + growth > MAX_FINGERPRINT_BYTES) return;
-    line[number - 1] = fingerprint;
+    const old = line[number - 1] ?? "";
+    if (word === old) return true;
+    const growth = (line.length > 0 ? 0 : base.length + 1) + Math.max(0, number - line.length) + word.length - old.length;
+    if (growth > 0 && this.noteBytes + growth > MAX_FINGERPRINT_BYTES) return false;
+    line[number - 1] = word;
     this.noted.set(base, line);
-    this.sendNote();
+    this.noteBytes += growth;
+    return (this.isChanged = true);
+  }
+
+  private lines(): string[] {
+    return Array.from(this.noted, ([name, line]) => `${name} ${line.join(" ")}`);
   }
 
   private sendNote(): void {
     if (!this.host.isAtLevel3) return;
-    const lines = [...Array.from(this.noted, ([name, line]) => `${name} ${line.join(" ")}`), ...Array.from(this.uncertain, (it) => `?${it}`)];
-    const note = lines.join("\n");
-    this.noteBytes = note.length;
+    const note = [...this.storedLines, ...Array.from(this.uncertain, (it) => `?${it}`)].join("\n");
     if (note.length <= MAX_NOTE_BYTES) this.history.outbox.setRider(storing(NOTE, note));
   }
 }
