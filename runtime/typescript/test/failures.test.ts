@@ -83,6 +83,24 @@ test("a parent fails at once with its dead child, unless it has asked for its at
   assert.deepEqual([(await plain.describe()).attempt, (await counting.describe()).attempt], [2, 4]);
 });
 
+test("a parent with a dead child blocks its key, as if its retries were used up", async () => {
+  const [, kit] = await ended((_, task) => task.child("c", "dead", null));
+  const task = await kit.client.start(pay, null, { key: "ada" });
+  await kit.runUntilIdle();
+  assert.deepEqual([(await task.describe()).attempt, (await kit.client.key("ada")).blocked], [2, true]);
+});
+
+test("a dead child is an ordinary failure, which is the last one from level 3 on", async () => {
+  const handler: ContextHandler = (_, task) => task.child("c", "fail", "dead");
+  for (const level of [2, 3]) {
+    const ledger = Object.assign(new Ledger(), { level });
+    await ledger.run(pay, handler);
+    ledger.entries.push(...ledger.coming);
+    const report = await ledger.run(pay, handler);
+    assert.deepEqual([report?.permanent, report?.steps.some((it) => it.name === "note:last")], [false, level === 3]);
+  }
+});
+
 test("a built-in kind and an ignored policy give a warning", async () => {
   const [, kit] = await ended(() => 1);
   await kit.client.start("pay", null);
@@ -90,7 +108,8 @@ test("a built-in kind and an ignored policy give a warning", async () => {
   assert.equal(logged(), "");
   await kit.client.start(kind("pay", { retries: 0 }), null);
   await kit.client.start(kind("sha256", { retries: 0 }), null);
-  kit.worker.handle("echo", () => 1);
+  for (const name of ["echo", "agree", "notify"]) kit.worker.handle(name, () => 1);
+  assert.match(logged(), /'agree' is a built-in kind.*\n.*'notify' is a built-in kind/);
   assert.match(logged(), /'pay' does not get the policy.*\n.*'sha256' does not get the policy.*\n.*'echo' is a built-in kind/);
 });
 

@@ -106,6 +106,7 @@ export class Ledger {
     this.open.add(task);
     [task.token, task.awaited, task.cleansAfter, task.givesUpAt] = [++this.#numbers, [], [], Infinity];
     task.attempt++;
+    task.isLastAttempt = false;
     for (const note of ["note:key", "note:failure"]) task.history.delete(note);
     if (task.key && !task.history.has("key:")) task.append("key:", this.states.get(task.key));
   }
@@ -117,6 +118,7 @@ export class Ledger {
       if (request.task) this.#startChild(task, request);
       else if (name.startsWith("note:chunk:")) task.stream.emit(task.token, partOf(name, 3), value);
       else if (name.startsWith("note:tag:")) task.tag(partOf(name, 2), textOf(value));
+      else if (name === "note:last") task.isLastAttempt = true;
       else if (name === "note:undo") task.undo(textOf(value));
       else if (request.timerMillis !== undefined) {
         task.store(`start:${name}`);
@@ -167,7 +169,7 @@ export class Ledger {
   fail(task: TaskRecord, end: End): void {
     const { retries, first, longest } = task.policy();
     [task.token, task.error] = [0, end.error?.slice(0, MAX_ERROR_LENGTH)];
-    if (!end.permanent && !end.wrongVersion && task.failures < retries) {
+    if (!end.permanent && !end.wrongVersion && !task.isLastAttempt && task.failures < retries) {
       task.notBefore = this.now + Math.min(first * 2 ** task.failures++, longest);
       return;
     }

@@ -76,6 +76,8 @@ export class TaskRecord {
   /** Each run counts, also after a wait. */
   attempt = 0;
   failures = 0;
+  /** Whether the run has asked that its failure ends the task. */
+  isLastAttempt = false;
   /** Never empty, so that a run announces its very first steps, too. */
   history = new Map<string, Data>([["note:", ""]]);
   timers = new Map<string, number>();

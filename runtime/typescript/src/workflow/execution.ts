@@ -22,7 +22,7 @@ import { Door } from "./pending.js";
 import { policyOf } from "./policies.js";
 import type { End, Execution, Report, Run } from "./run.js";
 import { scopes, watchRejections } from "./scope.js";
-import { type Source, Step } from "./sources.js";
+import { Step } from "./sources.js";
 import { stackOf } from "./stacks.js";
 import type { ContextHandler } from "./task.js";
 import { nextLoop, Turns } from "./turns.js";
@@ -182,10 +182,13 @@ class HandlerRun implements Execution {
     const sources = chain.flatMap((it) => this.flow.failedSources.get(it) ?? []);
     const steps = sources.filter((it) => it instanceof Step);
     this.failedStep = steps[0]?.name;
-    const end = this.endAfter(error, chain, sources);
+    const end = this.endAfter(error, chain, steps);
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
     this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
     if (isRetried) this.warnOfZeroRetries(steps);
+    // Every later attempt would get the child's failure, too, unless the attempt's number leads to another child.
+    const hasDeadChild = sources.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt;
+    if (isRetried && hasDeadChild && host.isAtLevel3) this.flow.history.outbox.add(storing("note:last"));
     return end;
   }
 
@@ -195,19 +198,14 @@ class HandlerRun implements Execution {
     this.flow.values.warnings.add(`step '${step.name}' has 0 retries, but each retry of its task runs it again; give it 'finalFailure' or 'atMostOnce'`);
   }
 
-  /** Returns whether every later attempt would get this failure, too. With its number, an attempt may start another child. */
-  private isFinal(source: Source): boolean {
-    return source instanceof Step ? source.plan.isFinal : source.entry.startsWith("child:") && !this.host.hasAskedForAttempt;
-  }
-
-  private endAfter(error: unknown, chain: unknown[], sources: readonly Source[]): End {
+  private endAfter(error: unknown, chain: unknown[], steps: readonly Step[]): End {
     const { history, mismatch, stored } = this.flow;
     const again = [...stored].filter(([, it]) => chain.includes(it)).map(([name]) => name);
     // Other code has caught this failure, and gone on.
     if (again.length > 0 && !history.isReplayed) return { error: history.leftOut("fails"), wrongVersion: true };
     if (error instanceof WrongVersion || (mismatch && chain.includes(mismatch))) return { error: messageOf(error), wrongVersion: true };
     if (error instanceof PermanentFailure) return { error: messageOf(error), permanent: true };
-    return { error: describe(error), permanent: sources.some((it) => this.isFinal(it)) || (again.length > 0 && !this.undo(again)) };
+    return { error: describe(error), permanent: steps.some((it) => it.plan.isFinal) || (again.length > 0 && !this.undo(again)) };
   }
 
   /** Removes stored failures that end the attempt, if the handler has done nothing since but pause. */

@@ -4,7 +4,7 @@ import { millis } from "../values/durations.js";
 import { isNewToLog } from "../values/losses.js";
 import { kind, type Kind } from "./kinds.js";
 
-const BUILT_IN = ["echo", "sleep", "sha256", "wordcount", "exec"];
+const BUILT_IN = ["echo", "sleep", "sha256", "wordcount", "exec", "agree", "notify"];
 
 /** The kind of this process's latest handler for each name. */
 const handled = new Map<string, Kind>();
