@@ -205,3 +205,46 @@ test("a run that has ended gives its permit back when another one stalls, and fr
   await tick();
   assert.deepEqual([limit.activeCount, ledger.warnings.length, third.warnings], [0, 1, []]);
 });
+
+test("a step that is given up starts only when the handler waits for it, and keeps its place in a replay", async () => {
+  const runs: string[] = [];
+  const report = await replayed(async (task) => {
+    const step = (id: string) => task.step("a", () => runs.push(id), { args: "same" });
+    const [never, later] = [step("never"), step("later")];
+    for (const it of [never, later]) task.giveUp(it);
+    return [await step("kept"), await later];
+  });
+  assert.deepEqual([report?.result, runs], ["[1,2]", ["kept", "later"]]);
+});
+
+test("a loser that is given up while it works is not retried", async () => {
+  const ledger = atLevel3();
+  let [tries, hasLost] = [0, false];
+  const handler: ContextHandler = async (_, task) => {
+    const loser = task.step("slow", () => until(() => hasLost).then(() => assert.fail(`try ${++tries}`)), { retries: 3 });
+    await task.first("race", [loser, task.step("quick", () => 1)]);
+    task.giveUp(loser);
+    hasLost = true;
+    await task.step("long", () => until(() => tries > 0).then(() => tick()));
+    return task.sleep(1);
+  };
+  assert.deepEqual((await inRuns(ledger, handler))?.waitFor, ["sleep:1"]);
+  assert.deepEqual([(await inRuns(ledger, handler))?.error, tries], [undefined, 1]);
+});
+
+test("a replay of first wants a step again that was given up before it", async () => {
+  let tries = 0;
+  const handler: ContextHandler = async (_, task) => {
+    const loser = task.step("flaky", () => assert.ok(++tries > 1), { retries: 1 });
+    task.giveUp(loser);
+    await task.first("race", [loser, task.step("quick", () => 1)]);
+    await task.sleep(1);
+    await task.sleep(1);
+  };
+  await inRuns(atLevel3(), handler, handler);
+  assert.equal(tries, 2);
+});
+
+test("only a step can be given up", async () => {
+  assert.match((await atLevel3().run(job, (_, task) => task.giveUp(task.sleep(1))))?.error ?? "", /no step of this run/);
+});

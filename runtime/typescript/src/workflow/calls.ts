@@ -9,7 +9,7 @@ import type { Flow } from "./flow.js";
 import { ignore } from "./host.js";
 import { checkName, checkOptions, checkRange, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "./kinds.js";
 import { taskFields } from "./options.js";
-import type { Door } from "./pending.js";
+import { type Door, Started } from "./pending.js";
 import { planOf } from "./plan.js";
 import { checkPolicy } from "./policies.js";
 import { scopes } from "./scope.js";
@@ -221,6 +221,14 @@ export class Calls implements TaskContext {
       return door.turns.wait(new FirstWait(this.#flow, this.#flow.names.named("first:", name), sources));
     });
     return Array.isArray(pending) ? winner : Object.keys(pending)[winner];
+  }
+
+  giveUp(step: Pending<unknown>): void {
+    this.#door.call(() => {
+      const source = step instanceof Started && step.door === this.#door && this.#door.sourceOf(step);
+      if (!(source instanceof Step)) throw new InvalidValue("the handler gives up something that is no step of this run; pass the result of task.step");
+      this.#flow.steps.giveUp(source);
+    });
   }
 
   uncancellable<T>(block: () => T | PromiseLike<T>): Promise<T> {

@@ -67,6 +67,8 @@ export interface StepPlan {
 export class Step extends Source {
   /** Whether the task waits for the step; not after it has lost in `first`. */
   isWanted = true;
+  /** Whether the step may neither start nor be retried, until the handler waits for it. */
+  isGivenUp = false;
   isSeen = false;
   retried = 0;
   /** The retries before the latest manual retry, which no longer count. */

@@ -138,17 +138,20 @@ export class Steps {
 
   want(step: Step): void {
     step.isWanted = true;
+    step.isGivenUp = false;
     this.enqueue(step);
   }
 
   private enqueue(step: Step): void {
     if (this.queued.has(step) || this.running.has(step) || this.paused.has(step) || step.failure || this.isSettled(step)) return;
+    if (step.isGivenUp) return;
     (step.retried === 0 || this.history.has(step.retryTimer()) ? this.queued : this.paused).add(step);
   }
 
-  /** Keeps a step that does not work now from starting. */
+  /** Keeps a step from starting or being retried. */
   giveUp(step: Step): void {
     step.isWanted = false;
+    step.isGivenUp = true;
     this.queued.delete(step);
     this.paused.delete(step);
   }

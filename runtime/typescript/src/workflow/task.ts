@@ -143,7 +143,7 @@ export interface Task {
   progress(note: string): void;
 }
 
-/** A handler's task, with time and chance as steps. `Task` lacks these, so that a test's own `Task` stays valid. */
+/** A handler's task, with time and chance as steps, and `giveUp`. `Task` lacks these, so that a test's own `Task` stays valid. */
 export interface TaskContext extends Task {
   /** Returns the time of the first run that has come here, as the step `mesh.now.N`. */
   now(): Pending<Date>;
@@ -151,4 +151,9 @@ export interface TaskContext extends Task {
   uuid(): Pending<string>;
   /** Returns a random number in [0, 1), as the step `mesh.random.N`. */
   random(): Pending<number>;
+  /**
+   * Keeps a step, such as a loser of `first`, from starting or being retried until the handler waits for it again.
+   * A try that works now goes on, but the task does not wait for it.
+   */
+  giveUp(step: Pending<unknown>): void;
 }

@@ -93,7 +93,11 @@ export class FirstWait implements Wait<number> {
     const winner = this.storedWinner();
     flow.take(winner);
     flow.checkPlace(winner);
-    for (const it of this.sources) if (it instanceof Step) it.isWanted = it === winner;
+    for (const it of this.sources) {
+      if (!(it instanceof Step)) continue;
+      if (it.isGivenUp) flow.steps.want(it); // as the run did that has waited here
+      it.isWanted = it === winner;
+    }
     winner.isKnown = true;
     return this.sources.indexOf(winner);
   }
