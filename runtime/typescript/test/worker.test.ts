@@ -48,6 +48,22 @@ describe("a worker", atPeer, () => {
     assert.deepEqual([most, warnings], [3, []]);
   });
 
+  it("keeps to the concurrency of a kind, whose full slots hold up no other kind", async (t) => {
+    const [[other, worker], limited] = [serve(t, () => "other", direct, { concurrency: 1 }), kind(unique(), { concurrency: 2 })];
+    let [running, most, isOpen] = [0, 0, false];
+    const tasks = await Promise.all(NUMBERS.slice(0, 6).map((n) => direct.start(limited, n)));
+    worker.handle(limited, async () => {
+      most = Math.max(most, ++running);
+      await until(() => isOpen);
+      running--;
+    });
+    await until(() => running >= 2);
+    assert.equal(await direct.run(other, null), "other");
+    isOpen = true;
+    await Promise.all(tasks.map((it) => it.result()));
+    assert.equal(most, 2);
+  });
+
   it("finds the task of a lost claim while a long run keeps the session", async (t) => {
     let [claims, runs] = [0, 0];
     const [client] = await through(t, (line) => (line === "POST /v1/work" && ++claims === 2 ? "drop answer" : undefined));

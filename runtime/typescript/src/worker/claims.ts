@@ -28,7 +28,7 @@ export interface Settings {
 }
 
 /**
- * A worker from its start to its stop. One claim is under way at a time, for all free slots, so claims grow with the load.
+ * A pool of slots from its start to its stop. One claim is under way at a time, for all free slots, so claims grow with the load.
  *
  * A claim without an answer may have got tasks. So its session is retired: no claim waits under it any more, and it is
  * closed after its last run, which gives those strays back. While a long run delays that, the worker looks for them.

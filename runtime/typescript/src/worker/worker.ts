@@ -4,11 +4,12 @@ import { InvalidValue } from "../values/errors.js";
 import { checkName, checkOptions, checkRange, type Kind, kindOf } from "../workflow/kinds.js";
 import { noteHandler } from "../workflow/policies.js";
 import type { ContextHandler, Handler } from "../workflow/task.js";
-import { Claims, type Settings } from "./claims.js";
+import type { Settings } from "./claims.js";
+import { Pools } from "./pools.js";
 import type { Registered } from "./remote-run.js";
 
 export interface WorkerOptions {
-  /** How many handlers run at a time; 64 by default. A workflow that waits needs no slot. */
+  /** How many handlers run at a time, besides those of kinds with their own `concurrency`; 64 by default. A workflow that waits needs no slot. */
   readonly concurrency?: number;
   /** The token's name by default, or else a unique one. Workers with different code need different names. */
   readonly name?: string;
@@ -28,13 +29,13 @@ export interface WorkerOptions {
  * await worker.run();
  * ```
  *
- * Claims and sessions are in claims.ts, slots in runs.ts, and the requests of one run in remote-run.ts.
+ * Claims and sessions are in claims.ts, slots in pools.ts and runs.ts, and the requests of one run in remote-run.ts.
  */
 export class Worker implements AsyncDisposable {
   /** Internal: the test kit reads these. */
   readonly handlers = new Map<string, Registered>();
-  readonly #settings: Settings;
-  #claims: Claims | undefined;
+  readonly #settings: Omit<Settings, "handlers">;
+  #pools: Pools | undefined;
   #ended = Promise.resolve();
 
   constructor(readonly client: Client = new Client(), options: WorkerOptions = {}) {
@@ -47,7 +48,6 @@ export class Worker implements AsyncDisposable {
       concurrency: checkRange("the concurrency", concurrency, 1, 10_000),
       leaseMillis: checkRange("the lease in ms", millis(lease), 2_000, 600_000),
       graceMillis: millis(grace),
-      handlers: this.handlers,
     };
   }
 
@@ -59,9 +59,10 @@ export class Worker implements AsyncDisposable {
     const name = checkName(declared.name);
     if (typeof handler !== "function") throw new InvalidValue(`the handler of '${name}' is no function; pass async (payload, task) => ...`);
     if (this.handlers.has(name)) throw new InvalidValue(`kind '${name}' has a handler already; register each kind once`);
-    this.handlers.set(name, { kind: declared, handler: handler as Handler });
+    const registered = { kind: declared, handler: handler as Handler };
+    this.handlers.set(name, registered);
     noteHandler(declared, apiOf(this.client).warn);
-    this.#claims?.replaceClaim();
+    this.#pools?.add(registered);
     return this;
   }
 
@@ -70,10 +71,11 @@ export class Worker implements AsyncDisposable {
    * If the mesh refuses it from the start, as for a wrong token, it stops with an unhandled rejection; `run` lets you catch that.
    */
   start(): this {
-    if (this.#claims) throw new Error("the worker runs already; await stop() before another start");
+    if (this.#pools) throw new Error("the worker runs already; await stop() before another start");
     if (this.handlers.size === 0) throw new Error("the worker has no handler; call handle() first");
-    this.#claims = new Claims(apiOf(this.client), this.#settings);
-    this.#ended = this.#claims.ended.finally(() => (this.#claims = undefined));
+    this.#pools = new Pools(apiOf(this.client), this.#settings);
+    for (const it of this.handlers.values()) this.#pools.add(it);
+    this.#ended = this.#pools.ended.finally(() => (this.#pools = undefined));
     return this;
   }
 
@@ -83,7 +85,7 @@ export class Worker implements AsyncDisposable {
     const stop = (): void => {
       process.off("SIGTERM", stop).off("SIGINT", stop);
       apiOf(this.client).warn(`the worker stops, and gives its running tasks up to ${this.#settings.graceMillis / 1000} s`);
-      this.#claims?.stop();
+      this.#pools?.stop();
     };
     this.start();
     process.on("SIGTERM", stop).on("SIGINT", stop);
@@ -92,8 +94,8 @@ export class Worker implements AsyncDisposable {
 
   /** Claims no more tasks, waits for the handlers for up to `grace`, and aborts the rest. Their tasks go back without using a retry. */
   async stop(): Promise<void> {
-    if (!this.#claims) return;
-    this.#claims.stop();
+    if (!this.#pools) return;
+    this.#pools.stop();
     await this.#ended;
   }
 

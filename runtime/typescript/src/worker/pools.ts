@@ -1,0 +1,48 @@
+import type { Api } from "../http/api.js";
+import { Claims, type Settings } from "./claims.js";
+import type { Registered } from "./remote-run.js";
+
+/** The name of the pool of all kinds without a concurrency. */
+const SHARED = "";
+
+/** The slots of a worker from its start to its stop. A kind with a concurrency claims for a pool of its own. */
+export class Pools {
+  /** Settles when all pools have stopped. A pool that the mesh refuses stops the others. */
+  readonly ended: Promise<void>;
+  readonly #pools = new Map<string, { readonly claims: Claims; readonly handlers: Map<string, Registered> }>();
+  #isStopping = false;
+  #onStop = (): void => undefined;
+
+  constructor(private readonly api: Api, private readonly settings: Omit<Settings, "handlers">) {
+    this.ended = new Promise<void>((resolve) => (this.#onStop = resolve)).then(() => this.#awaitAll());
+  }
+
+  add(registered: Registered): void {
+    if (this.#isStopping) return;
+    const { name, concurrency } = registered.kind;
+    const poolName = concurrency === undefined ? SHARED : name;
+    const pool = this.#pools.get(poolName) ?? this.#open(poolName, concurrency);
+    pool.handlers.set(name, registered);
+    pool.claims.replaceClaim();
+  }
+
+  stop(): void {
+    this.#isStopping = true;
+    for (const { claims } of this.#pools.values()) claims.stop();
+    this.#onStop();
+  }
+
+  #open(name: string, concurrency = this.settings.concurrency): { claims: Claims; handlers: Map<string, Registered> } {
+    const handlers = new Map<string, Registered>();
+    const pool = { handlers, claims: new Claims(this.api, { ...this.settings, concurrency, handlers }) };
+    pool.claims.ended.catch(() => this.stop());
+    this.#pools.set(name, pool);
+    return pool;
+  }
+
+  async #awaitAll(): Promise<void> {
+    const ends = Array.from(this.#pools.values(), (it) => it.claims.ended);
+    await Promise.allSettled(ends);
+    await Promise.all(ends);
+  }
+}
