@@ -18,6 +18,8 @@ it("refuses wrong arguments before any request", async () => {
     [() => new Client({ ca: "missing.pem" }), /missing.pem/],
     [() => new Client({ token: "a\nb" }), /line break/],
     [() => new Worker(client, { concurrency: 0 }), /cannot be 0/],
+    [() => kind("k", { concurrency: 0 }), /concurrency of kind 'k' cannot be 0/],
+    [() => client.task("t").repair({ action: "rerun", from: "a" } as never), /no option 'from'/],
     [() => new Worker(client).start(), /no handler/],
     [() => client.start("k", 1, { delay: 1 } as never), /no option 'delay'/],
     [() => client.start("k", { n: Symbol() }), /a symbol at 'n'/],
@@ -146,6 +148,20 @@ describe("a client", atPeer, () => {
     assert.deepEqual(await (await direct.schedules.run(names[1]!)).result(), [names[1]]);
     for (const it of names) assert(await schedules.remove(it));
     assert.deepEqual([await direct.schedules.remove(name), await schedules.get(name)], [false, undefined]);
+  });
+
+  it("plans a repair without a change, and carries it out once", async (t) => {
+    let runs = 0;
+    const [served] = serve(t, async (_, task) => [await task.step("charge", () => ++runs), await task.step("ship", () => ++runs), await task.signal("go")]);
+    const task = await direct.start(served, null);
+    await until(async () => (await task.describe()).awaitedSignals?.length);
+    const unsure = (await lossy(t)).task(task.id);
+    const plan = await unsure.planRepair({ action: "rerun", entry: "ship" });
+    assert.deepEqual([plan.again, plan.done, runs], [["ship"], false, 2]);
+    assert((await task.repair({ action: "rerun", entry: "ship", check: plan.check, reason: "lost" })).done);
+    await task.signal("go", "now");
+    assert.deepEqual(await task.result(), [1, 3, "now"]);
+    await assert.rejects(unsure.repair({ action: "delete" }), OutcomeUnknown);
   });
 
   it("shows the warning of a peer", async (t) => {

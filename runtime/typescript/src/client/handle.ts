@@ -7,9 +7,10 @@ import { decode, encode } from "../values/encoding.js";
 import type { Schema } from "../values/schema.js";
 import { stringifyJson } from "../values/writer.js";
 import { NoReply, NotCompleted } from "../workflow/errors.js";
-import { checkSchemas, type Kind, type Signal, signalOf } from "../workflow/kinds.js";
+import { checkOptions, checkSchemas, type Kind, type Signal, signalOf } from "../workflow/kinds.js";
 import { type Abortable, checked } from "./arguments.js";
 import { blocking } from "./blocking.js";
+import type { Repair, RepairPlan } from "./repairs.js";
 import { follow, type StreamEvent } from "./streams.js";
 import type { HistoryEntry, TaskView } from "./views.js";
 
@@ -119,6 +120,21 @@ export class TaskHandle<R = unknown> {
   /** Lets a blocked key go on without this task, its failed head. Throws OutcomeUnknown if the answer is lost. */
   async skip(options: Abortable = {}): Promise<void> {
     await this.#api.send({ method: "POST", path: `${this.#path}/skip`, once: true, ...checked("skip()", options) });
+  }
+
+  /** Returns the effects that a repair would have, and changes nothing. */
+  async planRepair(repair: Repair, options: Abortable = {}): Promise<RepairPlan> {
+    return this.#repair(repair, true, checked("planRepair()", options));
+  }
+
+  /** Repairs the task, and returns the effects. Throws OutcomeUnknown if the answer is lost. */
+  async repair(repair: Repair, options: Abortable = {}): Promise<RepairPlan> {
+    return this.#repair(repair, false, checked("repair()", options));
+  }
+
+  #repair(repair: Repair, preview: boolean, { signal }: Abortable): Promise<RepairPlan> {
+    checkOptions("a repair", repair, ["action", "entry", "copy", "reason", "check"]);
+    return this.#api.json({ method: "POST", path: `${this.#path}/repairs`, body: JSON.stringify({ ...repair, preview }), once: !preview, signal });
   }
 }
 

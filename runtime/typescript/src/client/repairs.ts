@@ -1,0 +1,28 @@
+/** An operator's change to one task. See docs/repair.md. */
+export interface Repair {
+  readonly action: "rerun" | "copy" | "dropSignal" | "delete";
+  /** The step, child, timer or taken signal from which the workflow runs again, by default its start; or the signal to drop. */
+  readonly entry?: string;
+  /** The id of the copy; ID:copy by default. */
+  readonly copy?: string;
+  /** For the note in the task's attempts. */
+  readonly reason?: string;
+  /** From a plan. The mesh refuses the repair if that plan has changed since. */
+  readonly check?: string;
+}
+
+/** The effects of a repair. */
+export interface RepairPlan {
+  /** The id of the copy, or else of the repaired task. */
+  readonly task: string;
+  /** The entries that the handler goes through again. */
+  readonly again: readonly string[];
+  /** The open children that are cancelled. */
+  readonly cancels: readonly string[];
+  /** How many more the two lists would have. */
+  readonly unlisted: number;
+  /** Whether a worker runs the task now, and loses it. */
+  readonly stopsRun: boolean;
+  readonly check: string;
+  readonly done: boolean;
+}
