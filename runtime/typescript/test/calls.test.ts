@@ -91,6 +91,48 @@ test("other arguments alone stop nothing, but a proven swap is a wrong version",
   assert.ok((await steps(["x", "y"], ["w", "x"]))?.wrongVersion);
 });
 
+/** Returns a handler that makes a call for each argument, with a sleep after each. A step returns its place. */
+function inTurn(...list: string[]): ContextHandler {
+  return async (_, task) => {
+    const places = [];
+    for (const [at, args] of list.entries()) places.push((await task.all([task.step("a", () => at, { args }), task.sleep(1)]))[0]);
+    return places;
+  };
+}
+
+/** Runs each handler once on one history, and returns the last report. */
+async function inRuns(ledger: Ledger, ...handlers: ContextHandler[]): Promise<Report | undefined> {
+  let report;
+  for (const handler of handlers) {
+    report = await ledger.run(job, handler);
+    ledger.entries.push(...ledger.coming.splice(0));
+  }
+  return report;
+}
+
+const atOnce = (...list: string[]): ContextHandler => async (_, task) =>
+  [await task.all(list.map((args) => task.step("a", () => args, { args }))), await task.sleep(1)][0];
+
+test("arguments that differ between runs, but not within one, leave each call in its place", async () => {
+  for (const last of ["x", "y", "z"]) {
+    assert.equal((await inRuns(atLevel3(), inTurn("x", "x"), inTurn("y", "y"), inTurn(last, last)))?.result, "[0,1]");
+  }
+});
+
+test("a call that displaces a fingerprint after a later use was taken is a wrong version", async () => {
+  assert.ok((await inRuns(atLevel3(), atOnce("x", "y"), atOnce("y", "w")))?.wrongVersion);
+});
+
+test("a run that stops before the border leaves no use loose", async () => {
+  assert.equal((await inRuns(atLevel3(), atOnce("x", "y"), atOnce("w", "x"), atOnce("y", "x")))?.result, '["y","x"]');
+});
+
+test("the first caller of an unfinished use does not get the result of the call that has finished it", async () => {
+  const ledger = atLevel3();
+  const fails: ContextHandler = (_, task) => task.step("a", () => assert.fail("down"), { args: "x", retries: 1 });
+  assert.ok((await inRuns(ledger, fails, atOnce("y"), atOnce("x", "y")))?.error?.includes("come in another order"));
+});
+
 test("children are matched by their payloads, and a large fan-out keeps its note small", async () => {
   const ledger = atLevel3();
   const items = [...Array(600).keys()];
@@ -162,4 +204,47 @@ test("a run that has ended gives its permit back when another one stalls, and fr
   await third.run(limited, handler);
   await tick();
   assert.deepEqual([limit.activeCount, ledger.warnings.length, third.warnings], [0, 1, []]);
+});
+
+test("a step that is given up starts only when the handler waits for it, and keeps its place in a replay", async () => {
+  const runs: string[] = [];
+  const report = await replayed(async (task) => {
+    const step = (id: string) => task.step("a", () => runs.push(id), { args: "same" });
+    const [never, later] = [step("never"), step("later")];
+    for (const it of [never, later]) task.giveUp(it);
+    return [await step("kept"), await later];
+  });
+  assert.deepEqual([report?.result, runs], ["[1,2]", ["kept", "later"]]);
+});
+
+test("a loser that is given up while it works is not retried", async () => {
+  const ledger = atLevel3();
+  let [tries, hasLost] = [0, false];
+  const handler: ContextHandler = async (_, task) => {
+    const loser = task.step("slow", () => until(() => hasLost).then(() => assert.fail(`try ${++tries}`)), { retries: 3 });
+    await task.first("race", [loser, task.step("quick", () => 1)]);
+    task.giveUp(loser);
+    hasLost = true;
+    await task.step("long", () => until(() => tries > 0).then(() => tick()));
+    return task.sleep(1);
+  };
+  assert.deepEqual((await inRuns(ledger, handler))?.waitFor, ["sleep:1"]);
+  assert.deepEqual([(await inRuns(ledger, handler))?.error, tries], [undefined, 1]);
+});
+
+test("a replay of first wants a step again that was given up before it", async () => {
+  let tries = 0;
+  const handler: ContextHandler = async (_, task) => {
+    const loser = task.step("flaky", () => assert.ok(++tries > 1), { retries: 1 });
+    task.giveUp(loser);
+    await task.first("race", [loser, task.step("quick", () => 1)]);
+    await task.sleep(1);
+    await task.sleep(1);
+  };
+  await inRuns(atLevel3(), handler, handler);
+  assert.equal(tries, 2);
+});
+
+test("only a step can be given up", async () => {
+  assert.match((await atLevel3().run(job, (_, task) => task.giveUp(task.sleep(1))))?.error ?? "", /no step of this run/);
 });
