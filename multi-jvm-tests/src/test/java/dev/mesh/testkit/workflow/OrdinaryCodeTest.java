@@ -142,6 +142,20 @@ class OrdinaryCodeTest extends KitFixture {
   }
 
   @Test
+  void aCallThatWasGivenUpKeepsItsPlace() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              steps.giveUp(steps.start(failing("pay", 0)));
+              effect(steps, "pay");
+              steps.sleep(HOUR);
+              return "done";
+            });
+    assertEquals("done", task.result());
+    assertEffects("pay");
+  }
+
+  @Test
   void callsBeyondTheRoomOfTheNoteKeepTheirOrder() {
     List<Integer> all = IntStream.range(0, 1_000).boxed().toList();
     TaskHandle<Object> task =

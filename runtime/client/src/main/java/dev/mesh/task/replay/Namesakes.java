@@ -112,7 +112,9 @@ final class Namesakes {
     for (int use = uses.taken.nextClearBit(0);
         use < words.size() && !print.isEmpty();
         use = uses.taken.nextClearBit(use + 1)) {
-      if (words.get(use).equals(wanted) && history.hasTraceOf(entryOf(name, use))) {
+      // A call that was given up has no trace, and keeps its place all the same.
+      boolean isNext = use == uses.taken.nextClearBit(0);
+      if (words.get(use).equals(wanted) && (isNext || history.hasTraceOf(entryOf(name, use)))) {
         return Optional.of(use);
       }
     }
