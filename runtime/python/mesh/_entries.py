@@ -53,6 +53,7 @@ class _EntryKind(enum.Enum):
     CHUNK = "note:chunk:"
     UNDO = "note:undo"
     WORKING = "note:working"
+    LAST_ATTEMPT = "note:last"
 
     # The entries that the mesh and the senders of signals add.
     SLEEP = "sleep:", _REPLAYED, _TIMER, _EVENT

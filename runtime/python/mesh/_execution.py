@@ -98,10 +98,11 @@ class _Execution:
             may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
             self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
             self.run.check_goes_on()
-            if self._is_dead_end(chain):
-                end["permanent"] = "wrongVersion" not in end
-            elif not (end.get("permanent") or end.get("wrongVersion")):
-                self._warn_of_repeats(failed)
+            if not (end.get("permanent") or end.get("wrongVersion")):
+                if self._is_dead_end(chain) and self.run.has(_Feature.LAST_ATTEMPTS):
+                    self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
+                else:
+                    self._warn_of_repeats(failed)
             return end
 
     def _steps_behind(self, chain: list[BaseException]) -> list[_Step]:
@@ -111,9 +112,8 @@ class _Execution:
                 if any(it is stored.get(step.name) or (step.failure and it is step.failure.error) for it in chain)]
 
     def _is_dead_end(self, chain: list[BaseException]) -> bool:
-        """Returns whether each retry would only meet the same failed child. A permanent failure would unblock a key."""
-        return (any(map(self.flow.failures.is_of_child, chain)) and not self.flow.knows_attempt
-                and self.history.key_state() is None)
+        """Returns whether each retry would only meet the same failed child."""
+        return any(map(self.flow.failures.is_of_child, chain)) and not self.flow.knows_attempt
 
     def _warn_of_repeats(self, failed: list[_Step]) -> None:
         policy = self.flow.rules.policy

@@ -11,7 +11,7 @@ from ._values import Seconds, T, _millis
 P = TypeVar("P")
 R = TypeVar("R")
 
-_BUILT_IN_KINDS = ("echo", "sleep", "sha256", "wordcount", "exec")
+_BUILT_IN_KINDS = ("echo", "sleep", "sha256", "wordcount", "exec", "agree", "notify")
 
 # The kinds for which this process has a handler; None if that handler has only the name.
 _handled_kinds: dict[str, Kind[Any, Any] | None] = {}

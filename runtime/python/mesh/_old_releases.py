@@ -43,10 +43,12 @@ class _Feature(enum.Enum):
     WARNINGS = enum.auto()  # only logs its warnings
     STACKS = enum.auto()  # only logs the stack of a failure
     FINGERPRINTS = enum.auto()  # knows the calls of one name by their order alone
+    LAST_ATTEMPTS = enum.auto()  # lets the parent of a failed child use up its retries
 
 
 _OF_LEVEL_3 = frozenset(_Feature)
-_OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS}
+_OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
+                             _Feature.LAST_ATTEMPTS}
 
 
 def _features_of(claimed: Json) -> frozenset[_Feature]:

@@ -146,6 +146,21 @@ class Failures(Case):
         task.retry()
         self.assertEqual("pay", task.result())
 
+    def test_the_parent_of_a_dead_child_blocks_its_key_as_after_its_last_retry(self) -> None:
+        self.kit.worker.handle("child")(lambda task: fail(OSError()))
+        parent = self.start(lambda task: task.child("a", "child").get(), key="k")
+        self.start(lambda task: self.pay(), key="k")
+        self.kit.run_until_idle()
+        self.assertEqual(("failed", 2, []), (parent.get()["status"], parent.get()["attempt"], self.effects))
+        self.assertNotIn("note:last", self.kit._ledger.tasks[parent.id].history)
+
+    def test_a_dead_child_is_no_permanent_failure_and_only_level_3_hears_of_it(self) -> None:
+        for kind in (None, mesh.Kind("k")):
+            peer = Mesh(**{"start:child:a": "t:a k attached", "ended:child:a": "task 't:a' has ended as failed"})
+            peer.kind = kind
+            end = peer.run(lambda task: task.child("a", "k").get())
+            self.assertEqual((False, bool(kind)), (end["permanent"], "note:last" in str(end["steps"])))
+
     def test_the_log_and_the_result_show_each_cause_with_its_frames(self) -> None:
         def innermost(depth: int) -> Any:
             return innermost(depth - 1) if depth else self.effects[3]
@@ -217,6 +232,10 @@ class OrdinaryCode(Case):
             self.assertEqual(1, len(logs.output))
             self.kit.client.submit(mesh.Kind("echo"))
         self.assertRegex(str(logs.output), "'echo' is a built-in kind.*with another policy")
+        for name in ("agree", "notify"):
+            with self.assertLogs("mesh") as logs:
+                self.kit.worker.handle(name)(print)
+            self.assertIn(f"'{name}' is a built-in kind", logs.output[0])
 
 
 if __name__ == "__main__":

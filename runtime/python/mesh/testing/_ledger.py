@@ -110,7 +110,7 @@ class _Ledger:
         for request in requests:
             name, value = request["name"], _bytes_of(request, "value")
             kind = _kind_of(name)
-            if _EntryKind.START.entry(name) in task.history or kind is _EntryKind.WORKING:
+            if _EntryKind.START.entry(name) in task.history or kind in (_EntryKind.WORKING, _EntryKind.LAST_ATTEMPT):
                 continue
             if "task" in request:
                 self._start_child(task, request)
@@ -151,7 +151,8 @@ class _Ledger:
         elif task.take_late_signal():
             return
         elif "error" in end:
-            self.fail(task, end["error"], bool(end.get("permanent")), may_retry=not end.get("wrongVersion"))
+            is_last = any(it["name"] == _EntryKind.LAST_ATTEMPT.entry() for it in end.get("steps", ()))
+            self.fail(task, end["error"], bool(end.get("permanent")), not (is_last or end.get("wrongVersion")))
         else:
             self._commit(task, token)
             self._end(task, "completed", _bytes_of(end, "result"))
