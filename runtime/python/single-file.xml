@@ -11,7 +11,8 @@
           _large.py _streams.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py _locks.py
             _client.py
           _background.py _leases.py _reports.py _run.py
-          _rules.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py _names.py
+          _rules.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py
+          _namesakes.py _names.py
           _pending.py _signals.py _steps.py _caught.py _cancellation.py
           _turns.py _flow.py _execution.py
           _replies.py _votes.py _step_calls.py _base_task.py _task.py

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import enum
 import functools
@@ -12,7 +13,7 @@ import types
 import uuid
 from datetime import date, time as time_of_day, timedelta
 from decimal import Decimal
-from typing import Any, Iterable
+from typing import Any, Iterable, NamedTuple
 
 from ._hints import _is_model
 from ._json_forms import _fields_in
@@ -20,35 +21,82 @@ from ._json_forms import _fields_in
 _MAX_PARTS = 200
 _MAX_PART_LENGTH = 1_000  # a longer text counts by its length and its two ends
 _KNOWN_BY_TEXT = (float, type(None), Decimal, uuid.UUID, date, time_of_day, timedelta, pathlib.PurePath)
+_FIRM_DIGITS = 12
 
 
-def _fingerprint(arguments: Iterable[Any], with_mutable: bool = False) -> str:
-    """Returns 48 bits that are the same in each process. A part that may change counts by its class alone."""
-    words, parts = [], list(itertools.islice(arguments, _MAX_PARTS))
+class _Fingerprint(NamedTuple):
+    """A hash that is the same in each process.
+
+    Its firm part covers immutable arguments. A soft part follows if there is data that a step could change: lists,
+    dicts, other records, and the immutable values that a function has captured. Other objects count by their class.
+    """
+
+    text: str
+    containers: dict[int, list[Any]]  # by id: each mutable argument, followed by its parts
+
+
+def _firm_part(text: str) -> str:
+    return text[:_FIRM_DIGITS]
+
+
+def _fingerprint(arguments: Iterable[Any], is_copied: bool = False) -> _Fingerprint:
+    """is_copied: whether the arguments leave as a copy, like a child's payload, so that all their data is firm"""
+    functions: list[Any] = []
+    mutable: list[Any] = []
+    containers: dict[int, list[Any]] = {}
+    text = _hash(_words_of(arguments, functions, mutable, containers if is_copied else None), _FIRM_DIGITS)
+    return _Fingerprint(text, {})
+
+
+def _hash(words: list[str], digits: int) -> str:
+    return hashlib.blake2b(" ".join(words).encode(), digest_size=digits // 2).hexdigest()
+
+
+def _words_of(values: Iterable[Any], functions: list[Any], mutable: list[Any],
+              containers: dict[int, list[Any]] | None) -> list[str]:
+    """Describes values, and collects their functions and their mutable parts. Opens those only with `containers`."""
+    words, parts = [], list(itertools.islice(values, _MAX_PARTS))
     for part in parts:  # the list grows
-        if type(part) is types.FunctionType:  # the most common part
+        kind: Any = type(part)  # isinstance() would evaluate a lazy proxy
+        if kind is types.FunctionType:  # the most common part
             words.append("function")
-        elif isinstance(part, enum.Enum):
+            functions.append(part)
+        elif issubclass(kind, enum.Enum):
             words.append(str(part.name))
-        elif isinstance(part, (str, bytes)):
-            words.append(ascii((len(part), part[:_MAX_PART_LENGTH], part[_MAX_PART_LENGTH:][-_MAX_PART_LENGTH:])))
-        elif isinstance(part, int):
+        elif issubclass(kind, (str, bytes)):
+            end = part[max(_MAX_PART_LENGTH, len(part) - _MAX_PART_LENGTH):]
+            words.append(ascii((len(part), part[:_MAX_PART_LENGTH], end)))
+        elif issubclass(kind, int):
             words.append(hex(part))
-        elif isinstance(part, _KNOWN_BY_TEXT):
+        elif issubclass(kind, _KNOWN_BY_TEXT):
             words.append(ascii(str(part)))
         else:
-            parts += itertools.islice(_parts_of(part, with_mutable), _MAX_PARTS - len(parts))
-            words.append(f"{type(part).__name__} {len(parts)}")
-    return hashlib.blake2b(" ".join(words).encode(), digest_size=6).hexdigest()
+            if not _is_mutable_data(kind):
+                parts += itertools.islice(_parts_of(part), _MAX_PARTS - len(parts))
+            elif containers is None:
+                mutable.append(part)
+            elif len(parts) < _MAX_PARTS:
+                with contextlib.suppress(RuntimeError):  # a parallel step changes the dict
+                    containers[id(part)] = held = [part, *itertools.islice(_parts_of(part), _MAX_PARTS)]
+                    parts += held[1:_MAX_PARTS - len(parts) + 1]
+            words.append(f"{kind.__name__} {len(parts)}")
+    return words
 
 
-def _parts_of(value: Any, with_mutable: bool) -> Iterable[Any]:
-    kind: Any = type(value)
-    if isinstance(value, tuple) or (with_mutable and isinstance(value, list)):
-        return value
-    if isinstance(value, functools.partial):
+def _is_mutable_data(kind: Any) -> bool:
+    if issubclass(kind, (list, dict)):
+        return True
+    if hasattr(kind, "__dataclass_params__"):
+        return not kind.__dataclass_params__.frozen
+    return _is_model(kind) and not kind.model_config.get("frozen")
+
+
+def _parts_of(value: Any) -> Iterable[Any]:
+    kind: type = type(value)
+    if issubclass(kind, (tuple, list)):
+        return iter(value)
+    if issubclass(kind, dict):
+        return itertools.chain.from_iterable(dict.items(value))
+    if issubclass(kind, functools.partial):
         return (value.func, *value.args, *sorted(value.keywords.items()))
-    if dataclasses.is_dataclass(kind) or _is_model(kind):
-        is_frozen = kind.model_config.get("frozen") if _is_model(kind) else value.__dataclass_params__.frozen
-        return _fields_in(value).values() if is_frozen or with_mutable else ()
-    return value.items() if with_mutable and isinstance(value, dict) else ()
+    return _fields_in(value).values() if dataclasses.is_dataclass(kind) or _is_model(kind) else ()

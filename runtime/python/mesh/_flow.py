@@ -35,8 +35,8 @@ class _Flow:
     as an _Outcome, because a coroutine cannot raise StopIteration.
 
     The other rules are in its parts: the place of a replay in _History, waits in _Turns, retries in _Steps, marks in
-    _Signals, repeated names in _CallNames, stored failures in _CaughtFailures, cancels in _Cancellation, and values in
-    _RunValues.
+    _Signals, repeated names in _CallNames and _Namesakes, stored failures in _CaughtFailures, cancels in
+    _Cancellation, and values in _RunValues.
     """
 
     def __init__(self, run: _Run, rules: _HandlerRules, payload_type: Any) -> None:
@@ -271,6 +271,7 @@ class _Flow:
         """Stops the run unless it has met the whole history. Then stores what it has seen."""
         if not self.history.is_replayed():
             raise self.run.wrong_version(self.history.left_out(what))
+        self.names.store_note()
         self.history.add_tags()
         self.values.choices.store_rest()
         self.failures.store()

@@ -71,6 +71,10 @@ class _History:
                   start(_EntryKind.RETRY.numbered(call, 1)))
         return call in self._begun_steps or any(0 <= self.position(it) < self.first_fresh for it in traces)
 
+    def is_open_step(self, call: str) -> bool:
+        """Returns whether a call has neither an outcome nor the start of a timer or a child."""
+        return not (call in self or _EntryKind.FAILED.entry(call) in self or _EntryKind.START.entry(call) in self)
+
     def is_cleanup(self) -> bool:
         """Returns whether this task cleans up after a cancelled one."""
         return _EntryKind.CANCEL.entry() in self.entries

@@ -2,37 +2,27 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+import re
+from collections import Counter
 from typing import Callable
 
 from ._entries import _EntryKind
+from ._fingerprints import _Fingerprint, _firm_part
 from ._history import _History
 from ._kinds import _valid_name
+from ._namesakes import _Namesakes, _Use
 from ._old_releases import _Feature
 from ._run import _storing
 
-
-class _Uses:
-    """The calls of one name, by their numbers from 1."""
-
-    def __init__(self) -> None:
-        self.fingerprints: dict[int, str] = {}
-        self.taken: set[int] = set()  # in this run
-        self.unmatched: set[str] = set()  # the fingerprints of begun uses that other calls have taken
-        self.latest = 0
-        self._lowest = 1
-
-    def lowest_free(self) -> int:
-        while self._lowest in self.taken:
-            self._lowest += 1
-        return self._lowest
+_USE_IN_NOTE = re.compile(r"(\d{1,9})([=~*])(\S+)")
 
 
 class _CallNames:
     """Gives each call of one run the entry that it has in every run.
 
-    The note CALLS has a line for each name: its entry, and then NUMBER=FINGERPRINT for each use. The word 0=? says
-    that the order of concurrent branches has decided which call has got an entry.
+    The note CALLS has a line for each name: its entry, and then for each use its number, its mark and its
+    fingerprints, like 2*FP,FP. The word 0=? says that the order of concurrent branches has decided which call has got
+    an entry.
     """
 
     MAX_NOTE_BYTES = 4 * 1024
@@ -45,32 +35,47 @@ class _CallNames:
         self._run = history.run
         self._numbers_repeats = numbers_repeats
         self.wants_fingerprints = numbers_repeats and self._run.has(_Feature.FINGERPRINTS)
-        self._uses = defaultdict[str, _Uses](_Uses)
+        self._uses: dict[str, _Namesakes] = {}
+        self._uncertain: set[str] = set()  # the entries with the word 0=?
         self._counts: Counter[str] = Counter()
-        self._lines: dict[str, str] = {}
+        self._words: dict[str, dict[int, str]] = {}
         self._room = self.MAX_NOTE_BYTES
+        self._is_changed = False
 
     def load(self) -> None:
         for line in self._history.text(_EntryKind.CALLS.entry()).splitlines():
             entry, *words = line.split(" ")
-            for number, _, fingerprint in (it.partition("=") for it in words):
-                if number.isdecimal() and fingerprint:  # another library has another form
-                    self._keep(entry, int(number), fingerprint)
+            for word in filter(None, map(_USE_IN_NOTE.fullmatch, words)):  # another library has another form
+                self._note(entry, int(word[1]), _Use(word[2], word[3].split(",")))
+        self._is_changed = False
 
-    def _keep(self, entry: str, number: int, fingerprint: str) -> bool:
-        """Adds a fingerprint to the note, and returns False if there is no room for it."""
-        known, word = self._uses[entry].fingerprints, f" {number}={fingerprint}"
-        old = self._lines.get(entry, "")
-        line = (old or entry + "\n").replace(f" {number}={known.get(number)}", "")[:-1] + word + "\n"
-        if len(line) - len(old) > self._room:
-            return False
-        self._room -= len(line) - len(old)
-        known[number], self._lines[entry] = fingerprint, line
-        return True
+    def _uses_of(self, entry: str) -> _Namesakes:
+        if entry not in self._uses:
+            self._uses[entry] = _Namesakes(entry, self._history)
+        return self._uses[entry]
 
-    def _note(self, entry: str, number: int, fingerprint: str) -> None:
-        if self._uses[entry].fingerprints.get(number) != fingerprint and self._keep(entry, number, fingerprint):
-            self._history.unsent.add_rider(_storing(_EntryKind.CALLS.entry(), "".join(self._lines.values()).encode()))
+    def _note(self, entry: str, number: int, use: _Use) -> None:
+        """Sets the word of a use, if the note has room. A new mark always fits."""
+        words, word = self._words.get(entry, {}), f" {number}{use.mark}{','.join(use.owners)}"
+        old = words.get(number, "")
+        growth = len(word) - len(old) + (0 if words else len(entry) + 1)
+        if growth > self._room:
+            if old and len(use.owners) > 1:
+                self._note(entry, number, _Use(use.mark, use.owners[:-1]))
+        elif word != old:
+            words[number], self._words[entry], self._is_changed = word, words, True
+            self._room -= growth
+            if number:
+                self._uses_of(entry).noted[number] = use
+            else:
+                self._uncertain.add(entry)
+
+    def store_note(self) -> None:
+        """Lets the note ride with the next report. A run that stops before the border changes no mark."""
+        if self._is_changed:
+            self._is_changed = False
+            note = "".join([f"{entry}{''.join(words.values())}\n" for entry, words in self._words.items()])
+            self._history.unsent.add_rider(_storing(_EntryKind.CALLS.entry(), note.encode()))
 
     def checked(self, name: str) -> str:
         try:
@@ -78,18 +83,19 @@ class _CallNames:
         except ValueError as error:
             raise self._run.refuse(str(error)) from None
 
-    def unique(self, kind: _EntryKind, name: str, fingerprint: str = "") -> str:
+    def unique(self, kind: _EntryKind, name: str, fingerprint: _Fingerprint | None = None) -> str:
         """Returns the entry of a call that the handler has named."""
         entry = kind.entry(self.checked(name))
         if self._numbers_repeats:
-            uses = self._uses[entry]
+            uses = self._uses_of(entry)
             if entry in self.used:  # perhaps as a later use of a shorter name
                 uses.taken.add(1)
-            uses.latest = self._match(entry, uses, fingerprint) if fingerprint else uses.lowest_free()
+            uses.latest, changes = uses.match(fingerprint) if fingerprint else (uses.lowest_free(), {})
             uses.taken.add(uses.latest)
+            for number, use in changes.items():
+                self._note(entry, number, use)
             if self.rivals_of:
-                noted = fingerprint if uses.fingerprints.get(uses.latest) == fingerprint else ""
-                self._check_order(f"{entry} {noted}", kind.entry(self.latest_use(kind, name)))
+                self._check_rivals(entry, fingerprint.text if fingerprint else "", self.rivals_of)
             if uses.latest > 1:
                 return self.unique(kind, self.latest_use(kind, name))
         if entry in self.used:
@@ -97,42 +103,35 @@ class _CallNames:
         self.used.add(entry)
         return entry
 
-    def _match(self, entry: str, uses: _Uses, fingerprint: str) -> int:
-        """Returns the number of the begun use with the same arguments, or else of the next one."""
-        def has_begun(number: int) -> bool:
-            return self._history.has_trace(entry if number == 1 else f"{entry}.{number}")
-
-        equal = sorted(it for it, noted in uses.fingerprints.items() if noted == fingerprint and it not in uses.taken)
-        if number := next(filter(has_begun, equal), 0):
-            return number
-        if fingerprint in uses.unmatched:
-            raise self._run.wrong_version(
-                f"the calls named '{entry}' come in another order than in an earlier run, so one has got the outcome of"
-                " another; give each a name of its own, or keep their order")
-        if not has_begun(number := uses.lowest_free()):
-            self._note(entry, number, fingerprint)
-        elif equal:  # an earlier run has made this call, too, but has not begun it
-            return equal[0]
-        else:
-            uses.unmatched.add(uses.fingerprints.get(number, ""))
-        return number
+    def _check_rivals(self, name: str, call: str, rivals_of: Callable[[str, str, object], list[str]]) -> None:
+        """Checks the latest call of a name against those that the trusted part of its fingerprint does not exclude."""
+        uses, firm = self._uses[name], _firm_part(call)
+        entry, use = uses.entry_of(uses.latest), uses.noted.get(uses.latest)
+        is_alike = use is not None and all(_firm_part(it) == firm for it in use.owners)
+        is_own = is_alike and self._history.has_trace(entry)
+        trusted = "" if not is_alike or (uses.has_loosened and not is_own) else firm if uses.has_shifted else call
+        self._check_order(f"{name} {trusted}", entry)
+        for part in {firm, firm if is_own else ""} - {trusted}:  # a later call may trust less
+            rivals_of(f"{name} {part}", entry, None)
 
     def _check_order(self, series: str, entry: str, effect: object = None) -> str:
         """Stops a run that replays a call whose place among the calls of its series is not certain."""
         if self.rivals_of:
             rivals = self.rivals_of(series, entry, effect)
-            uncertain = [entry, *rivals] if rivals or 0 in self._uses[entry].fingerprints else []
+            uncertain = [entry, *rivals] if rivals or entry in self._uncertain else []
             if any(map(self._history.has_trace, uncertain)):
                 raise self._run.refuse(
                     f"concurrent branches reach '{entry}' after they have awaited other things, so one could get the"
                     " outcome of another; move those awaits into steps, or give each call its own name or arguments")
             for it in uncertain if self._run.has(_Feature.FINGERPRINTS) else ():
-                self._note(it, 0, "?")
+                self._note(it, 0, _Use("=", ["?"]))
+            if uncertain:
+                self.store_note()
         return entry
 
     def latest_use(self, kind: _EntryKind, name: str) -> str:
         """Returns the name that the latest call with this name has got, such as NAME.2."""
-        number = self._uses[kind.entry(f"{name}")].latest
+        number = self._uses_of(kind.entry(f"{name}")).latest
         return f"{name}.{number}" if number > 1 else name
 
     def next_step(self, series: str) -> str:

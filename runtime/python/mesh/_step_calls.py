@@ -53,7 +53,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
             inspect.signature(work, follow_wrapped=False).bind_partial(**keywords)  # finds a misspelt option
     flow.cancels.check_may_start()
     hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
-    fingerprint = _fingerprint((work, *args, *sorted(keywords.items()))) if flow.names.wants_fingerprints else ""
+    fingerprint = _fingerprint((work, *args, *sorted(keywords.items()))) if flow.names.wants_fingerprints else None
     entry = flow.names.unique(_EntryKind.STEP, name, fingerprint)
     step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
     if returns is _UNSET and not flow.rules.trusts_annotations:

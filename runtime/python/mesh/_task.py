@@ -168,7 +168,7 @@ class Task(_BaseTask):
         """
         with self._flow.call() as flow:
             arguments = getattr(kind, "name", kind), payload
-            fingerprint = _fingerprint(arguments, with_mutable=True) if flow.names.wants_fingerprints else ""
+            fingerprint = _fingerprint(arguments, is_copied=True) if flow.names.wants_fingerprints else None
             entry = flow.names.unique(_EntryKind.CHILD, name, fingerprint)
             place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any))
             is_started = _EntryKind.START.entry(entry) in flow.history

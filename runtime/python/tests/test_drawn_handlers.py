@@ -11,6 +11,7 @@ import json
 import logging
 import random
 import sys
+import types
 import unittest
 from collections import Counter
 from typing import Any
@@ -22,6 +23,7 @@ from test_async import Mesh
 from test_drawn_values import COUNT, FIRST
 
 user: contextvars.ContextVar[str] = contextvars.ContextVar("user", default="nobody")
+subject: contextvars.ContextVar[str] = contextvars.ContextVar("subject")
 
 
 class Program:
@@ -31,8 +33,11 @@ class Program:
         self.random = draw = random.Random(seed)
         self.style = draw.choice(["plain", "gather", "wait", "group" if sys.version_info >= (3, 11) else "gather"])
         calls = ["token", "token", "thread", "pay", "decline", "lookup", "lookup", "sleep", "limited", "both"]
-        calls += ["unnamed"] * (seed % 5 == 0)
+        calls += ["unnamed"] * (seed % 5 == 0) + ["hosted", "hosted", "signed"] * (seed % 3 == 0)
+        self.host = ""  # differs between runs
         self.branches = {name: draw.choices(calls, k=draw.randint(1, 4)) for name in "abcd"[:draw.randint(2, 4)]}
+        if seed % 6 == 0:  # a series of equal calls that takes several runs
+            self.branches["a"] += ["hosted", "sleep"] * 3
         self.permits = draw.choice([1, 2, 9])
         self.peer = Mesh(crashes=draw.choice([0, 0.15, 0.3]), seed=seed)
         self.peer.kind = mesh.Kind("k", retries=0)
@@ -51,6 +56,13 @@ class Program:
         return self.work(*args)
 
     def step(self, task: Any, what: str, whom: str, order: list[str]) -> Any:
+        if what == "hosted":  # all such calls of a run have equal arguments
+            subject.set(whom)
+            return task.start(what, lambda _: self.work(what, subject.get(), []), self.host)
+        if what == "signed":
+            return task.start(what, lambda it, _: self.work(what, it, []), whom, self.host)
+        if what == "record":
+            return task.start(what, lambda it: self.work(what, it["whom"], []), {"whom": whom})
         work = self.work if what == "thread" or self.style == "plain" else self.async_work
         return task.start(what, work, what, whom, list(order), at_most_once=what == "pay",
                           final_failure=what == "decline")
@@ -63,7 +75,8 @@ class Program:
         if what == "sleep":
             return await task.sleep(1) or whom
         if what == "unnamed":
-            return await task.step(what, lambda: self.work(what, whom, []))
+            hidden = types.SimpleNamespace(whom=whom)
+            return await task.step(what, lambda: self.work(what, hidden.whom, []))
         return await self.step(task, what, whom, order)
 
     async def handler(self, task: mesh.AsyncTask) -> Any:
@@ -80,6 +93,7 @@ class Program:
                         seen[f"{name}{at}"] = str(error) if isinstance(error, ValueError) else "unknown"
                     order.append(f"{name}{at}")
 
+        self.host = self.random.choice("xyz")
         seen: dict[str, str] = {}
         order: list[str] = []
         limiter = asyncio.Semaphore(self.permits)
@@ -97,7 +111,10 @@ class Program:
     def plain(self, task: mesh.Task) -> Any:
         """Starts its steps in the order in which its lookups have ended, which is another one in each run."""
         started, seen = {}, {}
-        for name in self.random.sample(list(self.branches), len(self.branches)):
+        self.host, names = self.random.choice("xyz"), list(self.branches)
+        if not any(it in ("hosted", "signed") for calls in self.branches.values() for it in calls):
+            self.random.shuffle(names)  # only their order tells such calls apart
+        for name in names:
             user.set(name)
             for at, what in enumerate(self.branches[name]):
                 if what != "lookup":
@@ -133,8 +150,9 @@ class DrawnHandlers(unittest.TestCase):
         self.assertEqual([], [it for it in program.effects if it[1][0] != it[2]])
         self.assertEqual([], [whom for whom, what in calls.items() if what == "pay" and counts[whom] > 1])
         if "error" in end:
-            self.assertIn("could get the outcome of another", end["error"])
-            self.assertIn("unnamed", calls.values())
+            self.assertRegex(end["error"], "(could get|has got) the outcome of another")
+            self.assertTrue({"unnamed", "hosted", "signed"}.intersection(calls.values()), end["error"])
+            self.assertTrue(program.style != "plain" and "lookup" in str(program.branches), end["error"])
             return False
         seen, order = json.loads(end["result"])
         self.assertEqual(calls.keys(), seen.keys())

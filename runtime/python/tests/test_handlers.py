@@ -67,6 +67,48 @@ class RepeatedNames(Case):
         self.assertEqual({"x": "a", "y": "b"}, self.finish(call, "ab", "xy").result())
         self.assertRaisesRegex(mesh.NotCompleted, "in another order", self.finish(call, "ab", "xa").result)
 
+    def runs(self, call: Any, *orders: str) -> Any:
+        """Like finish(), but each run makes the calls of its own order, and then waits. Returns the last report."""
+        peer = Mesh()
+        peer.kind = mesh.Kind("k")
+        for order in orders:
+            def handler(task: mesh.Task, *, order: str = order) -> list[str]:
+                found = [call(task, it) for it in order]
+                return found if order is orders[-1] else task.signal("never")
+
+            end = peer.run(handler)
+            peer.history.pop("signal:never", None)
+        return end.get("result") or end["error"]
+
+    def test_arguments_may_differ_between_runs_and_be_equal_within_one(self) -> None:
+        for form in (str,):
+            self.effects.clear()
+
+            def call(task: mesh.Task, host: str, form: Any = form) -> int:
+                return task.step("pay", lambda _: len(self.pay() and self.effects), form(host))
+
+            self.assertEqual("[1,2,3]", self.runs(call, "x", "yy", "yyy"))
+
+    def test_a_lower_use_with_other_arguments_proves_a_swap_after_a_later_one(self) -> None:
+        for form in (str,):
+            def call(task: mesh.Task, name: str, form: Any = form) -> str:
+                return task.step("pay", str, form(name))
+
+            self.assertIn("in another order", self.runs(call, "ab", "bx"))
+
+    def test_an_unfinished_use_keeps_each_call_that_may_have_finished_it(self) -> None:
+        for form in (str,):
+            peer = Mesh()
+            peer.kind = mesh.Kind("k")
+
+            def run(order: str, work: Any = str, peer: Mesh = peer, form: Any = form) -> Any:
+                return peer.run(lambda task: [task.step("pay", functools.partial(work, form(it)), backoff=(1, 1))
+                                              for it in order])
+
+            run("a", lambda _: fail(OSError()))
+            run("b", lambda _: "of b")
+            self.assertIn("in another order", run("ab", lambda _: "")["error"])
+
     def test_a_call_finds_its_outcome_behind_a_use_that_has_not_begun(self) -> None:
         peer, order = Mesh(), ["a", "b"]
         peer.kind = mesh.Kind("k")

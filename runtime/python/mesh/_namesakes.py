@@ -1,0 +1,112 @@
+"""Matches the calls of one name with the uses of that name. See "Calls with one name" in docs/histories.md."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from ._fingerprints import _Fingerprint, _firm_part
+from ._history import _History
+
+_EXACT = "="
+_SHIFTING = "~"  # the soft part differs between runs, so only the firm part and the place count
+_LOOSE = "*"  # the firm part differs, so only the place counts
+
+
+class _Use(NamedTuple):
+    mark: str
+    owners: list[str]  # the fingerprints of the calls from which its outcome may come
+
+
+class _Namesakes:
+    """The uses of one name, by their numbers from 1.
+
+    The soft part of a fingerprint only chooses among uses with the same firm part. Steps may have changed it, which a
+    replay skips, so it chooses nothing for a call that repeats an earlier one or shares a container that has changed.
+    """
+
+    def __init__(self, entry: str, history: _History) -> None:
+        self.noted: dict[int, _Use] = {}
+        self.taken: set[int] = set()  # in this run
+        self.latest = 0
+        self.has_shifted = False  # whether this run has seen a soft part that cannot be trusted
+        self.has_loosened = False  # whether a call of this run has taken a use with another firm part
+        self._entry = entry
+        self._history = history
+        self._lowest = 1
+        self._called: set[str] = set()
+        self._displaced: set[str] = set()  # firm parts and whole fingerprints whose outcomes other calls have got
+        self._skipped: set[int] = set()  # the uses that a call has passed over because of its soft part
+        self._containers: dict[int, list[object]] = {}
+        self._has_changing_container = False
+
+    def lowest_free(self) -> int:
+        while self._lowest in self.taken:
+            self._lowest += 1
+        return self._lowest
+
+    def entry_of(self, number: int) -> str:
+        return self._entry if number == 1 else f"{self._entry}.{number}"
+
+    def match(self, call: _Fingerprint) -> tuple[int, dict[int, _Use]]:
+        """Returns the number of a call's use, and the changes that the note needs."""
+        changes = self._watch(call) if call.containers else {}
+        number = self._choose(call.text)
+        self._called.add(call.text)
+        if not self._history.has_trace(self.entry_of(number)):
+            if self._displaced:
+                self._check_not_displaced(call.text)
+            changes[number] = _Use(_SHIFTING if self._has_changing_container else _EXACT, [call.text])
+        elif use := self._take_traced(number, call.text):
+            changes[number] = use
+        return number, changes
+
+    def _watch(self, call: _Fingerprint) -> dict[int, _Use]:
+        """Lets the soft parts of all uses shift, once two calls have seen the same container with other parts."""
+        for key, parts in () if self._has_changing_container else call.containers.items():
+            if list(map(id, self._containers.setdefault(key, parts))) != list(map(id, parts)):
+                self._has_changing_container = self.has_shifted = True
+                return {number: _Use(_SHIFTING, it.owners) for number, it in self.noted.items() if it.mark == _EXACT}
+        return {}
+
+    def _choose(self, call: str) -> int:
+        lowest, noted, firm = self.lowest_free(), self.noted, _firm_part(call)
+        if lowest not in noted or noted[lowest].mark == _LOOSE or noted[lowest] == (_EXACT, [call]):
+            return lowest
+        alike = sorted(number for number, it in noted.items()
+                       if number not in self.taken and it.mark != _LOOSE and it.owners[0].startswith(firm))
+        if not alike:
+            return lowest
+        if noted[alike[0]].mark == _SHIFTING or call in self._called or self._has_changing_container:
+            return alike[0]
+        number = next((it for it in alike if noted[it] == (_EXACT, [call])), alike[0])
+        self._skipped.update(alike[:alike.index(number)])
+        return number
+
+    def _take_traced(self, number: int, call: str) -> _Use | None:
+        """Returns the new form of a use that has begun, if it has one. Stops the run if the call proves a swap."""
+        history, firm = self._history, _firm_part(call)
+        mark, owners = self.noted.get(number, (_EXACT, []))
+        others = [it for it in owners if it != call]
+        strangers = {_firm_part(it) for it in others} - {firm}
+        if (strangers and number < max(self.taken, default=0)) or (others and number in self._skipped):
+            self._stop()
+        if others or not owners:
+            self._check_not_displaced(call, is_alike=bool(owners) and not strangers)
+        if not others:
+            return None
+        self._displaced.update(strangers, (it for it in others if it != firm))
+        self.has_shifted, self.has_loosened = True, self.has_loosened or bool(strangers)
+        joins = call not in owners and history.is_open_step(self.entry_of(number))  # the outcome may yet be this call's
+        return _Use(_LOOSE if strangers or mark == _LOOSE else _SHIFTING, owners + [call] * joins)
+
+    def _check_not_displaced(self, call: str, is_alike: bool = False) -> None:
+        """Stops the run if another call has got the outcome of this one, which has found no use of its own."""
+        firm = _firm_part(call)
+        trusts_soft_part = call != firm and not (self._history.run.has_run_step or self._has_changing_container)
+        if (firm in self._displaced and not is_alike) or (trusts_soft_part and call in self._displaced):
+            self._stop()
+
+    def _stop(self) -> None:
+        raise self._history.run.wrong_version(
+            f"the calls named '{self._entry}' come in another order than in an earlier run, so one has got the outcome"
+            " of another; give each a name of its own, or keep their order")
