@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import dis
 import enum
 import functools
 import hashlib
@@ -45,7 +46,12 @@ def _fingerprint(arguments: Iterable[Any], is_copied: bool = False) -> _Fingerpr
     mutable: list[Any] = []
     containers: dict[int, list[Any]] = {}
     text = _hash(_words_of(arguments, functions, mutable, containers if is_copied else None), _FIRM_DIGITS)
-    return _Fingerprint(text, {})
+    if is_copied:
+        return _Fingerprint(text, {})
+    words = _words_of(mutable, [], [], containers) if mutable else []
+    if captured := _captured_by(functions):
+        words += _words_of(captured, [], [], None)
+    return _Fingerprint(text + _hash(words, 8) if words else text, containers)
 
 
 def _hash(words: list[str], digits: int) -> str:
@@ -100,3 +106,21 @@ def _parts_of(value: Any) -> Iterable[Any]:
     if issubclass(kind, functools.partial):
         return (value.func, *value.args, *sorted(value.keywords.items()))
     return _fields_in(value).values() if dataclasses.is_dataclass(kind) or _is_model(kind) else ()
+
+
+def _captured_by(functions: list[Any]) -> list[Any]:
+    """Returns the defaults and the variables of functions; nothing if they or their helpers assign a `nonlocal`."""
+    values: list[Any] = []
+    for function in functions:
+        values += (*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values())
+        for cell in function.__closure__ or ():
+            with contextlib.suppress(ValueError):  # the variable has no value yet
+                values.append(cell.cell_contents)
+    if values and any(type(it) is types.FunctionType and _assigns_nonlocal(it.__code__) for it in functions + values):
+        return []
+    return values
+
+
+@functools.lru_cache(maxsize=1024)
+def _assigns_nonlocal(code: types.CodeType) -> bool:
+    return any(it.opname == "STORE_DEREF" and it.argval in code.co_freevars for it in dis.get_instructions(code))

@@ -33,7 +33,7 @@ class Program:
         self.random = draw = random.Random(seed)
         self.style = draw.choice(["plain", "gather", "wait", "group" if sys.version_info >= (3, 11) else "gather"])
         calls = ["token", "token", "thread", "pay", "decline", "lookup", "lookup", "sleep", "limited", "both"]
-        calls += ["unnamed"] * (seed % 5 == 0) + ["hosted", "hosted", "signed"] * (seed % 3 == 0)
+        calls += ["unnamed"] * (seed % 5 == 0) + ["hosted", "hosted", "signed"] * (seed % 3 == 0) + ["record"]
         self.host = ""  # differs between runs
         self.branches = {name: draw.choices(calls, k=draw.randint(1, 4)) for name in "abcd"[:draw.randint(2, 4)]}
         if seed % 6 == 0:  # a series of equal calls that takes several runs

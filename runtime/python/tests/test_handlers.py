@@ -81,7 +81,7 @@ class RepeatedNames(Case):
         return end.get("result") or end["error"]
 
     def test_arguments_may_differ_between_runs_and_be_equal_within_one(self) -> None:
-        for form in (str,):
+        for form in (str, list):
             self.effects.clear()
 
             def call(task: mesh.Task, host: str, form: Any = form) -> int:
@@ -90,14 +90,14 @@ class RepeatedNames(Case):
             self.assertEqual("[1,2,3]", self.runs(call, "x", "yy", "yyy"))
 
     def test_a_lower_use_with_other_arguments_proves_a_swap_after_a_later_one(self) -> None:
-        for form in (str,):
+        for form in (str, list):
             def call(task: mesh.Task, name: str, form: Any = form) -> str:
                 return task.step("pay", str, form(name))
 
             self.assertIn("in another order", self.runs(call, "ab", "bx"))
 
     def test_an_unfinished_use_keeps_each_call_that_may_have_finished_it(self) -> None:
-        for form in (str,):
+        for form in (str, list):
             peer = Mesh()
             peer.kind = mesh.Kind("k")
 
@@ -108,6 +108,51 @@ class RepeatedNames(Case):
             run("a", lambda _: fail(OSError()))
             run("b", lambda _: "of b")
             self.assertIn("in another order", run("ab", lambda _: "")["error"])
+
+    def test_lists_dicts_and_captured_values_choose_too(self) -> None:
+        for call in (lambda task, it: task.step("pay", lambda user: user["names"][0], {"names": [it]}),
+                     lambda task, it: task.step("pay", functools.partial("".join, [it])),
+                     lambda task, it: task.step("pay", lambda: it),
+                     lambda task, it: task.step("pay", lambda name=it: name)):
+            self.assertEqual('["c","a","b"]', self.runs(call, "abc", "cab"))
+            self.assertIn("in another order", self.runs(call, "a", "ba"))
+
+    def test_data_that_differs_in_each_run_leaves_the_choice_to_the_other_arguments(self) -> None:
+        def call(task: mesh.Task, name: str) -> str:
+            return task.step("pay", lambda it, _: it, name, {"at": self.pay() and len(self.effects)})
+
+        self.assertEqual('["c","a","b"]', self.runs(call, "abc", "cab"))
+
+    def test_data_that_steps_change_leaves_the_calls_in_their_order(self) -> None:
+        def count(*_: Any) -> int:
+            return len(self.pay() and self.effects)
+
+        def drains(task: mesh.Task) -> Any:
+            task.step("fill", (queue := []).extend, [1, 2])
+            return lambda: task.step("next", lambda it: count(it and it.pop()), queue)
+
+        def copies(task: mesh.Task) -> Any:
+            seen: list[int] = []
+            return lambda: task.step("next", lambda _: count(seen.pop() if seen else seen.append(1)), list(seen))
+
+        def counts_down(task: mesh.Task) -> Any:
+            def add(amount: int = -1) -> int:
+                nonlocal left
+                left += amount
+                return count() if amount < 0 else 0
+
+            left = 0
+            task.step("fill", add, 2)
+            return lambda: task.step("next", add)
+
+        for program in (drains, copies, counts_down):
+            for pause in range(5):
+                def handler(task: mesh.Task, *, program: Any = program, pause: int = pause) -> list[int]:
+                    call = program(task)
+                    return [(at == pause and task.sleep(1)) or call() for at in range(5)]
+
+                self.effects.clear()
+                self.assertEqual([1, 2, 3, 4, 5], self.start(handler).result(), (program, pause))
 
     def test_a_call_finds_its_outcome_behind_a_use_that_has_not_begun(self) -> None:
         peer, order = Mesh(), ["a", "b"]
