@@ -21,7 +21,8 @@ from ._json_forms import _fields_in
 
 _MAX_PARTS = 200
 _MAX_PART_LENGTH = 1_000  # a longer text counts by its length and its two ends
-_KNOWN_BY_TEXT = (float, type(None), Decimal, uuid.UUID, date, time_of_day, timedelta, pathlib.PurePath)
+_SCALARS = (int, str, bytes, float, type(None), enum.Enum, Decimal, uuid.UUID, date, time_of_day, timedelta,
+            pathlib.PurePath)
 _FIRM_DIGITS = 12
 
 
@@ -67,26 +68,34 @@ def _words_of(values: Iterable[Any], functions: list[Any], mutable: list[Any],
         if kind is types.FunctionType:  # the most common part
             words.append("function")
             functions.append(part)
-        elif issubclass(kind, enum.Enum):
-            words.append(str(part.name))
-        elif issubclass(kind, (str, bytes)):
-            end = part[max(_MAX_PART_LENGTH, len(part) - _MAX_PART_LENGTH):]
-            words.append(ascii((len(part), part[:_MAX_PART_LENGTH], end)))
-        elif issubclass(kind, int):
-            words.append(hex(part))
-        elif issubclass(kind, _KNOWN_BY_TEXT):
-            words.append(ascii(str(part)))
+        elif kind is str and len(part) <= _MAX_PART_LENGTH:
+            words.append(ascii(part))
+        elif issubclass(kind, _SCALARS):
+            words.append(_word_of(part))
         else:
             if not _is_mutable_data(kind):
                 parts += itertools.islice(_parts_of(part), _MAX_PARTS - len(parts))
             elif containers is None:
                 mutable.append(part)
             elif len(parts) < _MAX_PARTS:
-                with contextlib.suppress(RuntimeError):  # a parallel step changes the dict
+                try:
                     containers[id(part)] = held = [part, *itertools.islice(_parts_of(part), _MAX_PARTS)]
-                    parts += held[1:_MAX_PARTS - len(parts) + 1]
+                except RuntimeError:  # a parallel step changes the dict
+                    held = []
+                parts += held[1:_MAX_PARTS - len(parts) + 1]
             words.append(f"{kind.__name__} {len(parts)}")
     return words
+
+
+def _word_of(scalar: Any) -> str:
+    if isinstance(scalar, enum.Enum):
+        return str(scalar.name)
+    if isinstance(scalar, int):
+        return hex(scalar)
+    if isinstance(scalar, (str, bytes)):
+        end = scalar[max(_MAX_PART_LENGTH, len(scalar) - _MAX_PART_LENGTH):]
+        return ascii((len(scalar), scalar[:_MAX_PART_LENGTH], end))
+    return ascii(str(scalar))
 
 
 def _is_mutable_data(kind: Any) -> bool:
@@ -112,7 +121,8 @@ def _captured_by(functions: list[Any]) -> list[Any]:
     """Returns the defaults and the variables of functions; nothing if they or their helpers assign a `nonlocal`."""
     values: list[Any] = []
     for function in functions:
-        values += (*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values())
+        values += function.__defaults__ or ()
+        values += function.__kwdefaults__.values() if function.__kwdefaults__ else ()
         for cell in function.__closure__ or ():
             with contextlib.suppress(ValueError):  # the variable has no value yet
                 values.append(cell.cell_contents)

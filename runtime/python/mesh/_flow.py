@@ -97,8 +97,12 @@ class _Flow:
 
     def block(self, call: Callable[..., Coroutine[Any, Any, T]], *args: Any) -> T:
         """Makes a call that may wait for a plain handler."""
-        with self.call():
+        self.check_call()
+        self._is_in_call = True  # as call() does, without the cost of a context manager
+        try:
             return _finish(call(*args))
+        finally:
+            self._is_in_call = False
 
     def _is_own_caller(self) -> bool:
         if (current := _current_try.get()) and current.step._flow is self:
@@ -280,13 +284,6 @@ class _Flow:
 
     # -- outcomes
 
-    async def _await_any(self, call: str, awaited: list[Pending[Any]]) -> Pending[Any]:
-        await self.host.wait(_Wait(call, awaited, self.cancels.shields))
-        self.unhandled = None
-        position, index = self.turns.earliest(awaited) or (-1, 0)
-        self.history.reach(position)
-        return awaited[index]
-
     def _failure_of(self, pending: Pending[Any]) -> Exception | None:
         self.cancels.known.add(pending)
         return self.failures.catch(pending)
@@ -306,7 +303,10 @@ class _Flow:
 
     async def _await_success(self, pending: Pending[Any]) -> _Outcome:
         self.cancels.check_may_await(pending)
-        await self._await_any(pending._entry(), [pending])
+        await self.host.wait(_Wait(pending._entry(), [pending], self.cancels.shields))
+        self.unhandled = None
+        if (position := self.turns.position_of(pending)) is not None:
+            self.history.reach(position)
         pending._take()
         return _outcome_of(self._raise_failure, pending)
 
@@ -362,7 +362,11 @@ class _Flow:
         return winner
 
     async def _decide(self, entry: str, awaited: list[Pending[Any]]) -> None:
-        winner = (await self._await_any(entry, awaited))._entry()
+        await self.host.wait(_Wait(entry, awaited, self.cancels.shields))
+        self.unhandled = None
+        position, index = self.turns.earliest(awaited) or (-1, 0)
+        self.history.reach(position)
+        winner = awaited[index]._entry()
         self.history.store(entry, winner.encode())
         signals = [it._entry() for it in awaited if isinstance(it, _Signal)]
         if _kind_of(winner).is_timer and signals:

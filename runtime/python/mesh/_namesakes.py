@@ -63,15 +63,17 @@ class _Namesakes:
     def _watch(self, call: _Fingerprint) -> dict[int, _Use]:
         """Lets the soft parts of all uses shift, once two calls have seen the same container with other parts."""
         for key, parts in () if self._has_changing_container else call.containers.items():
-            if list(map(id, self._containers.setdefault(key, parts))) != list(map(id, parts)):
+            earlier = self._containers.setdefault(key, parts)
+            if earlier is not parts and list(map(id, earlier)) != list(map(id, parts)):
                 self._has_changing_container = self.has_shifted = True
                 return {number: _Use(_SHIFTING, it.owners) for number, it in self.noted.items() if it.mark == _EXACT}
         return {}
 
     def _choose(self, call: str) -> int:
-        lowest, noted, firm = self.lowest_free(), self.noted, _firm_part(call)
+        lowest, noted = self.lowest_free(), self.noted
         if lowest not in noted or noted[lowest].mark == _LOOSE or noted[lowest] == (_EXACT, [call]):
             return lowest
+        firm = _firm_part(call)
         alike = sorted(number for number, it in noted.items()
                        if number not in self.taken and it.mark != _LOOSE and it.owners[0].startswith(firm))
         if not alike:

@@ -231,7 +231,7 @@ class _Steps:
 
     def _restore(self, step: _Step) -> None:
         """Gives a step the failure that the history has for it, or else lets it wait for its start."""
-        if unseen := self._unseen_failure(step):
+        if step.unseen and (unseen := self._unseen_failure(step)):
             step.failure = _Failure(unseen.position, self.thaw(step.name, unseen.value), unseen.value)
         self._enqueue(step)
 

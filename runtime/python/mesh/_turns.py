@@ -48,10 +48,14 @@ class _Host:
         turns, poll = self.turns, self.FIRST_POLL
         turns.open.append(wait)
         try:
-            while not turns.choose():
+            is_simple = turns.is_simple(wait)
+            while turns.position_of(wait.sources[0]) is None if is_simple else not turns.choose():
                 await turns.advance(self, poll)
                 poll = min(2 * poll, self.LONGEST_POLL)
-            turns.finish(wait)
+            if is_simple:
+                turns.finish_simple(wait)
+            else:
+                turns.finish(wait)
         finally:
             turns.open.clear()
 
@@ -179,6 +183,14 @@ class _Turns:
             if position is None or (wait.is_race and not has_crossed):
                 self._begin_new(wait.call)
 
+    def is_simple(self, wait: _Wait) -> bool:
+        """Returns whether the only open wait just needs the outcome of one source, with no race and no cancel."""
+        return len(wait.sources) == 1 and not (wait.needs_all or wait.is_race or self._history.is_cleanup())
+
+    def finish_simple(self, wait: _Wait) -> None:
+        self._crossed.clear()
+        self._meet(wait)
+
     def _turn(self) -> str:
         """Returns the entry of the next turn. One that was stored at feature level 1 has another name."""
         usual, at_level_1 = _turn_entry(self._contested + 1), _turn_entry(self._contested + 1, at_level_1=True)
@@ -206,7 +218,8 @@ class _Turns:
             self._history.reach(position)
         wait.unmet.clear()
         awaited = wait.missing[-1:] if wait.needs_all else wait.sources
-        self._history.meet_wait(_entries_of(awaited))
+        if self._history.wait_ahead:
+            self._history.meet_wait(_entries_of(awaited))
         return awaited
 
     # -- work

@@ -9,6 +9,7 @@ import functools
 import threading
 import unittest
 from typing import Any
+from unittest import mock
 
 import internals
 import mesh
@@ -285,6 +286,10 @@ class OrdinaryCode(Case):
             return [before, *task.all([task.start(it, tenant.get) for it in "ab"])]
 
         self.assertEqual(['["nobody","acme","acme"]'] * 2, [Mesh().finish(handler)["result"] for _ in range(2)])
+
+    def test_the_steps_of_a_plain_handler_skip_the_rules_of_concurrent_waits(self) -> None:
+        with mock.patch.object(internals._Turns, "choose", side_effect=AssertionError):
+            self.assertEqual([*"ab"], self.start(lambda task: [task.step(it, self.pay, it) for it in "ab"]).result())
 
     def test_a_losing_step_is_cancelled_when_its_task_ends(self) -> None:
         has_begun, is_cancelled = threading.Event(), threading.Event()
