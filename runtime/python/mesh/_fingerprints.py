@@ -14,15 +14,15 @@ import types
 import uuid
 from datetime import date, time as time_of_day, timedelta
 from decimal import Decimal
-from typing import Any, Iterable, NamedTuple
+from typing import Any, Iterable, NamedTuple, cast
 
 from ._hints import _is_model
 from ._json_forms import _fields_in
 
 _MAX_PARTS = 200
 _MAX_PART_LENGTH = 1_000  # a longer text counts by its length and its two ends
-_SCALARS = (int, str, bytes, float, type(None), enum.Enum, Decimal, uuid.UUID, date, time_of_day, timedelta,
-            pathlib.PurePath)
+_WORD_TYPES = (int, str, bytes, float, type(None), enum.Enum, Decimal, uuid.UUID, date, time_of_day, timedelta,
+               pathlib.PurePath)
 _FIRM_DIGITS = 12
 
 
@@ -70,7 +70,7 @@ def _words_of(values: Iterable[Any], functions: list[Any], mutable: list[Any],
             functions.append(part)
         elif kind is str and len(part) <= _MAX_PART_LENGTH:
             words.append(ascii(part))
-        elif issubclass(kind, _SCALARS):
+        elif issubclass(kind, _WORD_TYPES):
             words.append(_word_of(part))
         else:
             if not _is_mutable_data(kind):
@@ -109,7 +109,7 @@ def _is_mutable_data(kind: Any) -> bool:
 def _parts_of(value: Any) -> Iterable[Any]:
     kind: type = type(value)
     if issubclass(kind, (tuple, list)):
-        return iter(value)
+        return cast("Iterable[Any]", value)
     if issubclass(kind, dict):
         return itertools.chain.from_iterable(dict.items(value))
     if issubclass(kind, functools.partial):

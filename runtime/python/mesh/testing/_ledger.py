@@ -152,7 +152,8 @@ class _Ledger:
             return
         elif "error" in end:
             is_last = any(it["name"] == _EntryKind.LAST_ATTEMPT.entry() for it in end.get("steps", ()))
-            self.fail(task, end["error"], bool(end.get("permanent")), not (is_last or end.get("wrongVersion")))
+            self.fail(task, end["error"], bool(end.get("permanent")),
+                      may_retry=not (is_last or end.get("wrongVersion")))
         else:
             self._commit(task, token)
             self._end(task, "completed", _bytes_of(end, "result"))
