@@ -35,8 +35,8 @@ class _Flow:
     as an _Outcome, because a coroutine cannot raise StopIteration.
 
     The other rules are in its parts: the place of a replay in _History, waits in _Turns, retries in _Steps, marks in
-    _Signals, repeated names in _CallNames, stored failures in _CaughtFailures, cancels in _Cancellation, and values in
-    _RunValues.
+    _Signals, repeated names in _CallNames and _Namesakes, stored failures in _CaughtFailures, cancels in
+    _Cancellation, and values in _RunValues.
     """
 
     def __init__(self, run: _Run, rules: _HandlerRules, payload_type: Any) -> None:
@@ -97,8 +97,12 @@ class _Flow:
 
     def block(self, call: Callable[..., Coroutine[Any, Any, T]], *args: Any) -> T:
         """Makes a call that may wait for a plain handler."""
-        with self.call():
+        self.check_call()
+        self._is_in_call = True  # as call() does, without the cost of a context manager
+        try:
             return _finish(call(*args))
+        finally:
+            self._is_in_call = False
 
     def _is_own_caller(self) -> bool:
         if (current := _current_try.get()) and current.step._flow is self:
@@ -271,6 +275,7 @@ class _Flow:
         """Stops the run unless it has met the whole history. Then stores what it has seen."""
         if not self.history.is_replayed():
             raise self.run.wrong_version(self.history.left_out(what))
+        self.names.store_note()
         self.history.add_tags()
         self.values.choices.store_rest()
         self.failures.store()
@@ -278,13 +283,6 @@ class _Flow:
         self.signals.store_marks()
 
     # -- outcomes
-
-    async def _await_any(self, call: str, awaited: list[Pending[Any]]) -> Pending[Any]:
-        await self.host.wait(_Wait(call, awaited, self.cancels.shields))
-        self.unhandled = None
-        position, index = self.turns.earliest(awaited) or (-1, 0)
-        self.history.reach(position)
-        return awaited[index]
 
     def _failure_of(self, pending: Pending[Any]) -> Exception | None:
         self.cancels.known.add(pending)
@@ -305,7 +303,10 @@ class _Flow:
 
     async def _await_success(self, pending: Pending[Any]) -> _Outcome:
         self.cancels.check_may_await(pending)
-        await self._await_any(pending._entry(), [pending])
+        await self.host.wait(_Wait(pending._entry(), [pending], self.cancels.shields))
+        self.unhandled = None
+        if (position := self.turns.position_of(pending)) is not None:
+            self.history.reach(position)
         pending._take()
         return _outcome_of(self._raise_failure, pending)
 
@@ -361,7 +362,11 @@ class _Flow:
         return winner
 
     async def _decide(self, entry: str, awaited: list[Pending[Any]]) -> None:
-        winner = (await self._await_any(entry, awaited))._entry()
+        await self.host.wait(_Wait(entry, awaited, self.cancels.shields))
+        self.unhandled = None
+        position, index = self.turns.earliest(awaited) or (-1, 0)
+        self.history.reach(position)
+        winner = awaited[index]._entry()
         self.history.store(entry, winner.encode())
         signals = [it._entry() for it in awaited if isinstance(it, _Signal)]
         if _kind_of(winner).is_timer and signals:

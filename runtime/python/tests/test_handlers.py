@@ -9,6 +9,7 @@ import functools
 import threading
 import unittest
 from typing import Any
+from unittest import mock
 
 import internals
 import mesh
@@ -66,6 +67,93 @@ class RepeatedNames(Case):
 
         self.assertEqual({"x": "a", "y": "b"}, self.finish(call, "ab", "xy").result())
         self.assertRaisesRegex(mesh.NotCompleted, "in another order", self.finish(call, "ab", "xa").result)
+
+    def runs(self, call: Any, *orders: str) -> Any:
+        """Like finish(), but each run makes the calls of its own order, and then waits. Returns the last report."""
+        peer = Mesh()
+        peer.kind = mesh.Kind("k")
+        for order in orders:
+            def handler(task: mesh.Task, *, order: str = order) -> list[str]:
+                found = [call(task, it) for it in order]
+                return found if order is orders[-1] else task.signal("never")
+
+            end = peer.run(handler)
+            peer.history.pop("signal:never", None)
+        return end.get("result") or end["error"]
+
+    def test_arguments_may_differ_between_runs_and_be_equal_within_one(self) -> None:
+        for form in (str, list):
+            self.effects.clear()
+
+            def call(task: mesh.Task, host: str, form: Any = form) -> int:
+                return task.step("pay", lambda _: len(self.pay() and self.effects), form(host))
+
+            self.assertEqual("[1,2,3]", self.runs(call, "x", "yy", "yyy"))
+
+    def test_a_lower_use_with_other_arguments_proves_a_swap_after_a_later_one(self) -> None:
+        for form in (str, list):
+            def call(task: mesh.Task, name: str, form: Any = form) -> str:
+                return task.step("pay", str, form(name))
+
+            self.assertIn("in another order", self.runs(call, "ab", "bx"))
+
+    def test_an_unfinished_use_keeps_each_call_that_may_have_finished_it(self) -> None:
+        for form in (str, list):
+            peer = Mesh()
+            peer.kind = mesh.Kind("k")
+
+            def run(order: str, work: Any = str, peer: Mesh = peer, form: Any = form) -> Any:
+                return peer.run(lambda task: [task.step("pay", functools.partial(work, form(it)), backoff=(1, 1))
+                                              for it in order])
+
+            run("a", lambda _: fail(OSError()))
+            run("b", lambda _: "of b")
+            self.assertIn("in another order", run("ab", lambda _: "")["error"])
+
+    def test_lists_dicts_and_captured_values_choose_too(self) -> None:
+        for call in (lambda task, it: task.step("pay", lambda user: user["names"][0], {"names": [it]}),
+                     lambda task, it: task.step("pay", functools.partial("".join, [it])),
+                     lambda task, it: task.step("pay", lambda: it),
+                     lambda task, it: task.step("pay", lambda name=it: name)):
+            self.assertEqual('["c","a","b"]', self.runs(call, "abc", "cab"))
+            self.assertIn("in another order", self.runs(call, "a", "ba"))
+
+    def test_data_that_differs_in_each_run_leaves_the_choice_to_the_other_arguments(self) -> None:
+        def call(task: mesh.Task, name: str) -> str:
+            return task.step("pay", lambda it, _: it, name, {"at": self.pay() and len(self.effects)})
+
+        self.assertEqual('["c","a","b"]', self.runs(call, "abc", "cab"))
+
+    def test_data_that_steps_change_leaves_the_calls_in_their_order(self) -> None:
+        def count(*_: Any) -> int:
+            return len(self.pay() and self.effects)
+
+        def drains(task: mesh.Task) -> Any:
+            task.step("fill", (queue := []).extend, [1, 2])
+            return lambda: task.step("next", lambda it: count(it and it.pop()), queue)
+
+        def copies(task: mesh.Task) -> Any:
+            seen: list[int] = []
+            return lambda: task.step("next", lambda _: count(seen.pop() if seen else seen.append(1)), list(seen))
+
+        def counts_down(task: mesh.Task) -> Any:
+            def add(amount: int = -1) -> int:
+                nonlocal left
+                left += amount
+                return count() if amount < 0 else 0
+
+            left = 0
+            task.step("fill", add, 2)
+            return lambda: task.step("next", add)
+
+        for program in (drains, copies, counts_down):
+            for pause in range(5):
+                def handler(task: mesh.Task, *, program: Any = program, pause: int = pause) -> list[int]:
+                    call = program(task)
+                    return [(at == pause and task.sleep(1)) or call() for at in range(5)]
+
+                self.effects.clear()
+                self.assertEqual([1, 2, 3, 4, 5], self.start(handler).result(), (program, pause))
 
     def test_a_call_finds_its_outcome_behind_a_use_that_has_not_begun(self) -> None:
         peer, order = Mesh(), ["a", "b"]
@@ -146,6 +234,21 @@ class Failures(Case):
         task.retry()
         self.assertEqual("pay", task.result())
 
+    def test_the_parent_of_a_dead_child_blocks_its_key_as_after_its_last_retry(self) -> None:
+        self.kit.worker.handle("child")(lambda task: fail(OSError()))
+        parent = self.start(lambda task: task.child("a", "child").get(), key="k")
+        self.start(lambda task: self.pay(), key="k")
+        self.kit.run_until_idle()
+        self.assertEqual(("failed", 2, []), (parent.get()["status"], parent.get()["attempt"], self.effects))
+        self.assertNotIn("note:last", self.kit._ledger.tasks[parent.id].history)
+
+    def test_a_dead_child_is_no_permanent_failure_and_only_level_3_hears_of_it(self) -> None:
+        for kind in (None, mesh.Kind("k")):
+            peer = Mesh(**{"start:child:a": "t:a k attached", "ended:child:a": "task 't:a' has ended as failed"})
+            peer.kind = kind
+            end = peer.run(lambda task: task.child("a", "k").get())
+            self.assertEqual((False, bool(kind)), (end["permanent"], "note:last" in str(end["steps"])))
+
     def test_the_log_and_the_result_show_each_cause_with_its_frames(self) -> None:
         def innermost(depth: int) -> Any:
             return innermost(depth - 1) if depth else self.effects[3]
@@ -184,6 +287,10 @@ class OrdinaryCode(Case):
 
         self.assertEqual(['["nobody","acme","acme"]'] * 2, [Mesh().finish(handler)["result"] for _ in range(2)])
 
+    def test_the_steps_of_a_plain_handler_skip_the_rules_of_concurrent_waits(self) -> None:
+        with mock.patch.object(internals._Turns, "choose", side_effect=AssertionError):
+            self.assertEqual([*"ab"], self.start(lambda task: [task.step(it, self.pay, it) for it in "ab"]).result())
+
     def test_a_losing_step_is_cancelled_when_its_task_ends(self) -> None:
         has_begun, is_cancelled = threading.Event(), threading.Event()
 
@@ -217,6 +324,10 @@ class OrdinaryCode(Case):
             self.assertEqual(1, len(logs.output))
             self.kit.client.submit(mesh.Kind("echo"))
         self.assertRegex(str(logs.output), "'echo' is a built-in kind.*with another policy")
+        for name in ("agree", "notify"):
+            with self.assertLogs("mesh") as logs:
+                self.kit.worker.handle(name)(print)
+            self.assertIn(f"'{name}' is a built-in kind", logs.output[0])
 
 
 if __name__ == "__main__":
