@@ -91,6 +91,14 @@ test("other arguments alone stop nothing, but a proven swap is a wrong version",
   assert.ok((await steps(["x", "y"], ["w", "x"]))?.wrongVersion);
 });
 
+test("a call that gets the outcome of a call with other arguments gives a warning", async () => {
+  const [same, shrunk] = [atLevel3(), atLevel3()];
+  await inRuns(same, atOnce("x", "y"), atOnce("y", "x"));
+  await inRuns(shrunk, atOnce("x"), atOnce("y"));
+  assert.equal(same.notes.get("note:warnings"), undefined);
+  assert.match(shrunk.notes.get("note:warnings") ?? "", /^a call named 'a' has other arguments than in an earlier run/);
+});
+
 /** Returns a handler that makes a call for each argument, with a sleep after each. A step returns its place. */
 function inTurn(...list: string[]): ContextHandler {
   return async (_, task) => {
@@ -142,6 +150,7 @@ test("children are matched by their payloads, and a large fan-out keeps its note
   const order = [1, 0, ...items.slice(2)];
   assert.equal((await run(order))?.result, JSON.stringify(order));
   assert.ok(ledger.notes.get("note:calls")!.length <= 4096);
+  assert.match(ledger.notes.get("note:warnings") ?? "", /^the task has too many calls .* named 'child:c' apart/);
 });
 
 /** Returns the end of a handler whose approval comes during its step `remind`. */

@@ -40,8 +40,8 @@ export class Flow {
 
   constructor(readonly host: Host, readonly kind: Kind) {
     this.history = new History(host);
-    this.names = new Names(host, this.history);
     this.values = new HandlerValues(host, this.history, kind);
+    this.names = new Names(host, this.history, this.values.warnings);
     this.steps = new Steps(host, this.history, kind, this.values);
     this.cancels = new Cancellation(host, this.history, this.steps);
   }

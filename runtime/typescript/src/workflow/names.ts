@@ -6,6 +6,7 @@ import type { Host } from "./host.js";
 import { checkName } from "./kinds.js";
 import { storing } from "./outbox.js";
 import { follows, type Point } from "./points.js";
+import type { Warnings } from "./warnings.js";
 
 /** Has a line `NAME FP *FP,FP FP` with a word for each use, and a line `?SERIES` for each series in an uncertain order. */
 const NOTE = "note:calls";
@@ -48,7 +49,7 @@ export class Names {
   private isChanged = false;
   private noteBytes = 0;
 
-  constructor(private readonly host: Host, private readonly history: History) {}
+  constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings) {}
 
   load(): void {
     const note = this.history.text(NOTE);
@@ -89,8 +90,18 @@ export class Names {
     this.follow(base, isTraced && !isMatch);
     if (fingerprint) this.follow(`${base} ${fingerprint}`, isMatch);
     for (const other of others) if (other) uses.displaced.add(other);
-    if (others.length > 0) this.loosen(base, number, this.isOpen(entry) ? [...owners, fingerprint] : owners);
-    else if (!isTraced) this.note(base, number, fingerprint);
+    if (others.length > 0) {
+      this.loosen(base, number, this.isOpen(entry) ? [...owners, fingerprint] : owners);
+      this.warnings.add(
+        `a call named '${base}' has other arguments than in an earlier run, and gets the outcome of that earlier call;` +
+          " let a step return each value or list that can differ between runs",
+      );
+    } else if (!isTraced && !this.note(base, number, fingerprint) && number > 1) {
+      this.warnings.add(
+        `the task has too many calls to note their arguments, so only their order tells the later ones named '${base}' apart;` +
+          " keep that order the same in each run, or continue the task as new",
+      );
+    }
     return entry;
   }
 
