@@ -45,6 +45,17 @@ test("calls after lookups get their own results by their arguments, or stop the 
   for (const report of uncertain) assert.match(`${report?.permanent} ${report?.error}`, /^true several branches call '(token|mesh.uuid)'/);
 });
 
+test("an instance in the arguments counts by its own data", async () => {
+  class User {
+    readonly self = this;
+    constructor(readonly id: string) {}
+  }
+  for (const argsOf of [(user: string) => new User(user), (user: string) => Buffer.from(user)]) {
+    const report = await replayed(swapped((task, user) => task.step("token", () => user, { args: argsOf(user) })));
+    assert.equal(report?.result, '["ada","bob"]');
+  }
+});
+
 test("an uncertain order stops only a replay, also one whose lookups hit a cache", async () => {
   const branches = swapped((task, user) => task.step("token", () => user));
   assert.equal((await atLevel3().run(job, (_, task) => branches(task, true)))?.result, '["ada","bob"]');
