@@ -131,3 +131,11 @@ test("a retried step shows its stack from level 3 on, and a failure without an e
     assert.equal(ledger.notes.get("note:stack"), level === 3 ? "" : undefined);
   }
 });
+
+test("a step that starts at most once has an unknown outcome after its time-out", async () => {
+  const work = ({ signal }: { signal: AbortSignal }) => new Promise((resolve) => signal.addEventListener("abort", resolve));
+  const report = await new Ledger().run(pay, (_, task) =>
+    task.step("transfer", work, { atMostOnce: true, timeout: 5 }).catch((it: unknown) => it instanceof OutcomeUnknown),
+  );
+  assert.equal(report?.result, "true");
+});

@@ -16,7 +16,7 @@ export class MeshError extends Error {
 }
 
 /**
- * Leaves open whether something has taken effect: a write whose answer is lost, or a step with `atMostOnce` whose run is lost.
+ * Leaves open whether something has taken effect: a write whose answer is lost, or a step with `atMostOnce` that times out or loses its run.
  * Look for the effect before you try again.
  */
 export class OutcomeUnknown extends MeshError {

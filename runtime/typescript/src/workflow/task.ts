@@ -34,7 +34,7 @@ export interface StepOptions<T> {
   /** Those of the kind by default. */
   readonly retries?: number;
   readonly backoff?: Backoff;
-  /** Of each try, which then fails with TimedOut. */
+  /** Of each try, which then fails with TimedOut, or with OutcomeUnknown if the step has `atMostOnce`. */
   readonly timeout?: Duration;
   readonly result?: Schema<T>;
   /** Plain data that tells this call from others of its name, such as a user's id. A replay matches the calls by it. */
