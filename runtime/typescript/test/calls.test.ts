@@ -268,3 +268,12 @@ test("a replay of first wants a step again that was given up before it", async (
 test("only a step can be given up", async () => {
   assert.match((await atLevel3().run(job, (_, task) => task.giveUp(task.sleep(1))))?.error ?? "", /no step of this run/);
 });
+
+test("an emit from a job that has lost its step's context rejects, so that its queue goes on", async () => {
+  const jobs: (() => Promise<void>)[] = [];
+  const running = atLevel3().start(job, (_, task) => task.step("a", () => new Promise(() => jobs.push(() => task.emit("x")))));
+  await until(() => jobs.length > 0);
+  await assert.rejects(jobs[0]!(), /its step is unknown/);
+  assert.ok((await running.report)?.permanent);
+  await assert.rejects(jobs[0]!(), /after the end of its run/);
+});

@@ -4,10 +4,11 @@ import { type Duration, millis } from "../values/durations.js";
 import { encode, type Soon } from "../values/encoding.js";
 import { InvalidValue } from "../values/errors.js";
 import type { Schema } from "../values/schema.js";
-import { TimedOut } from "./errors.js";
+import { PermanentFailure, TimedOut } from "./errors.js";
 import type { Flow } from "./flow.js";
 import { ignore } from "./host.js";
 import { checkName, checkOptions, checkRange, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "./kinds.js";
+import { RunEnded } from "./leftovers.js";
 import { taskFields } from "./options.js";
 import { type Door, Started } from "./pending.js";
 import { planOf } from "./plan.js";
@@ -299,11 +300,19 @@ export class Calls implements TaskContext {
     const { host, steps } = this.#flow;
     if (host.scope?.step) return host.scope.step.emit(chunk);
     if (!host.isOver && this.#door.turns.isOutOfTurn) {
-      host.refuse("a callback emits while the handler waits, and its step is unknown; use the 'emit' that the step's work gets");
+      const why = "a callback emits while the handler waits, and its step is unknown; use the 'emit' that the step's work gets";
+      host.refuse(why);
+      return this.#rejection(new PermanentFailure(why));
     }
     host.branches.addCall();
     const room = steps.emit("", chunk);
-    return host.isOver ? this.#door.park() : this.#door.turns.chore(() => room);
+    if (!host.isOver) return this.#door.turns.chore(() => room);
+    return host.scope ? this.#door.park() : this.#rejection(new RunEnded("a callback emits after the end of its run; let this error leave the callback"));
+  }
+
+  /** Rejects the call of a callback, which may hold up a queue that all tasks share. A dropped rejection belongs to this run. */
+  #rejection(reason: Error): Promise<never> {
+    return scopes.run({ owner: this.#flow.host }, () => Promise.reject(reason));
   }
 
   progress(note: string): void {
