@@ -277,3 +277,29 @@ test("an emit from a job that has lost its step's context rejects, so that its q
   assert.ok((await running.report)?.permanent);
   await assert.rejects(jobs[0]!(), /after the end of its run/);
 });
+
+test("a task that completes while a branch still waits gets a warning, unless that branch has lost a race", async () => {
+  const warningsOf = async (handler: (task: TaskContext) => unknown): Promise<string> => {
+    const ledger = atLevel3();
+    assert.equal((await ledger.run(job, async (_, task) => [await handler(task), 1][1]))?.result, "1");
+    return ledger.notes.get("note:warnings") ?? "";
+  };
+  const forget = (task: TaskContext): void => void (async () => [await task.step("a", () => 1), await task.sleep(1)])();
+  assert.match(await warningsOf(forget), /^the handler has returned while a branch still waits for 'sleep:1'/);
+  const losers = [(task: TaskContext) => task.sleep(1), (task: TaskContext) => task.sleep(1).then(String), async (task: TaskContext) => await task.signal("go")];
+  for (const loser of losers) {
+    const race = (task: TaskContext) => Promise.race([task.step("quick", () => 1), loser(task)]);
+    assert.equal(await warningsOf(race), "");
+    assert.equal(await warningsOf((task) => Promise.any([loser(task), task.step("quick", () => 1)])), "");
+    assert.match(await warningsOf((task) => race(task).then(() => forget(task))), /a branch still waits/);
+  }
+});
+
+test("a call after the end of its handler is logged", async () => {
+  const ledger = atLevel3();
+  let hasEnded = false;
+  await ledger.run(job, (_, task) => void until(() => hasEnded).then(() => task.step("pay", () => 1)));
+  hasEnded = true;
+  await until(() => ledger.warnings.length > 0);
+  assert.match(ledger.warnings.join(), /^a branch calls its task after the handler has ended/);
+});

@@ -58,6 +58,8 @@ export class Branches {
   private delivered: readonly string[] = [];
   /** The promise that has lost, by the name of its signal. */
   private readonly losers = new Map<string, object | undefined>();
+  /** The pending promises that have a head. */
+  private readonly members = new Set<Link>();
 
   /** Turns the hooks on, and returns what turns them off. They cost time, so they are on only while a handler runs. */
   static watch(): () => void {
@@ -92,6 +94,11 @@ export class Branches {
     return this.losers.has(signal);
   }
 
+  /** Counts the promises that have lost a race, and are still pending. */
+  countLosers(): number {
+    return [...this.members].filter((it) => it.head?.isDecided).length;
+  }
+
   /** Skips the promise in which Promise.race has just wrapped a thenable. */
   skipWrapper(): void {
     this.head = this.formerHead;
@@ -102,10 +109,12 @@ export class Branches {
     const link = { branches: this, createdAt, settledAt: START, parent, head: parent && this.head, isSettled: false, isDecided: false };
     if (!parent) [this.formerHead, this.head] = [this.head, link];
     else if (this.losers.size > 0) for (const [signal, loser] of this.losers) if (loser === parent) this.losers.delete(signal);
+    if (link.head) this.members.add(link);
     return link;
   }
 
   settle(link: Link): void {
+    this.members.delete(link);
     link.isSettled = true;
     link.isDecided = reacting?.head === link;
     link.settledAt = joined(link.isDecided ? link.settledAt : START, this.present ?? START);

@@ -140,7 +140,9 @@ class HandlerRun implements Execution {
     host.checkGoesOn();
     flow.checkReplayed("has ended");
     await flow.values.finishKeyState();
-    return field("result", await host.upload("the result", result));
+    const stored = await host.upload("the result", result);
+    if (!flow.history.has("cancel:")) turns.warnOfOpenWaits();
+    return field("result", stored);
   }
 
   private isCancel(error: unknown): boolean {

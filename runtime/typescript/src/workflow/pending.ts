@@ -12,6 +12,7 @@ import { AllWait } from "./waits.js";
 const OUT_OF_TURN =
   "the handler has awaited a promise that is not its task's while it also waits for its task," +
   " which a replay cannot repeat; put that work into a step, and use task.sleep for setTimeout";
+const AFTER_END = "a branch calls its task after the handler has ended, so the call does nothing; await each branch, as with Promise.all(items.map(...))";
 
 /** Checks each call of a handler. Of the engine's errors, only Cancelled gets through. */
 export class Door {
@@ -30,7 +31,9 @@ export class Door {
       throw new PermanentFailure(why);
     }
     try {
-      if (host.end?.waitFor && !this.turns.isUnwound) host.run.warn(`task '${host.run.claimed.id}': ${OUT_OF_TURN}`);
+      if (host.end && host.end.error === undefined && !this.turns.isUnwound) {
+        host.run.warn(host.end.waitFor ? OUT_OF_TURN : AFTER_END);
+      }
       host.checkGoesOn();
       if (this.turns.isOutOfTurn) throw host.refuse(OUT_OF_TURN);
       host.branches.addCall();

@@ -42,8 +42,10 @@ export class Turns {
   private open: Open[] = [];
   /** Calls that wait for no outcome. They have their turns first. */
   private readonly chores: (Settler & { readonly work: () => unknown })[] = [];
-  /** The promises that get no turn, because their branch or the run has ended. */
+  /** The promises that get no turn, because the run has ended. */
   private readonly parked: Settler[] = [];
+  /** The waits that the end of the handler has cut off. */
+  private readonly abandoned: Open[] = [];
   private rejections = 0;
   isUnwound = false;
   private isBetweenTurns = false;
@@ -84,14 +86,14 @@ export class Turns {
   }
 
   get hasParked(): boolean {
-    return this.parked.length > 0;
+    return this.parked.length + this.abandoned.length > 0;
   }
 
   /** Rejects all promises of a run that is over, also those of later calls. Returns whether there were any. */
   readonly unwind = (): boolean => {
     this.isUnwound = true;
     const error = new RunEnded("the run is over, and its task goes on in another one; let this error leave the handler");
-    const pending = [...this.open.splice(0), ...this.chores.splice(0), ...this.parked.splice(0)];
+    const pending = [...this.open.splice(0), ...this.chores.splice(0), ...this.abandoned.splice(0), ...this.parked.splice(0)];
     for (const it of pending) it.reject(error);
     return pending.length > 0;
   };
@@ -134,7 +136,7 @@ export class Turns {
       host.checkGoesOn();
       if (end && !cancels.isSticking) {
         const goesOn = (it: Open): boolean => it.isShielded || (end === "returned" && it.wait.sources.some(isStep));
-        for (const it of this.open) if (!goesOn(it)) this.parked.push(it);
+        for (const it of this.open) if (!goesOn(it)) this.abandoned.push(it);
         this.open = this.open.filter(goesOn);
       }
       this.isBetweenTurns = this.isAwaited;
@@ -142,6 +144,17 @@ export class Turns {
       else if (end) return code;
       else await Leftovers.of(this.flow.kind).watch(host.pause(), this.warnOfStall);
     }
+  }
+
+  /** Warns if the handler has left more waits behind than its lost races explain. */
+  warnOfOpenWaits(): void {
+    const waits = [...this.abandoned, ...this.open];
+    if (waits.length === 0 || waits.length <= this.flow.host.branches.countLosers()) return;
+    const entries = [...new Set(waits.flatMap((it) => it.wait.sources.map((source) => `'${source.entry}'`)))];
+    this.flow.values.warnings.add(
+      `the handler has returned while a branch still waits for ${entries.slice(0, 3).join(", ")}, so the rest of that branch never runs;` +
+        " await each branch, as with Promise.all(items.map(...))",
+    );
   }
 
   private readonly warnOfStall = (hasUnwound: boolean): void => {
