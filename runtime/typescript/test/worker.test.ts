@@ -185,6 +185,13 @@ describe("a worker", atPeer, () => {
     assert.equal(await direct.run(served, null), name);
   });
 
+  it("keeps the result of a step through a gateway's brief 403", async (t) => {
+    let refusals = 0;
+    const [client] = await through(t, (line) => (/\/(reports|steps|result)$/.test(line) && refusals > 0 && refusals-- ? { status: 403, json: {} } : undefined));
+    const [served] = serve(t, (_, task) => task.step("send", () => (refusals = 4), { atMostOnce: true }), client);
+    assert.deepEqual([await direct.run(served, null), refusals], [4, 0]);
+  });
+
   it("logs each failure with its error and its step, and shows the stack to the client", async () => {
     const logged: [unknown, LogFields | undefined][] = [];
     const failing = kind(unique(), { retries: 0, retention: "7d" });

@@ -15,6 +15,9 @@ import type { Reports } from "./reports.js";
 
 /** The tries of an upload, a second apart, while the kind's share of the disk is full. */
 const ROOM_TRIES = 30;
+/** How long a request is repeated that a gateway refuses. */
+const GATEWAY_MILLIS = 10_000;
+const GATEWAY_PAUSE_MILLIS = 250;
 
 export interface Registered {
   readonly kind: Kind;
@@ -55,13 +58,13 @@ export class RemoteRun implements Run {
   }
 
   read(from: number): Promise<HistoryPage> {
-    return this.host.api.get(`${this.#path("steps")}?token=${this.claimed.token}&from=${from}`, this.host.signal);
+    return this.#repeat(() => this.host.api.get(`${this.#path("steps")}?token=${this.claimed.token}&from=${from}`, this.host.signal));
   }
 
   async upload(data: Uint8Array): Promise<string> {
     for (let tries = 1; ; tries++) {
       try {
-        return await this.host.api.upload(this.claimed.id, this.claimed.kind, data, this.host.signal);
+        return await this.#repeat(() => this.host.api.upload(this.claimed.id, this.claimed.kind, data, this.host.signal));
       } catch (error) {
         if (!hasCode(error, "no-room") || tries === ROOM_TRIES) throw error;
         await pause(1_000, this.host.signal);
@@ -70,7 +73,7 @@ export class RemoteRun implements Run {
   }
 
   download(name: string): Promise<Uint8Array> {
-    return this.host.api.download(this.claimed.id, name, this.host.signal);
+    return this.#repeat(() => this.host.api.download(this.claimed.id, name, this.host.signal));
   }
 
   progress(note: string): void {
@@ -142,7 +145,20 @@ export class RemoteRun implements Run {
     const { api, reports, signal } = this.host;
     const body = JSON.stringify({ token: this.claimed.token, ...fields });
     if (await reports.tryWithOthers(to === "steps" ? "running" : "results", this.claimed.id, body)) return;
-    await api.send({ method: "POST", path: this.#path(to), body, signal });
+    await this.#repeat(() => api.send({ method: "POST", path: this.#path(to), body, signal }));
+  }
+
+  /** Repeats a request while a gateway refuses it, so that a brief refusal does not cost the result of a step. */
+  async #repeat<T>(request: () => Promise<T>): Promise<T> {
+    const { signal } = this.host;
+    for (let end: number | undefined; ; await pause(GATEWAY_PAUSE_MILLIS, signal)) {
+      try {
+        return await request();
+      } catch (error) {
+        end ??= performance.now() + GATEWAY_MILLIS;
+        if (!isOfGateway(error) || signal.aborted || !this.session.isAlive || performance.now() >= end) throw error;
+      }
+    }
   }
 
   /** Tries a request once at each peer. Returns whether the mesh has taken it, or has ended the run already. */
@@ -162,6 +178,11 @@ export class RemoteRun implements Run {
 
 function isInvalid(error: unknown): boolean {
   return error instanceof MeshError && (error.status === 400 || error.status === 413);
+}
+
+/** Every refusal of a peer has a code. The transport has repeated the passing failures already. */
+function isOfGateway(error: unknown): boolean {
+  return error instanceof MeshError && !error.code && !error.isPassing && !isInvalid(error);
 }
 
 function isRunOver(error: unknown): boolean {
