@@ -134,8 +134,9 @@ test("a retried step shows its stack from level 3 on, and a failure without an e
 
 test("a step that starts at most once has an unknown outcome after its time-out", async () => {
   const work = ({ signal }: { signal: AbortSignal }) => new Promise((resolve) => signal.addEventListener("abort", resolve));
-  const report = await new Ledger().run(pay, (_, task) =>
-    task.step("transfer", work, { atMostOnce: true, timeout: 5 }).catch((it: unknown) => it instanceof OutcomeUnknown),
-  );
-  assert.equal(report?.result, "true");
+  const handler: ContextHandler = (_, task) =>
+    task.step("transfer", work, { atMostOnce: true, timeout: 5 }).catch((it: unknown) => it instanceof OutcomeUnknown);
+  const ledger = new Ledger();
+  for (const run of ["first", "replay"]) assert.equal((await ledger.run(pay, handler))?.result, "true", run);
+  assert.deepEqual(ledger.warnings, []);
 });

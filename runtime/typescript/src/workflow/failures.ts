@@ -116,9 +116,9 @@ export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false): Froz
   }
 }
 
-/** Returns the failure that stands for a step with `atMostOnce` until its outcome is stored. */
-export function unknownOutcome(step: string): string {
-  const message = `step '${step}' has started, but its run was lost, so it may or may not have had its effect`;
+/** Returns the failure that stands for a step with `atMostOnce` until its outcome is stored, or with another reason for good. */
+export function unknownOutcome(step: string, why = "has started, but its run was lost"): string {
+  const message = `step '${step}' ${why}, so it may or may not have had its effect`;
   return JSON.stringify({ message, type: `${LANGUAGE}OutcomeUnknown`, name: "OutcomeUnknown", fields: { status: 0, code: "" } } satisfies Stored);
 }
 

@@ -1,7 +1,7 @@
 import { type Data, sizeOf, textOf } from "../values/data.js";
 import { messageOf } from "../values/errors.js";
 import { hasTags } from "../values/tags.js";
-import { describe, OutcomeUnknown, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
+import { describe, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
 import { freeze, thaw, unknownOutcome } from "./failures.js";
 import type { HandlerValues } from "./handler-values.js";
 import type { Entry, History } from "./history.js";
@@ -185,14 +185,14 @@ export class Steps {
     }
   }
 
-  private work({ name, plan: { work, timeoutMillis, context, isAtMostOnce } }: Step): Promise<unknown> {
+  private work({ name, plan: { work, timeoutMillis, context } }: Step): Promise<unknown> {
     const { run } = this.host;
     const step = new Try(name, this);
     const call = async (): Promise<unknown> => await (run.work ? run.work(name, () => work(step)) : work(step));
     return new Promise((resolve, reject) => {
       const expire = (): void => {
         const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
-        reject(isAtMostOnce ? new OutcomeUnknown(`${error.message}; find out whether it has had its effect`) : error);
+        reject(error);
         step.abort(error);
       };
       const timer = timeoutMillis === undefined ? undefined : setTimeout(expire, timeoutMillis);
@@ -279,6 +279,10 @@ export class Steps {
       this.host.run.logRetry?.(step.name, outcome.error);
       history.add(unsent(`start:${step.retryTimer()}`, { name: step.retryTimer(), timerMillis, note }));
       this.enqueue(step);
+    } else if (step.plan.isAtMostOnce && outcome.error instanceof TimedOut) {
+      const frozen = unknownOutcome(step.name, "has timed out");
+      step.failure = { position: history.nextPosition(), error: this.thaw(step.name, frozen), frozen };
+      this.storeUnseen(step, frozen);
     } else {
       step.failure = this.failure(step.name, history.nextPosition(), outcome.error);
       if (step.plan.isAtMostOnce) this.storeUnseen(step, step.failure.frozen);
