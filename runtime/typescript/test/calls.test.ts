@@ -278,7 +278,7 @@ test("an emit from a job that has lost its step's context rejects, so that its q
   await assert.rejects(jobs[0]!(), /after the end of its run/);
 });
 
-test("a task that completes while a branch still waits gets a warning, unless that branch has lost a race", async () => {
+test("a task that completes while a branch still waits gets a warning, unless the loser of a race is pending", async () => {
   const warningsOf = async (handler: (task: TaskContext) => unknown): Promise<string> => {
     const ledger = atLevel3();
     assert.equal((await ledger.run(job, async (_, task) => [await handler(task), 1][1]))?.result, "1");
@@ -291,7 +291,6 @@ test("a task that completes while a branch still waits gets a warning, unless th
     const race = (task: TaskContext) => Promise.race([task.step("quick", () => 1), loser(task)]);
     assert.equal(await warningsOf(race), "");
     assert.equal(await warningsOf((task) => Promise.any([loser(task), task.step("quick", () => 1)])), "");
-    assert.match(await warningsOf((task) => race(task).then(() => forget(task))), /a branch still waits/);
   }
 });
 

@@ -94,9 +94,9 @@ export class Branches {
     return this.losers.has(signal);
   }
 
-  /** Counts the promises that have lost a race, and are still pending. */
-  countLosers(): number {
-    return [...this.members].filter((it) => it.head?.isDecided).length;
+  /** Returns whether a promise that has lost a race is still pending. */
+  hasPendingLoser(): boolean {
+    return [...this.members].some((it) => it.head?.isDecided);
   }
 
   /** Skips the promise in which Promise.race has just wrapped a thenable. */

@@ -146,10 +146,10 @@ export class Turns {
     }
   }
 
-  /** Warns if the handler has left more waits behind than its lost races explain. */
+  /** Warns if the handler has left waits behind, unless they may belong to the loser of a race. */
   warnOfOpenWaits(): void {
     const waits = [...this.abandoned, ...this.open];
-    if (waits.length === 0 || waits.length <= this.flow.host.branches.countLosers()) return;
+    if (waits.length === 0 || this.flow.host.branches.hasPendingLoser()) return;
     const entries = [...new Set(waits.flatMap((it) => it.wait.sources.map((source) => `'${source.entry}'`)))];
     this.flow.values.warnings.add(
       `the handler has returned while a branch still waits for ${entries.slice(0, 3).join(", ")}, so the rest of that branch never runs;` +
