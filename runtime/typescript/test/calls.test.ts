@@ -45,6 +45,17 @@ test("calls after lookups get their own results by their arguments, or stop the 
   for (const report of uncertain) assert.match(`${report?.permanent} ${report?.error}`, /^true several branches call '(token|mesh.uuid)'/);
 });
 
+test("an instance in the arguments counts by its own data", async () => {
+  class User {
+    readonly self = this;
+    constructor(readonly id: string) {}
+  }
+  for (const argsOf of [(user: string) => new User(user), (user: string) => Buffer.from(user)]) {
+    const report = await replayed(swapped((task, user) => task.step("token", () => user, { args: argsOf(user) })));
+    assert.equal(report?.result, '["ada","bob"]');
+  }
+});
+
 test("an uncertain order stops only a replay, also one whose lookups hit a cache", async () => {
   const branches = swapped((task, user) => task.step("token", () => user));
   assert.equal((await atLevel3().run(job, (_, task) => branches(task, true)))?.result, '["ada","bob"]');
@@ -89,6 +100,14 @@ test("other arguments alone stop nothing, but a proven swap is a wrong version",
   assert.equal((await steps(["x", "y"], ["v", "w"]))?.result, '["x","y"]');
   assert.equal((await steps(["x", "y", "x"], ["y", "x", "x"]))?.result, '["y","x","x"]');
   assert.ok((await steps(["x", "y"], ["w", "x"]))?.wrongVersion);
+});
+
+test("a call that gets the outcome of a call with other arguments gives a warning", async () => {
+  const [same, shrunk] = [atLevel3(), atLevel3()];
+  await inRuns(same, atOnce("x", "y"), atOnce("y", "x"));
+  await inRuns(shrunk, atOnce("x"), atOnce("y"));
+  assert.equal(same.notes.get("note:warnings"), undefined);
+  assert.match(shrunk.notes.get("note:warnings") ?? "", /^a call named 'a' has other arguments than in an earlier run/);
 });
 
 /** Returns a handler that makes a call for each argument, with a sleep after each. A step returns its place. */
@@ -142,6 +161,7 @@ test("children are matched by their payloads, and a large fan-out keeps its note
   const order = [1, 0, ...items.slice(2)];
   assert.equal((await run(order))?.result, JSON.stringify(order));
   assert.ok(ledger.notes.get("note:calls")!.length <= 4096);
+  assert.match(ledger.notes.get("note:warnings") ?? "", /^the task has too many calls .* named 'child:c' apart/);
 });
 
 /** Returns the end of a handler whose approval comes during its step `remind`. */
@@ -247,4 +267,38 @@ test("a replay of first wants a step again that was given up before it", async (
 
 test("only a step can be given up", async () => {
   assert.match((await atLevel3().run(job, (_, task) => task.giveUp(task.sleep(1))))?.error ?? "", /no step of this run/);
+});
+
+test("an emit from a job that has lost its step's context rejects, so that its queue goes on", async () => {
+  const jobs: (() => Promise<void>)[] = [];
+  const running = atLevel3().start(job, (_, task) => task.step("a", () => new Promise(() => jobs.push(() => task.emit("x")))));
+  await until(() => jobs.length > 0);
+  await assert.rejects(jobs[0]!(), /its step is unknown/);
+  assert.ok((await running.report)?.permanent);
+  await assert.rejects(jobs[0]!(), /after the end of its run/);
+});
+
+test("a task that completes while a branch still waits gets a warning, unless the loser of a race is pending", async () => {
+  const warningsOf = async (handler: (task: TaskContext) => unknown): Promise<string> => {
+    const ledger = atLevel3();
+    assert.equal((await ledger.run(job, async (_, task) => [await handler(task), 1][1]))?.result, "1");
+    return ledger.notes.get("note:warnings") ?? "";
+  };
+  const forget = (task: TaskContext): void => void (async () => [await task.step("a", () => 1), await task.sleep(1)])();
+  assert.match(await warningsOf(forget), /^the handler has returned while a branch still waits for 'sleep:1'/);
+  const losers = [(task: TaskContext) => task.sleep(1), (task: TaskContext) => task.sleep(1).then(String), async (task: TaskContext) => await task.signal("go")];
+  for (const loser of losers) {
+    const race = (task: TaskContext) => Promise.race([task.step("quick", () => 1), loser(task)]);
+    assert.equal(await warningsOf(race), "");
+    assert.equal(await warningsOf((task) => Promise.any([loser(task), task.step("quick", () => 1)])), "");
+  }
+});
+
+test("a call after the end of its handler is logged", async () => {
+  const ledger = atLevel3();
+  let hasEnded = false;
+  await ledger.run(job, (_, task) => void until(() => hasEnded).then(() => task.step("pay", () => 1)));
+  hasEnded = true;
+  await until(() => ledger.warnings.length > 0);
+  assert.match(ledger.warnings.join(), /^a branch calls its task after the handler has ended/);
 });

@@ -279,6 +279,10 @@ export class Steps {
       this.host.run.logRetry?.(step.name, outcome.error);
       history.add(unsent(`start:${step.retryTimer()}`, { name: step.retryTimer(), timerMillis, note }));
       this.enqueue(step);
+    } else if (step.plan.isAtMostOnce && outcome.error instanceof TimedOut) {
+      const frozen = unknownOutcome(step.name, "has timed out");
+      step.failure = { position: history.nextPosition(), error: this.thaw(step.name, frozen), frozen };
+      this.storeUnseen(step, frozen);
     } else {
       step.failure = this.failure(step.name, history.nextPosition(), outcome.error);
       if (step.plan.isAtMostOnce) this.storeUnseen(step, step.failure.frozen);
