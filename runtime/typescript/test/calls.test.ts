@@ -138,6 +138,16 @@ test("arguments that differ between runs, but not within one, leave each call in
   }
 });
 
+test("children with a wait between them keep their order, whichever of a few hosts each run picks", async () => {
+  const polls = (...hosts: string[]): ContextHandler => async (_, task) => {
+    const got = [];
+    for (const host of hosts) got.push([await task.child("poll", "mirror", host), await task.sleep(1)][0]);
+    return got;
+  };
+  const [xy, yx] = [polls("x", "y"), polls("y", "x")];
+  assert.equal((await inRuns(atLevel3(), xy, xy, yx, yx, yx))?.result, '["x","x"]');
+});
+
 test("a call that displaces a fingerprint after a later use was taken is a wrong version", async () => {
   assert.ok((await inRuns(atLevel3(), atOnce("x", "y"), atOnce("y", "w")))?.wrongVersion);
 });

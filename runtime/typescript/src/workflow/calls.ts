@@ -99,7 +99,7 @@ export class Calls implements TaskContext {
       const its = kindOf(kind);
       const { detached = false, ...fields } = options;
       const { host, names, values } = this.#flow;
-      const entry = names.named("child:", name, [its.name, payload]);
+      const entry = names.named("child:", name, [its.name, payload], values.rules.isStrict);
       checkPolicy(kind, (it) => host.run.warn(it));
       const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true };
       const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
@@ -151,6 +151,7 @@ export class Calls implements TaskContext {
   }
 
   #next(signal: Signal): NextSignal {
+    this.#flow.names.countWait();
     return new NextSignal(checkName(signal.name), signal.value, this.#flow.signalsTaken);
   }
 

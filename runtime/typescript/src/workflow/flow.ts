@@ -47,6 +47,7 @@ export class Flow {
   }
 
   startTimer(name: string, timerMillis: number): Source {
+    this.names.countWait();
     if (this.isNew(name)) this.history.add(unsent(`start:${name}`, { name, timerMillis }));
     return new Source(name);
   }

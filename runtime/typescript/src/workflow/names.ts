@@ -30,6 +30,10 @@ interface Uses {
   readonly taken: Set<number>;
   /** The fingerprints whose outcomes calls with other fingerprints have got. */
   readonly displaced: Set<string>;
+  /** The number of the run's waits at the latest call. */
+  waits: number;
+  /** So many uses are loose because of waits. */
+  loosened: number;
 }
 
 /** Returns the fingerprints of the calls from which the outcome of a use may come. */
@@ -48,6 +52,7 @@ export class Names {
   private storedLines: string[] = [];
   private isChanged = false;
   private noteBytes = 0;
+  private waits = 0;
 
   constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings) {}
 
@@ -70,12 +75,24 @@ export class Names {
     this.sendNote();
   }
 
-  /** Returns the entry of a call with a name: the use that an earlier run has made with these arguments, or else the next one. */
-  named(prefix: string, name: string, args?: unknown): string {
+  /** Notes that the handler has asked for a timer or a signal. */
+  countWait(): void {
+    this.waits++;
+  }
+
+  /**
+   * Returns the entry of a call with a name: the use that an earlier run has made with these arguments, or else the next one.
+   * Unless `isExact`, calls with a wait between them keep their order, as those of a loop must that polls one of a few hosts.
+   */
+  named(prefix: string, name: string, args?: unknown, isExact = true): string {
     const base = prefix + checkName(name);
     const fingerprint = args !== undefined && this.host.isAtLevel3 ? fingerprintOf(args) : "";
     const uses = this.usesOf(base);
-    const number = this.choose(base, fingerprint);
+    const previous = this.uncertain.has(base) ? undefined : this.series.get(base)?.last;
+    const isInSequence = !isExact && uses.waits !== this.waits && previous !== undefined && follows(this.host.branches.point, previous);
+    uses.waits = this.waits;
+    if (isInSequence) uses.displaced.clear();
+    const number = isInSequence ? uses.lowestFree : this.choose(base, fingerprint);
     const entry = this.take(prefix, name, number);
     const isTraced = this.isTraced(entry);
     const owners = isTraced ? ownersOf(this.noted.get(base)?.[number - 1] ?? "") : [];
@@ -101,6 +118,11 @@ export class Names {
         `the task has too many calls to note their arguments, so only their order tells the later ones named '${base}' apart;` +
           " keep that order the same in each run, or continue the task as new",
       );
+    }
+    while (isInSequence && uses.loosened < number) {
+      const earlier = ownersOf(this.noted.get(base)?.[uses.loosened] ?? "");
+      uses.loosened++;
+      if (earlier.length > 0) this.loosen(base, uses.loosened, earlier);
     }
     return entry;
   }
@@ -149,7 +171,7 @@ export class Names {
   }
 
   private usesOf(base: string): Uses {
-    const uses = this.uses.get(base) ?? { lowestFree: 1, highestTaken: 0, taken: new Set(), displaced: new Set() };
+    const uses = this.uses.get(base) ?? { lowestFree: 1, highestTaken: 0, taken: new Set(), displaced: new Set(), waits: 0, loosened: 0 };
     this.uses.set(base, uses);
     return uses;
   }

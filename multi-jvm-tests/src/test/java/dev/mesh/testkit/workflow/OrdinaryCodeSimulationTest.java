@@ -139,10 +139,15 @@ class OrdinaryCodeSimulationTest {
 
     TaskView play() {
       kit.workflows().handle(TOKEN, (work, steps) -> work(work, false));
-      kit.workflows().handle(JOB, (none, steps) -> handle(steps));
+      kit.workflows().handle(isStrict() ? JOB.strict() : JOB, (none, steps) -> handle(steps));
       kit.workflows().start(JOB.task(null).id("t"));
       kit.runFor(Duration.ofDays(10));
       return kit.view("t");
+    }
+
+    /** Without this, calls with a wait between them keep their order, and only get a warning. */
+    private boolean isStrict() {
+      return loops.stream().anyMatch(it -> it.order() != Order.FIXED && it.sleeps());
     }
 
     private String[] handle(Steps steps) throws Exception {

@@ -113,7 +113,7 @@ class OrdinaryCodeTest extends KitFixture {
     start(
         (none, steps) -> {
           for (String user : runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada")) {
-            tokenOf(steps, user);
+            steps.step(Step.of("token", String.class, () -> user).atMostOnce());
             steps.sleep(HOUR);
           }
           return "done";
@@ -127,9 +127,9 @@ class OrdinaryCodeTest extends KitFixture {
     TaskHandle<Object> task =
         start(
             (none, steps) -> {
-              String host = "host " + runs.get() % 2;
               List<Integer> seen = new ArrayList<>();
               for (int i = 0; i < 5; i++) {
+                String host = "host " + (runs.get() + i) % 3;
                 seen.add(
                     steps.step(
                         "poll", Integer.class, () -> host.isEmpty() ? 0 : polls.incrementAndGet()));

@@ -37,17 +37,17 @@ final class CallNames {
 
   /** Returns the entry of a call that the handler has named, and that has no arguments. */
   String unique(EntryKind kind, String name) {
-    return unique(kind, name, () -> Fingerprint.NONE);
+    return unique(kind, name, () -> Fingerprint.NONE, false);
   }
 
   /** Returns the entry of a call that the handler has named. */
-  String unique(EntryKind kind, String name, Supplier<String> fingerprint) {
+  String unique(EntryKind kind, String name, Supplier<String> fingerprint, boolean isAtMostOnce) {
     String first = kind.entry(Task.checkStep(name));
     String entry = first;
     if (rules.get().numbersRepeatedNames()) {
       String print = fingerprint.get();
       checkThread(first, print);
-      entry = free(namesakes.take(first, print));
+      entry = free(namesakes.take(first, print, isAtMostOnce || isStrict()));
       Task.checkStep(kind.subjectOf(entry));
     }
     if (!used.add(entry)) {
@@ -61,7 +61,7 @@ final class CallNames {
 
   /** Steps aside where the handler's own name {@code NAME.2} meets the second use of a name. */
   private String free(String entry) {
-    return used.contains(entry) ? free(namesakes.take(entry, Fingerprint.NONE)) : entry;
+    return used.contains(entry) ? free(namesakes.take(entry, Fingerprint.NONE, true)) : entry;
   }
 
   /**
@@ -79,10 +79,19 @@ final class CallNames {
         "the handler calls '%s' on several threads, so a later run may swap the results of these calls; give each call a name of its own, or make all calls on one thread"
             .formatted(name);
     if ((before instanceof ForkJoinWorkerThread) != (present instanceof ForkJoinWorkerThread)
-        || rules.get().policy().filter(it -> it.kind().isStrict()).isPresent()) {
+        || isStrict()) {
       throw end.refuse(why);
     }
     warnings.add(why);
+  }
+
+  private boolean isStrict() {
+    return rules.get().policy().filter(it -> it.kind().isStrict()).isPresent();
+  }
+
+  /** Notes that the handler has asked for a timer or a signal. */
+  void countWait() {
+    namesakes.countWait();
   }
 
   /** Returns the entry of the latest use of a name; empty if the handler has not used it. */

@@ -66,7 +66,7 @@ final class ChildCalls {
         .quietCall(
             () ->
                 start(
-                    calls.names().unique(EntryKind.CHILD, name, () -> fingerprintOf(child)),
+                    calls.names().unique(EntryKind.CHILD, name, () -> fingerprintOf(child), false),
                     child.kind(),
                     isDetached,
                     child));

@@ -34,6 +34,12 @@ final class Namesakes {
 
     /** The fingerprints whose outcomes calls with other fingerprints have got. */
     final Set<String> displaced = new HashSet<>();
+
+    /** The number of the run's waits at the latest call. */
+    int waits;
+
+    /** The uses before this one are loose. */
+    int loosened;
   }
 
   private final RunHistory history;
@@ -42,6 +48,7 @@ final class Namesakes {
   private final RunWarnings warnings;
   private final Map<String, Uses> byName = new HashMap<>();
   private final Map<String, List<String>> noted = new LinkedHashMap<>();
+  private int waits;
   private int noteBytes;
   private boolean isChanged;
 
@@ -66,18 +73,42 @@ final class Namesakes {
     }
   }
 
-  /** Returns the entry of the use that a call takes: {@code NAME}, {@code NAME.2} and so on. */
-  String take(String name, String print) {
+  /** Notes that the handler has asked for a timer or a signal. */
+  void countWait() {
+    waits++;
+  }
+
+  /**
+   * Returns the entry of the use that a call takes: {@code NAME}, {@code NAME.2} and so on.
+   *
+   * @param isExact false lets calls with a wait between them keep their order, as those of a loop
+   *     must that polls one of a few hosts
+   */
+  String take(String name, String print, boolean isExact) {
     Uses uses = byName.computeIfAbsent(name, any -> new Uses());
-    List<String> words = noted.getOrDefault(name, List.of());
+    boolean isInSequence = !isExact && !uses.taken.isEmpty() && uses.waits != waits;
+    uses.waits = waits;
     int next = uses.taken.nextClearBit(0);
-    int use =
-        next < words.size() && !words.get(next).startsWith(LOOSE)
-            ? find(name, print, uses).orElse(next)
-            : next;
+    if (isInSequence) {
+      uses.displaced.clear();
+    }
+    int use = isInSequence ? next : find(name, print, uses).orElse(next);
+    judge(name, use, print, uses);
+    uses.taken.set(use);
+    for (; isInSequence && uses.loosened <= use; uses.loosened++) {
+      List<String> owners = ownersOf(name, uses.loosened);
+      if (!owners.isEmpty()) {
+        note(name, uses.loosened, LOOSE + String.join(",", owners));
+      }
+    }
+    return entryOf(name, use);
+  }
+
+  /** Notes a call at its use, or stops the run if it shows that calls have swapped outcomes. */
+  private void judge(String name, int use, String print, Uses uses) {
     String entry = entryOf(name, use);
     boolean isTraced = history.hasTraceOf(entry);
-    List<String> owners = isTraced && use < words.size() ? printsOf(words.get(use)) : List.of();
+    List<String> owners = isTraced ? ownersOf(name, use) : List.of();
     boolean differs = !owners.stream().allMatch(print::equals);
     boolean isMatch = !owners.isEmpty() && !differs;
     if ((!isMatch && uses.displaced.contains(print)) || (differs && uses.taken.length() > use)) {
@@ -98,23 +129,31 @@ final class Namesakes {
     } else if (!isTraced) {
       note(name, use, FIRM + print);
     }
-    uses.taken.set(use);
-    return entry;
   }
 
-  private static List<String> printsOf(String word) {
+  private String wordOf(String name, int use) {
+    List<String> words = noted.getOrDefault(name, List.of());
+    return use < words.size() ? words.get(use) : FIRM;
+  }
+
+  private List<String> ownersOf(String name, int use) {
+    String word = wordOf(name, use);
     return Stream.of(word.substring(1).split(",", -1)).filter(it -> !it.isEmpty()).toList();
   }
 
+  /** Returns a later use that an earlier run has made with this fingerprint. */
   private Optional<Integer> find(String name, String print, Uses uses) {
-    List<String> words = noted.get(name);
+    int next = uses.taken.nextClearBit(0);
     String wanted = FIRM + print;
-    for (int use = uses.taken.nextClearBit(0);
-        use < words.size() && !print.isEmpty();
-        use = uses.taken.nextClearBit(use + 1)) {
-      // A call that was given up has no trace, and keeps its place all the same.
-      boolean isNext = use == uses.taken.nextClearBit(0);
-      if (words.get(use).equals(wanted) && (isNext || history.hasTraceOf(entryOf(name, use)))) {
+    // A call that was given up has no trace, and keeps its place all the same.
+    if (print.isEmpty()
+        || wordOf(name, next).equals(wanted)
+        || wordOf(name, next).startsWith(LOOSE)) {
+      return Optional.empty();
+    }
+    int count = noted.getOrDefault(name, List.of()).size();
+    for (int use = next; use < count; use = uses.taken.nextClearBit(use + 1)) {
+      if (wordOf(name, use).equals(wanted) && history.hasTraceOf(entryOf(name, use))) {
         return Optional.of(use);
       }
     }
@@ -128,7 +167,7 @@ final class Namesakes {
   /** Sets the word of a use, if the note has room. */
   private void note(String name, int use, String word) {
     List<String> words = noted.getOrDefault(name, List.of());
-    String old = use < words.size() ? words.get(use) : FIRM;
+    String old = wordOf(name, use);
     int growth =
         (words.isEmpty() ? name.length() + 1 : 0)
             + Math.max(0, use + 1 - words.size()) * (1 + FIRM.length())

@@ -131,7 +131,11 @@ final class StepCalls {
     String entry =
         calls
             .names()
-            .unique(EntryKind.STEP, given.name(), () -> Fingerprint.ofCaptures(given.code()));
+            .unique(
+                EntryKind.STEP,
+                given.name(),
+                () -> Fingerprint.ofCaptures(given.code()),
+                given.isAtMostOnce());
     Checkpoint checkpoint = checkpoints.of(entry);
     StepWork step =
         new StepWork(entry, context.wrap(entry, () -> body.run(entry, checkpoint)), given);

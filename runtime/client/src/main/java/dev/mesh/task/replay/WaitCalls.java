@@ -64,6 +64,7 @@ final class WaitCalls {
   }
 
   private Awaitable startTimer(String entry, Duration duration) throws InterruptedException {
+    names.countWait();
     if (flow.isNew(entry)) {
       Duration bounded = duration.compareTo(LONGEST_TIMER) < 0 ? duration : LONGEST_TIMER;
       history.startTimer(entry, bounded.isNegative() ? 0 : bounded.toMillis(), "");
@@ -126,6 +127,7 @@ final class WaitCalls {
   }
 
   private Awaitable next(String signal) {
+    names.countWait();
     return new Awaitable.Signal(Task.checkStep(signal), signalsTaken);
   }
 
