@@ -54,7 +54,7 @@ class _Flow:
         self.values = _RunValues(self.history, rules.is_strict)
         self.steps = _Steps(run, self.history)
         self.signals = _Signals(self.history)
-        self.names = _CallNames(self.history, rules.numbers_repeated_names)
+        self.names = _CallNames(self.history, rules.numbers_repeated_names, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
         self.cancels = _Cancellation(self.history, self.steps, rules.has_sticky_cancel)
         self.turns = _Turns(self.steps, self.signals, self.cancels, self.begin_new)

@@ -27,12 +27,13 @@ class _CallNames:
 
     MAX_NOTE_BYTES = 4 * 1024
 
-    def __init__(self, history: _History, numbers_repeats: bool) -> None:
+    def __init__(self, history: _History, numbers_repeats: bool, warn: Callable[[str], None]) -> None:
         self.used: set[str] = set()  # entries
         # Takes a call's series, its entry and its effect, and returns the calls that it might have changed places with.
         self.rivals_of: Callable[[str, str, object], list[str]] | None = None
         self._history = history
         self._run = history.run
+        self._warn = warn
         self._numbers_repeats = numbers_repeats
         self.wants_fingerprints = numbers_repeats and self._run.has(_Feature.FINGERPRINTS)
         self._uses: dict[str, _Namesakes] = {}
@@ -51,7 +52,7 @@ class _CallNames:
 
     def _uses_of(self, entry: str) -> _Namesakes:
         if entry not in self._uses:
-            self._uses[entry] = _Namesakes(entry, self._history)
+            self._uses[entry] = _Namesakes(entry, self._history, self._warn)
         return self._uses[entry]
 
     def _note(self, entry: str, number: int, use: _Use) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Callable, NamedTuple
 
 from ._fingerprints import _Fingerprint, _firm_part
 from ._history import _History
@@ -24,7 +24,7 @@ class _Namesakes:
     replay skips, so it chooses nothing for a call that repeats an earlier one or shares a container that has changed.
     """
 
-    def __init__(self, entry: str, history: _History) -> None:
+    def __init__(self, entry: str, history: _History, warn: Callable[[str], None]) -> None:
         self.noted: dict[int, _Use] = {}
         self.taken: set[int] = set()  # in this run
         self.latest = 0
@@ -32,6 +32,7 @@ class _Namesakes:
         self.has_loosened = False  # whether a call of this run has taken a use with another firm part
         self._entry = entry
         self._history = history
+        self._warn = warn
         self._lowest = 1
         self._called: set[str] = set()
         self._displaced: set[str] = set()  # firm parts and whole fingerprints whose outcomes other calls have got
@@ -96,6 +97,9 @@ class _Namesakes:
             self._check_not_displaced(call, is_alike=bool(owners) and not strangers)
         if not others:
             return None
+        if strangers:  # not for the soft part, which differs whenever a replay skips a step that has changed it
+            self._warn(f"a call named '{self._entry}' has other arguments than in an earlier run, and gets the outcome"
+                       " of that earlier call; let a step return each value or list that can differ between runs")
         self._displaced.update(strangers, (it for it in others if it != firm))
         self.has_shifted, self.has_loosened = True, self.has_loosened or bool(strangers)
         joins = call not in owners and history.is_open_step(self.entry_of(number))  # the outcome may yet be this call's

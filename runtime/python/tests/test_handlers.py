@@ -68,6 +68,17 @@ class RepeatedNames(Case):
         self.assertEqual({"x": "a", "y": "b"}, self.finish(call, "ab", "xy").result())
         self.assertRaisesRegex(mesh.NotCompleted, "in another order", self.finish(call, "ab", "xa").result)
 
+    def test_other_immutable_arguments_or_another_payload_give_a_warning(self) -> None:
+        self.kit.worker.handle("same")(lambda task: task.payload[0])
+        for call, warns in ((lambda task, it: task.step("pay", str, it), True),
+                            (lambda task, it: task.child("pay", "same", [it]).get(), True),
+                            (lambda task, it: task.step("pay", "".join, [it]), False),
+                            (lambda task, it: task.step("pay", lambda: it), False)):
+            shrunk, reordered = self.finish(call, "a", "b"), self.finish(call, "ab", "ba")
+            self.assertEqual(({"b": "a"}, {"a": "a", "b": "b"}), (shrunk.result(), reordered.result()))
+            self.assertEqual(warns, "pay' has other arguments" in str(shrunk.get().get("warnings")))
+            self.assertNotIn("warnings", reordered.get())
+
     def runs(self, call: Any, *orders: str) -> Any:
         """Like finish(), but each run makes the calls of its own order, and then waits. Returns the last report."""
         peer = Mesh()
