@@ -63,6 +63,10 @@ class _CallNames:
         if growth > self._room:
             if old and len(use.owners) > 1:
                 self._note(entry, number, _Use(use.mark, use.owners[:-1]))
+            elif not old and number > 1:
+                self._warn("the task has too many calls to note their arguments, so only their order tells the later"
+                           f" ones named '{entry}' apart; keep that order the same in each run, or continue the task"
+                           " as new")
         elif word != old:
             words[number], self._words[entry], self._is_changed = word, words, True
             self._room -= growth

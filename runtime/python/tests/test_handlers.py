@@ -185,6 +185,12 @@ class RepeatedNames(Case):
         self.assertEqual([*map(str, range(400)), None], task.result())
         self.assertTrue(4000 < len(history["note:calls"]) <= 4096)
 
+    def test_a_full_note_gives_a_warning_only_for_a_name_that_repeats(self) -> None:
+        task = self.start(lambda task: [task.step(name, int) for name in [*map("a{}".format, range(400)), "b", "b"]])
+        task.result()
+        [warning] = task.get()["warnings"]
+        self.assertIn("only their order tells the later ones named 'b' apart", warning)
+
 
 class Failures(Case):
     def test_zero_retries_give_a_warning_where_the_task_repeats_the_step(self) -> None:
