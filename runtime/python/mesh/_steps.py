@@ -143,7 +143,10 @@ class _Try:
             return outcome.get()
         with self.lock:
             self.is_over = True
-        raise TimeoutError(f"step '{step.name}' has not ended within {step.timeout:g} s")
+        why = f"step '{step.name}' has not ended within {step.timeout:g} s"
+        if step.is_at_most_once:
+            raise OutcomeUnknown(f"{why}; check whether it has had its effect")
+        raise TimeoutError(why)
 
     def _call_in_context(self) -> Any:
         return self._call() if self.step.context is None else self.step.context.copy().run(self._call)

@@ -234,6 +234,17 @@ class Failures(Case):
         task = self.start(lambda task: task.step("pay", self.pay, at_most_once=True, retries=1))
         self.assertRaisesRegex(mesh.NotCompleted, "choose one of the two", task.result)
 
+    def test_a_step_at_most_once_has_an_unknown_outcome_after_its_time_out(self) -> None:
+        def handler(task: mesh.Task) -> str:
+            try:
+                return task.step("pay", lambda: self.kit.run_for(6) or self.pay(), timeout=5, at_most_once=True)
+            except mesh.OutcomeUnknown as error:
+                task.sleep(1)
+                return str(error)
+
+        self.assertIn("has not ended within 5 s", self.start(handler).result())
+        self.assertEqual(["pay"], self.effects)
+
     def test_the_replays_of_the_kit_are_no_crash_of_such_a_step(self) -> None:
         self.kit = WorkflowKit(replay_every_step=True)
         task = self.start(lambda task: [task.step(it, self.pay, it, at_most_once=True) for it in "abc"])
