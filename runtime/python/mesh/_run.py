@@ -7,6 +7,7 @@ import contextlib
 import contextvars
 import os
 import queue
+import re
 import threading
 import time
 from datetime import datetime, timezone
@@ -23,7 +24,7 @@ from ._old_releases import _Feature, _features_of
 from ._reports import _Reports
 from ._routes import _path
 from ._transport import _Call
-from ._values import _MAX_VALUE_BYTES, Json, _bytes_of, _checked, _field
+from ._values import _MAX_VALUE_BYTES, Json, T, _bytes_of, _checked, _field
 
 
 class _Request(NamedTuple):
@@ -62,10 +63,17 @@ def _outcome_of(call: Callable[..., Any], *args: Any) -> _Outcome:
         return _Outcome(None, error)
 
 
+def _is_of_gateway(error: MeshError) -> bool:
+    """Returns whether a refusal lacks a code like "no-room", which each refusal of a peer has."""
+    return not error.is_passing and not re.fullmatch("[a-z-]+", str(error.code))
+
+
 class _Run:
     """A claimed task, and the end that one of its handler's calls has decided. Thread-safe."""
 
     ROOM_TRIES = 30  # a second apart, while the kind's share of the disk is full
+    GATEWAY_PATIENCE = 10  # the seconds for which a request is repeated that a gateway refuses
+    GATEWAY_PAUSE = 0.2
     HAS_PARALLEL_STEPS = True
 
     def __init__(self, client: Client, claimed: Json, keeper: _LeaseKeeper, asked_at: float) -> None:
@@ -139,7 +147,7 @@ class _Run:
         if body and self.report_with_others("running", body):
             return {}
         try:
-            return self.client._repeat(_Call(method, _path(self.id, "steps") + query, body)).value
+            return self.outlast_gateway(self.client._repeat, _Call(method, _path(self.id, "steps") + query, body)).value
         except MeshError as error:
             if error.status in (400, 413):
                 raise
@@ -147,6 +155,18 @@ class _Run:
                 _log.warning("the run of task '%s' is dropped: %s", self.id, error)
             self.is_lost = True
             raise _Left() from error
+
+    def outlast_gateway(self, send: Callable[..., T], *args: Any) -> T:
+        """Repeats a request while a gateway refuses it, so that a brief 403 discards no finished work."""
+        end = None
+        while True:
+            try:
+                return send(*args)
+            except MeshError as error:
+                end = end or time.monotonic() + self.GATEWAY_PATIENCE
+                if not _is_of_gateway(error) or self.is_lost or time.monotonic() >= end:
+                    raise
+            time.sleep(self.GATEWAY_PAUSE)
 
     def report_with_others(self, field: str, body: Json) -> bool:
         return bool(self.has(_Feature.SHARED_REPORTS) and self.reports and not self.is_forked()
@@ -178,7 +198,8 @@ class _Run:
         while not self.is_lost:
             tries += 1
             try:
-                return _finish(_store_large(self.client, self.id, self.claimed["kind"], data))
+                return self.outlast_gateway(
+                    lambda: _finish(_store_large(self.client, self.id, self.claimed["kind"], data)))
             except MeshError as error:
                 if error.code != "no-room" or tries == self.ROOM_TRIES:
                     raise self.leave({"error": f"{what} cannot be stored: {error}"}) from error

@@ -288,7 +288,7 @@ class Worker:
         result = {"token": run.token, **end}
         try:
             if not run.report_with_others("results", result):
-                self.client._repeat(_Call("POST", _path(run.id, "result"), result))
+                run.outlast_gateway(self.client._repeat, _Call("POST", _path(run.id, "result"), result))
         except MeshError as error:
             valid = [it for it in _before_children(end["steps"]) if it["name"] != _EntryKind.NEXT_KEY_STATE.entry()]
             if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):

@@ -304,6 +304,30 @@ class Failures(Case):
         self.assertNotIn("stack", task.get())
 
 
+class Gateways(unittest.TestCase):
+    def check(self, send: Any) -> None:
+        """Lets a request of a run meet two refusals, after which the mesh takes it."""
+        for code, patience, tries in (("", 10, 3), ("Forbidden", 10, 3), ("forbidden", 10, 1), ("", 0, 1)):
+            worker = mesh.Worker(mesh.Client("http://gateway.invalid"), lease_process=False)
+            run = internals._Run(worker.client, {"id": "t", "kind": "k", "token": 1}, mock.Mock(), 0)
+            run.GATEWAY_PATIENCE, run.GATEWAY_PAUSE = patience, 0
+            run._features = {internals._Feature.LARGE_VALUES}
+            answers = [mesh.MeshError("refused", 403, code)] * 2 + [internals._Answer(200, {}, None)]
+            with mock.patch.object(worker.client, "_try", mock.AsyncMock(side_effect=answers)) as sent:
+                with contextlib.suppress(*([mesh.MeshError, internals._Left] if tries == 1 else [])):
+                    send(worker, run)
+            self.assertEqual(tries, sent.call_count, (code, patience))
+
+    def test_the_report_of_a_step_outlasts_a_brief_refusal(self) -> None:
+        self.check(lambda worker, run: run.ask("POST", body={"steps": []}))
+
+    def test_the_report_of_the_end_outlasts_a_brief_refusal(self) -> None:
+        self.check(lambda worker, run: worker._report(run, {"result": "1", "steps": []}))
+
+    def test_the_upload_of_a_large_result_outlasts_a_brief_refusal(self) -> None:
+        self.check(lambda worker, run: run.upload("the result", bytes(1 << 20)))
+
+
 class OrdinaryCode(Case):
     def test_steps_see_the_context_of_their_task_alone(self) -> None:
         tenant = contextvars.ContextVar("tenant", default="nobody")
