@@ -183,6 +183,7 @@ class _Driver:
         main = host.branches.main = host.branches.context.run(host.loop.create_task, self._run_main(handler))
         try:
             await self._give_turns(main)
+            flow.has_result = main.result().error is None
         except asyncio.CancelledError:
             if not self._run.is_lost:
                 self._run.leave({"error": "asyncio has cancelled the handler; stop the worker before its loop"})
@@ -226,11 +227,20 @@ class _Driver:
         dropped = [it for it in self.flow.turns.open if not (
             it.is_time_limit or it.shields or self.flow.cancels.is_sticking()
             or (has_returned and any(isinstance(source, _Step) for source in it.sources)))]
+        if has_returned:
+            self._warn_of_lost_work([f"'{it.call}'" for it in dropped] + [it._what for it in self._dormant.values()])
         if not dropped and all(it.is_time_limit for it in self.flow.turns.open):
             dropped = list(self.flow.turns.open)
         for wait in dropped:
             self._host.drop(wait)
         return bool(dropped)
+
+    def _warn_of_lost_work(self, awaited: list[str]) -> None:
+        """Warns of waits that will never end. An asyncio task around a single call has no further work to lose."""
+        unfinished = (it for it in self._callers if it and not it.done())
+        if awaited and any(not isinstance(it.get_coro(), AsyncPending) for it in unfinished):
+            self.flow.values.warn(f"the handler has returned while a branch still waits for {awaited[0]}, so the rest"
+                                  " of that branch never runs; await each asyncio task, or cancel it")
 
     # -- the handler itself
 

@@ -83,6 +83,7 @@ class _Execution:
                 if not is_cancel or not self.history.is_cleanup():
                     raise
                 result = b""
+            self.flow.has_result = True
             self.flow.block(self.flow.await_started)
             self.flow.check_replayed("has ended")
             return _field("result", self.run.upload("the result", result))

@@ -9,7 +9,7 @@ from typing import Any, Callable, Coroutine, Iterable, Iterator
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
 from ._entries import _EntryKind, _kind_of, _WaitNote
-from ._errors import WrongVersion, _Left
+from ._errors import WrongVersion, _Left, _log
 from ._history import _OLD_WAY, _History
 from ._large import _LONGEST_REFERENCE, _needs_reference, _reference_in
 from ._modes import _finish
@@ -60,6 +60,7 @@ class _Flow:
         self.turns = _Turns(self.steps, self.signals, self.cancels, self.begin_new)
         self.host = _Host(self.turns)
         self.has_branches = False  # whether several asyncio tasks make calls
+        self.has_result = False  # whether the handler has returned, so that its calls come too late
         self.knows_attempt = False
         self.unhandled: WrongVersion | None = None  # raised by the latest wait
         self.next_key_state: bytes | None = None  # leaves only with the end of the run
@@ -81,6 +82,11 @@ class _Flow:
             self._is_in_call = False
 
     def check_call(self, pending: Iterable[Pending[Any]] = ()) -> None:
+        if self.has_result and threading.current_thread() is not self._thread:
+            _log.warning("a call of task '%s' comes after the handler has returned, and has no effect; let the handler"
+                         " wait for each asyncio task or thread that it starts", self.run.id)
+            if self._is_own_caller():
+                self.note_call()  # cancels the branch, which must not fail a task that still waits for its steps
         if self._is_in_call or not self._is_own_caller():
             raise self.refuse_caller()
         self.note_call()

@@ -7,6 +7,7 @@ import contextlib
 import sys
 import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest import mock
 
@@ -159,6 +160,58 @@ class Branches(Case):
             task = self.start(handler, 0)
             self.assertEqual("pay", task.result())
         self.assertIn("the others go on without it", task.get()["warnings"][0])
+
+    def test_a_branch_whose_wait_outlasts_the_handler_gives_a_warning(self) -> None:
+        for wait, effects in ((lambda task: task.sleep(1), []),
+                              (lambda task: asyncio.gather(task.step("a", int), task.step("b", int)), []),
+                              (lambda task: task.step("a", int), ["pay"])):
+            async def handler(task: mesh.AsyncTask, *, wait: Any = wait) -> None:
+                async def branch() -> None:
+                    await wait(task)
+                    await task.step("pay", self.pay)
+
+                branches.append(asyncio.ensure_future(branch()))
+
+            branches: list[Any] = []
+            task = self.start(handler, 0)
+            self.assertEqual((None, effects), (task.result(), self.effects))
+            self.assertEqual(not effects, "a branch still waits for" in str(task.get().get("warnings")))
+
+    def test_a_cancelled_branch_and_a_single_call_that_has_lost_give_no_warning(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            racers = [asyncio.ensure_future(it) for it in (approval(task), task.sleep(1), task.sleep(60))]
+            await asyncio.wait(racers, return_when=asyncio.FIRST_COMPLETED)
+            racers[0].cancel()
+
+        task = self.start(handler, 0)
+        task.result()
+        self.assertNotIn("warnings", task.get())
+
+    def test_a_call_after_the_end_of_the_handler_is_logged(self) -> None:
+        may_call, has_called = threading.Event(), threading.Event()
+
+        async def branch(task: mesh.AsyncTask) -> None:
+            try:
+                await asyncio.to_thread(may_call.wait, 20)
+                await task.step("pay", self.pay)
+            finally:
+                has_called.set()
+
+        async def handler(task: mesh.AsyncTask) -> None:
+            task.step("last", lambda: may_call.set() or has_called.wait(20))
+            branches.append(asyncio.ensure_future(branch(task)))
+
+        branches: list[Any] = []
+        with self.assertLogs("mesh") as logs:
+            self.assertEqual((None, []), (self.start(handler, 0).result(), self.effects))
+        self.assertIn("comes after the handler has returned", logs.output[0])
+
+    def test_a_call_of_a_thread_after_the_end_of_a_plain_handler_is_logged(self) -> None:
+        tasks: list[mesh.Task] = []
+        self.start(lambda task: tasks.append(task), 0).result()
+        with self.assertLogs("mesh") as logs, ThreadPoolExecutor() as pool:
+            pool.submit(tasks[0].step, "pay", self.pay).exception()
+        self.assertIn("comes after the handler has returned", logs.output[0])
 
     def test_a_call_in_an_asyncio_task_waits_only_with_the_handler_as_in_release_0_4(self) -> None:
         async def handler(task: mesh.AsyncTask) -> Any:
