@@ -162,6 +162,7 @@ class Branches(Case):
         self.assertIn("the others go on without it", task.get()["warnings"][0])
 
     def test_a_branch_whose_wait_outlasts_the_handler_gives_a_warning(self) -> None:
+        branches: list[Any] = []
         for wait, effects in ((lambda task: task.sleep(1), []),
                               (lambda task: asyncio.gather(task.step("a", int), task.step("b", int)), []),
                               (lambda task: task.step("a", int), ["pay"])):
@@ -172,7 +173,6 @@ class Branches(Case):
 
                 branches.append(asyncio.ensure_future(branch()))
 
-            branches: list[Any] = []
             task = self.start(handler, 0)
             self.assertEqual((None, effects), (task.result(), self.effects))
             self.assertEqual(not effects, "a branch still waits for" in str(task.get().get("warnings")))
