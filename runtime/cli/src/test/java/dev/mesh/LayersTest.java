@@ -28,6 +28,7 @@ import dev.mesh.persistence.Repeat;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.Stages;
 import dev.mesh.served.ServedPeer;
+import dev.mesh.task.usercode.WorkerThreads;
 import dev.mesh.task.values.Budget;
 import dev.mesh.task.values.SendOrder;
 import java.util.Map;
@@ -207,7 +208,7 @@ class LayersTest {
   /**
    * A future that an actor or a timer completes must come from {@link OpenCalls}, which completes
    * the future when the actor system terminates. The rule leaves out futures that only the store, a
-   * connection, the process or another future completes.
+   * connection, a thread, the process or another future completes.
    */
   @ArchTest
   static final ArchRule everyCallEnds =
@@ -227,7 +228,8 @@ class LayersTest {
           .and()
           .haveSimpleNameNotStartingWith("OrderedWrites")
           .and()
-          .doNotBelongToAnyOf(OpenRequests.class, Budget.class, SendOrder.class)
+          .doNotBelongToAnyOf(
+              OpenRequests.class, Budget.class, SendOrder.class, WorkerThreads.class)
           .should()
           .callConstructor(CompletableFuture.class)
           .orShould()

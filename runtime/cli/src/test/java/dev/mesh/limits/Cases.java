@@ -144,6 +144,20 @@ final class Cases {
               "TypedKindsTest#aParentGetsNoExceptionThatIsTooLargeOrOfAnEarlierRun",
               NO_PEER),
           new HeldBy(
+              "the stack of a task's latest exception",
+              "StackTextTest#theRootCauseAndItsFrameSurviveALongChainWithLongMessages",
+              NO_PEER),
+          new HeldBy(
+              "calls of a task that are matched by their arguments",
+              "OrdinaryCodeTest#callsBeyondTheRoomOfTheNoteKeepTheirOrder",
+              NO_PEER),
+          new Untried(
+              "tasks that a Java worker runs beyond its slots, because all its handlers wait for them",
+              "a chain of so many waits takes minutes"),
+          new Untried(
+              "the same for a Python worker; for a TypeScript worker",
+              "these libraries hold their own bounds"),
+          new HeldBy(
               "the checkpoints of a task's open steps",
               "TypedKindsTest#checkpointsHaveABoundThatEndedStepsDoNotUse",
               NO_PEER),
