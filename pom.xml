@@ -228,6 +228,7 @@
               <sourceFileExclude>dev/mesh/client/Release.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/RemoteDecisions.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TaskCalls.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/TaskWaits.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Urls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/ValueCalls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/WatchThread.java</sourceFileExclude>
@@ -238,6 +239,7 @@
               <sourceFileExclude>dev/mesh/memory/Entry.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/memory/Write.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/task/BuiltInKinds.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/RunningHandler.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/schedule/ScheduleKind.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/ApplicationStarter.java</sourceFileExclude>
@@ -245,6 +247,7 @@
               <sourceFileExclude>dev/mesh/testkit/PeerLogs.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/PeerProcess.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/workflow/Door.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/workflow/HandledKinds.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/workflow/KindHandler.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/workflow/Values.java</sourceFileExclude>
             </sourceFileExcludes>
