@@ -68,6 +68,17 @@ class RepeatedNames(Case):
         self.assertEqual({"x": "a", "y": "b"}, self.finish(call, "ab", "xy").result())
         self.assertRaisesRegex(mesh.NotCompleted, "in another order", self.finish(call, "ab", "xa").result)
 
+    def test_other_immutable_arguments_or_another_payload_give_a_warning(self) -> None:
+        self.kit.worker.handle("same")(lambda task: task.payload[0])
+        for call, warns in ((lambda task, it: task.step("pay", str, it), True),
+                            (lambda task, it: task.child("pay", "same", [it]).get(), True),
+                            (lambda task, it: task.step("pay", "".join, [it]), False),
+                            (lambda task, it: task.step("pay", lambda: it), False)):
+            shrunk, reordered = self.finish(call, "a", "b"), self.finish(call, "ab", "ba")
+            self.assertEqual(({"b": "a"}, {"a": "a", "b": "b"}), (shrunk.result(), reordered.result()))
+            self.assertEqual(warns, "pay' has other arguments" in str(shrunk.get().get("warnings")))
+            self.assertNotIn("warnings", reordered.get())
+
     def runs(self, call: Any, *orders: str) -> Any:
         """Like finish(), but each run makes the calls of its own order, and then waits. Returns the last report."""
         peer = Mesh()
@@ -174,6 +185,12 @@ class RepeatedNames(Case):
         self.assertEqual([*map(str, range(400)), None], task.result())
         self.assertTrue(4000 < len(history["note:calls"]) <= 4096)
 
+    def test_a_full_note_gives_a_warning_only_for_a_name_that_repeats(self) -> None:
+        task = self.start(lambda task: [task.step(name, int) for name in [*map("a{}".format, range(400)), "b", "b"]])
+        task.result()
+        [warning] = task.get()["warnings"]
+        self.assertIn("only their order tells the later ones named 'b' apart", warning)
+
 
 class Failures(Case):
     def test_zero_retries_give_a_warning_where_the_task_repeats_the_step(self) -> None:
@@ -216,6 +233,17 @@ class Failures(Case):
         self.assertEqual(("unknown", ["pay"]), (self.start(handler).result(), self.effects))
         task = self.start(lambda task: task.step("pay", self.pay, at_most_once=True, retries=1))
         self.assertRaisesRegex(mesh.NotCompleted, "choose one of the two", task.result)
+
+    def test_a_step_at_most_once_has_an_unknown_outcome_after_its_time_out(self) -> None:
+        def handler(task: mesh.Task) -> str:
+            try:
+                return task.step("pay", lambda: self.kit.run_for(6) or self.pay(), timeout=5, at_most_once=True)
+            except mesh.OutcomeUnknown as error:
+                task.sleep(1)
+                return str(error)
+
+        self.assertIn("has not ended within 5 s", self.start(handler).result())
+        self.assertEqual(["pay"], self.effects)
 
     def test_the_replays_of_the_kit_are_no_crash_of_such_a_step(self) -> None:
         self.kit = WorkflowKit(replay_every_step=True)
@@ -274,6 +302,30 @@ class Failures(Case):
         self.effects.append(1)
         self.assertRaisesRegex(mesh.NotCompleted, "choose another", task.result)
         self.assertNotIn("stack", task.get())
+
+
+class Gateways(unittest.TestCase):
+    def check(self, send: Any) -> None:
+        """Lets a request of a run meet two refusals, after which the mesh takes it."""
+        for code, patience, tries in (("", 10, 3), ("Forbidden", 10, 3), ("forbidden", 10, 1), ("", 0, 1)):
+            worker = mesh.Worker(mesh.Client("http://gateway.invalid"), lease_process=False)
+            run = internals._Run(worker.client, {"id": "t", "kind": "k", "token": 1}, mock.Mock(), 0)
+            run.GATEWAY_PATIENCE, run.GATEWAY_PAUSE = patience, 0
+            run._features = {internals._Feature.LARGE_VALUES}
+            answers = [mesh.MeshError("refused", 403, code)] * 2 + [internals._Answer(200, {}, None)]
+            with mock.patch.object(worker.client, "_try", mock.AsyncMock(side_effect=answers)) as sent:
+                with contextlib.suppress(*([mesh.MeshError, internals._Left] if tries == 1 else [])):
+                    send(worker, run)
+            self.assertEqual(tries, sent.call_count, (code, patience))
+
+    def test_the_report_of_a_step_outlasts_a_brief_refusal(self) -> None:
+        self.check(lambda worker, run: run.ask("POST", body={"steps": []}))
+
+    def test_the_report_of_the_end_outlasts_a_brief_refusal(self) -> None:
+        self.check(lambda worker, run: worker._report(run, {"result": "1", "steps": []}))
+
+    def test_the_upload_of_a_large_result_outlasts_a_brief_refusal(self) -> None:
+        self.check(lambda worker, run: run.upload("the result", bytes(1 << 20)))
 
 
 class OrdinaryCode(Case):
