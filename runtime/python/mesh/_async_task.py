@@ -242,6 +242,7 @@ class AsyncTask(_BaseTask):
     def continue_as_new(self, payload: Any = None) -> AsyncPending[NoReturn]:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
         async def leave() -> NoReturn:
+            self._driver.raise_failure_of_branch()
             raise await self._plain._continue_as_new(payload)
 
         return self._later("continue_as_new()", leave)

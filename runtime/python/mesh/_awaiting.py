@@ -8,9 +8,9 @@ import types
 from typing import Any, Awaitable, Callable, Coroutine, Generator, NoReturn
 
 from ._background import _running_loop
-from ._branches import _gathered, _owner_of_branch, _OwnFuture
+from ._branches import _Awaits, _gathered, _owner_of_branch, _OwnFuture
 from ._entries import _EntryKind
-from ._errors import _Left
+from ._errors import _is_cancel, _Left
 from ._flow import _Flow
 from ._loop_host import _Jobs, _LoopHost, _settle
 from ._pending import Pending
@@ -107,6 +107,7 @@ class _Driver:
         self._dormant: dict[Any, AsyncPending[Any]] = {}  # the same, until that task waits
         self._released: set[Any] = set()  # those tasks that wait by themselves
         self._callers: set[Any] = set()
+        self._stalled_since: float | None = None
 
     def call(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> Any:
         """Blocks until the handler has ended, and sends its requests meanwhile."""
@@ -172,6 +173,16 @@ class _Driver:
         self.unawaited.pop(call, None)
         self._host.abandon(call._what, [call._pending] if call._pending else [])
 
+    def raise_failure_of_branch(self) -> None:
+        """Raises the first exception of a branch that nobody has retrieved."""
+        for branch in self._failed_branches():
+            branch.result()
+
+    def _failed_branches(self) -> list[asyncio.Task[Any]]:
+        """Leaves out an asyncio task around a call that is no step, because such a call may fail without an await."""
+        return [it for it in self._host.branches.failed()
+                if not isinstance(call := it.get_coro(), AsyncPending) or isinstance(call._pending, _Step)]
+
     # -- the turns
 
     async def _drive(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> Any:
@@ -183,7 +194,9 @@ class _Driver:
         main = host.branches.main = host.branches.context.run(host.loop.create_task, self._run_main(handler))
         try:
             await self._give_turns(main)
-            flow.has_result = main.result().error is None
+            if (error := main.result().error) is None or _is_cancel(error):
+                self.raise_failure_of_branch()
+            flow.has_result = error is None
         except asyncio.CancelledError:
             if not self._run.is_lost:
                 self._run.leave({"error": "asyncio has cancelled the handler; stop the worker before its loop"})
@@ -206,11 +219,23 @@ class _Driver:
             host.follow_time_limits()
             if host.has_calls():
                 self._check_awaited()
+                self._stalled_since = None
                 poll = host.FIRST_POLL if await host.take_turn(poll) else min(2 * poll, host.LONGEST_POLL)
             elif main.done():
                 return
             else:
-                await host.await_call()
+                await host.await_call(self._check_stall())
+
+    def _check_stall(self) -> float | None:
+        """Fails a handler that seems to wait for a dead branch. Returns the seconds until the next check."""
+        host, failed = self._host, self._failed_branches()
+        if not failed or (self._callers.isdisjoint(failed) and _Awaits.LOOKUP in host.branches.suspended().values()):
+            self._stalled_since = None  # a handler may await such a task after a long lookup
+        elif self._stalled_since is None:
+            self._stalled_since = host.loop.time()
+        elif host.loop.time() - self._stalled_since >= host.PATIENCE:
+            self.raise_failure_of_branch()
+        return host.PATIENCE / 10 if failed else None
 
     def _release_wrappers(self) -> bool:
         """Lets the asyncio tasks around calls wait by themselves, and returns whether there are any."""

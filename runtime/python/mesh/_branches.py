@@ -10,6 +10,7 @@ import gc
 import types
 from typing import Any, Callable, Iterator, NamedTuple
 
+from ._errors import Cancelled, _Left
 from ._steps import _current_try
 
 _owner_of_branch: contextvars.ContextVar[object] = contextvars.ContextVar("mesh_branches", default=None)
@@ -77,21 +78,55 @@ def _is_entered(timeout: Any) -> bool:
     return "[active]" in repr(timeout)
 
 
+class _TaskFactory:
+    """Shows each new asyncio task of a handler to its run. A factory that the loop has had before stays in use."""
+
+    def __init__(self, earlier: Any) -> None:
+        self._earlier = earlier
+
+    def __call__(self, loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> asyncio.Task[Any]:
+        context = options.get("context") or contextvars.copy_context()
+        task: asyncio.Task[Any] = (self._earlier(loop, coroutine, **options) if self._earlier
+                                   else asyncio.Task(coroutine, loop=loop, **options))
+        if isinstance(owner := context.get(_owner_of_branch), _Branches) and owner._owns(context):
+            task.add_done_callback(owner.note_end)
+        return task
+
+
+def _has_unseen_exception(task: asyncio.Task[Any]) -> bool:
+    return task._log_traceback
+
+
 class _Branches:
     """The asyncio tasks of one run of a handler. They inherit a mark in their context; those of steps do not count."""
 
     BLIND_ROUNDS = 16  # after so many rounds of a loop that hides its queue, like uvloop, the handler counts as idle
 
-    def __init__(self) -> None:
+    def __init__(self, on_failure: Callable[[], None]) -> None:
+        loop = asyncio.get_running_loop()
+        if not isinstance(factory := loop.get_task_factory(), _TaskFactory):
+            loop.set_task_factory(_TaskFactory(factory))
+        self._on_failure = on_failure
+        self._failed: list[asyncio.Task[Any]] = []
         self.context = contextvars.copy_context()
         self.context.run(_owner_of_branch.set, self)
         self.main: asyncio.Task[Any] | None = None
         self.handler: Any = None  # the coroutine that `main` drives
-        self._ready = getattr(asyncio.get_running_loop(), "_ready", None)
+        self._ready = getattr(loop, "_ready", None)
         self._known: dict[asyncio.Task[Any], tuple[object, _Awaits]] = {}  # each with its future
 
     def _owns(self, context: contextvars.Context) -> bool:
         return context.get(_owner_of_branch) is self and context.get(_current_try) is None
+
+    def note_end(self, task: asyncio.Task[Any]) -> None:
+        if _has_unseen_exception(task):
+            self._failed.append(task)
+            self._on_failure()
+
+    def failed(self) -> list[asyncio.Task[Any]]:
+        """Returns the branches whose exceptions nobody has retrieved, in the order of their ends."""
+        self._failed = [it for it in self._failed if _has_unseen_exception(it)]
+        return [it for it in self._failed if not isinstance(it._exception, (Cancelled, _Left))]
 
     def is_stirring(self, rounds: int = 0) -> bool:
         """Returns whether code of the handler is about to run. rounds: those of the loop since its last call"""

@@ -94,3 +94,8 @@ def _with_causes(error: BaseException) -> list[BaseException]:
     for it in found:  # the list grows
         found += [*_members_of(it), *([] if it.__cause__ is None else [it.__cause__])][:100 - len(found)]
     return found
+
+
+def _is_cancel(error: BaseException) -> bool:
+    """Returns whether an exception comes from Cancelled."""
+    return any(isinstance(it, Cancelled) for it in _with_causes(error))

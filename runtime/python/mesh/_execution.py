@@ -6,7 +6,7 @@ import contextlib
 from typing import Any, Callable
 
 from ._entries import _EntryKind, _kind_of, _starts_pause
-from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe, _Left, _members_of, _text_of, _with_causes
+from ._errors import PermanentFailure, WrongVersion, _describe, _is_cancel, _Left, _members_of, _text_of, _with_causes
 from ._failures import _freeze
 from ._flow import _Flow
 from ._old_releases import _Feature, _warn_of_ignored_policy
@@ -79,8 +79,7 @@ class _Execution:
             try:
                 result = self.flow.values.checked(_value_of(handler(), self.run), place)
             except Exception as error:
-                is_cancel = any(isinstance(it, Cancelled) for it in _with_causes(error))
-                if not is_cancel or not self.history.is_cleanup():
+                if not _is_cancel(error) or not self.history.is_cleanup():
                     raise
                 result = b""
             self.flow.has_result = True

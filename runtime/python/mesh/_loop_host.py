@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import queue
 import time
 from typing import Any, Callable
@@ -29,13 +30,13 @@ class _LoopHost(_Host):
     Within a turn that has a lookup, the order of calls is not certain; rivals_of() tells _CallNames.
     """
 
-    PATIENCE = 10  # for the lookups of a turn, and for a branch that a replay still misses
+    PATIENCE = 10  # for the lookups of a turn, a branch that a replay still misses, and a handler that stalls
     GRACE = 0.5  # for a blocked branch, before the run ends for a wait
     MAX_ROUNDS = 1000  # of the loop in one turn, because a branch may spin with sleep(0)
 
     def __init__(self, flow: _Flow, jobs: _Jobs) -> None:
         super().__init__(flow.turns)
-        self.branches = _Branches()
+        self.branches = _Branches(self.wake)
         self.may_have_branches = False
         self.is_main_in_call = False
         self.is_over = False
@@ -204,14 +205,14 @@ class _LoopHost(_Host):
     def has_calls(self) -> bool:
         return bool(self._futures)
 
-    async def await_call(self) -> None:
+    async def await_call(self, seconds: float | None) -> None:
         """Waits while the handler awaits only other things. Its time-outs then go by the clock of the loop again."""
         wait, limit = min(self._limits.items(), key=lambda it: it[1].deadline, default=(None, None))
         if wait and limit and limit.deadline <= self.loop.time():
             self.drop(wait)
             self.branches.context.run(limit.expire)
         else:
-            await self.pause(limit.deadline - self.loop.time() if limit else None)
+            await self.pause(min(limit.deadline - self.loop.time(), seconds or math.inf) if limit else seconds)
 
     async def take_turn(self, poll: float) -> bool:
         """Lets a wait end, and returns True; or else works, or ends the run."""

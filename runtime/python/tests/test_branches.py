@@ -222,5 +222,46 @@ class Branches(Case):
         self.assertEqual("[1,2,7]", peer.run(handler)["result"])
 
 
+class DeadBranches(Case):
+    def run_beside(self, work: Any, rest: Any) -> mesh.Handle[Any]:
+        async def handler(task: mesh.AsyncTask) -> Any:
+            async def branch() -> None:
+                await work(task)
+                raise KeyError("iban")
+
+            return await rest(task, asyncio.ensure_future(branch()))
+
+        return self.start(handler, 0)
+
+    def test_an_exception_that_nobody_retrieves_fails_the_attempt(self) -> None:
+        async def renew(task: mesh.AsyncTask, _: Any) -> None:
+            await task.sleep(1)
+            if not task.payload:
+                await task.continue_as_new(1)
+
+        for rest in (lambda *_: asyncio.sleep(0), lambda task, _: task.sleep(1)):
+            for work, error in ((lambda task: task.step("a", divmod, 1, 0), "ZeroDivisionError"),
+                                (lambda task: task.step("a", int), "iban"), (lambda _: asyncio.sleep(0), "iban")):
+                self.assertRaisesRegex(mesh.NotCompleted, error, self.run_beside(work, rest).result)
+        task = self.run_beside(lambda task: task.step("a", lambda: self.pay()), renew)
+        self.assertRaisesRegex(mesh.NotCompleted, "iban", task.result)
+        self.assertEqual(["pay"], self.effects)
+
+    def test_a_handler_that_stalls_fails_with_that_exception(self) -> None:
+        with mock.patch.object(internals._LoopHost, "PATIENCE", 0.05):
+            for work in (lambda task: task.step("a", int), lambda _: asyncio.sleep(0)):
+                task = self.run_beside(work, lambda *_: asyncio.wait_for(asyncio.Event().wait(), 5))
+                self.assertRaisesRegex(mesh.NotCompleted, "iban", task.result)
+
+    def test_a_handler_may_retrieve_the_exception_later(self) -> None:
+        async def rest(task: mesh.AsyncTask, branch: Any) -> str:
+            await asyncio.sleep(0.2)
+            await task.sleep(1)
+            return repr(branch.exception())
+
+        with mock.patch.object(internals._LoopHost, "PATIENCE", 0.05):
+            self.assertEqual("KeyError('iban')", self.run_beside(lambda _: asyncio.sleep(0), rest).result())
+
+
 if __name__ == "__main__":
     unittest.main()
