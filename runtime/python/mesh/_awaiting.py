@@ -213,7 +213,8 @@ class _Driver:
         host, poll = self._host, self._host.FIRST_POLL
         while True:
             await host.until_idle(lambda: bool(host.has_calls() or self._dormant) and not main.done())
-            if self._drop_leftovers(main.result().error is None) if main.done() else self._release_wrappers():
+            has_woken = self._drop_leftovers(main.result().error is None) if main.done() else self._release_wrappers()
+            if has_woken or host.branches.release_cancels():
                 host.resume_turn()
                 continue
             host.follow_time_limits()

@@ -11,6 +11,7 @@ import uuid
 from typing import Any, Iterator
 
 from ._background import _running_loop
+from ._branches import _holding_cancels
 from ._classes import _UNSET
 from ._entries import _EntryKind
 from ._errors import _text_of
@@ -96,13 +97,14 @@ class _BaseTask:
 
     @contextlib.contextmanager
     def uncancellable(self) -> Iterator[None]:
-        """Holds Cancelled back until after the `with` block. Children started in it are detached."""
+        """Holds Cancelled and a cancel of asyncio back until after the block. Children started in it are detached."""
         flow = self._flow
         if flow.unhandled and flow.history.is_replayed():  # other code may succeed, so nothing is compensated
             raise flow.run.wrong_version(_text_of(flow.unhandled))
         flow.cancels.shields += 1
         try:
-            yield
+            with _holding_cancels():
+                yield
         finally:
             flow.cancels.shields -= 1
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
 import enum
 import functools
@@ -10,10 +11,12 @@ import gc
 import types
 from typing import Any, Callable, Iterator, NamedTuple
 
+from ._background import _running_loop
 from ._errors import Cancelled, _Left
 from ._steps import _current_try
 
 _owner_of_branch: contextvars.ContextVar[object] = contextvars.ContextVar("mesh_branches", default=None)
+_open_blocks: contextvars.ContextVar[tuple[object, ...]] = contextvars.ContextVar("mesh_blocks", default=())
 _TIMEOUT: Any = getattr(asyncio, "Timeout", None)  # from Python 3.11 on
 
 
@@ -67,7 +70,18 @@ def _time_limits_in(coroutine: Any) -> Iterator[_TimeLimit]:
             manager: Any = held.__self__ if type(held) is types.MethodType else None
             if type(manager) is _TIMEOUT and manager.when() is not None and _is_entered(manager):
                 yield _TimeLimit(manager, manager.when(), functools.partial(manager.reschedule, None),
-                                 functools.partial(manager.reschedule, 0), functools.partial(_is_entered, manager))
+                                 _expiry_of(manager), functools.partial(_is_entered, manager))
+
+
+def _expiry_of(timeout: Any) -> Callable[[], object]:
+    """Lets a time-out expire in its own context, which shows whether it lies inside uncancellable()."""
+    def expire() -> None:
+        if context is None:  # uvloop hides it, so the time-out counts as inside
+            _open_blocks.set((getattr(timeout._task, "block", None),))
+        timeout.reschedule(0)
+
+    context = getattr(timeout._timeout_handler, "_context", None)
+    return lambda: (context or contextvars.copy_context()).copy().run(expire)
 
 
 def _limit_of_waiter(waiter: asyncio.Future[None], timer: asyncio.TimerHandle) -> _TimeLimit:
@@ -78,17 +92,80 @@ def _is_entered(timeout: Any) -> bool:
     return "[active]" in repr(timeout)
 
 
+def _is_in_group(task: asyncio.Task[Any] | None) -> bool:
+    return any(getattr(it, "__module__", "") == "asyncio.taskgroups" for it, _ in getattr(task, "_callbacks", ()) or ())
+
+
+class _Branch(asyncio.Task[Any]):
+    """An asyncio task of a handler. It holds a cancel back that would cut uncancellable(), or come before Cancelled."""
+
+    def __init__(self, owner: _Branches, coroutine: Any, **options: Any) -> None:
+        self.block: object = None  # stands for its outermost open uncancellable()
+        self._owner = owner
+        super().__init__(coroutine, **options)
+
+    def _must_hold(self) -> bool:
+        if self.block and self.block not in _open_blocks.get():
+            return True
+        # The exit of a TaskGroup takes the group's own cancel, which must not outlast that group.
+        return self._owner.is_cancel_early() and not any(
+            _module_of(it) == "asyncio.taskgroups" for it in _awaiting_chain(self._owner._coroutine_of(self)))
+
+    def cancel(self, msg: Any = None) -> bool:
+        if self.done() or not (self._owner.may_hold_cancel() and self._must_hold()):
+            return super().cancel(msg)
+        self._owner.held[self] = msg
+        return True
+
+    def uncancel(self) -> int:
+        if self not in self._owner.held:
+            return super().uncancel()
+        del self._owner.held[self]
+        return self.cancelling()
+
+    def release_cancel(self, is_forced: bool = False) -> bool:
+        """Delivers a held cancel if its time has come, and returns whether it has."""
+        if self not in self._owner.held or (not is_forced and (self.block or self._owner.is_cancel_early())):
+            return False
+        return super().cancel(self._owner.held.pop(self))
+
+
+@contextlib.contextmanager
+def _holding_cancels() -> Iterator[None]:
+    """Keeps cancels from outside a block away from the calling branch, until its first await after that block."""
+    branch = asyncio.current_task() if _running_loop() else None
+    if not isinstance(branch, _Branch) or branch.block:
+        yield
+        return
+    outer, branch.block = _open_blocks.get(), object()
+    _open_blocks.set((*outer, branch.block))
+    try:
+        yield
+    finally:
+        branch.block = None
+        _open_blocks.set(outer)
+        if branch in branch._owner.held:
+            branch.get_loop().call_soon(branch.release_cancel)
+
+
 class _TaskFactory:
-    """Shows each new asyncio task of a handler to its run. A factory that the loop has had before stays in use."""
+    """Makes each new asyncio task of a handler a _Branch, unless the loop has had a factory before."""
 
     def __init__(self, earlier: Any) -> None:
         self._earlier = earlier
 
     def __call__(self, loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> asyncio.Task[Any]:
         context = options.get("context") or contextvars.copy_context()
-        task: asyncio.Task[Any] = (self._earlier(loop, coroutine, **options) if self._earlier
-                                   else asyncio.Task(coroutine, loop=loop, **options))
-        if isinstance(owner := context.get(_owner_of_branch), _Branches) and owner._owns(context):
+        found = context.get(_owner_of_branch)
+        owner = found if isinstance(found, _Branches) and found._owns(context) else None
+        task: asyncio.Task[Any]
+        if self._earlier:
+            task = self._earlier(loop, coroutine, **options)
+        elif owner:
+            task = _Branch(owner, coroutine, loop=loop, **options)
+        else:
+            task = asyncio.Task(coroutine, loop=loop, **options)
+        if owner:
             task.add_done_callback(owner.note_end)
         return task
 
@@ -102,10 +179,14 @@ class _Branches:
 
     BLIND_ROUNDS = 16  # after so many rounds of a loop that hides its queue, like uvloop, the handler counts as idle
 
-    def __init__(self, on_failure: Callable[[], None]) -> None:
+    def __init__(self, on_failure: Callable[[], None], may_hold_cancel: Callable[[], bool],
+                 is_cancel_early: Callable[[], bool]) -> None:
         loop = asyncio.get_running_loop()
         if not isinstance(factory := loop.get_task_factory(), _TaskFactory):
             loop.set_task_factory(_TaskFactory(factory))
+        self.may_hold_cancel = may_hold_cancel
+        self.is_cancel_early = is_cancel_early
+        self.held: dict[_Branch, Any] = {}  # the branches with a held cancel, each with its message
         self._on_failure = on_failure
         self._failed: list[asyncio.Task[Any]] = []
         self.context = contextvars.copy_context()
@@ -127,6 +208,10 @@ class _Branches:
         """Returns the branches whose exceptions nobody has retrieved, in the order of their ends."""
         self._failed = [it for it in self._failed if _has_unseen_exception(it)]
         return [it for it in self._failed if not isinstance(it._exception, (Cancelled, _Left))]
+
+    def release_cancels(self, is_forced: bool = False) -> bool:
+        """Delivers the held cancels whose time has come, and returns whether there are any."""
+        return sum(it.release_cancel(is_forced) for it in list(self.held)) > 0
 
     def is_stirring(self, rounds: int = 0) -> bool:
         """Returns whether code of the handler is about to run. rounds: those of the loop since its last call"""

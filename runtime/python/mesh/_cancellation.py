@@ -30,7 +30,7 @@ class _Cancellation:
         self._history = history
         self._steps = steps
         self._wants_sticky = wants_sticky
-        self._is_seen = False
+        self.is_seen = False
         self._repeats = 0
 
     @property
@@ -44,13 +44,13 @@ class _Cancellation:
             _shields.set(depth)
 
     def is_pending(self) -> bool:
-        return not self._is_seen and self._history.is_cleanup()
+        return not self.is_seen and self._history.is_cleanup()
 
     def is_due(self) -> bool:
         return self.is_pending() and self.shields == 0
 
     def is_sticking(self) -> bool:
-        return self._is_seen and _EntryKind.STICKY_CANCEL.entry() in self._history
+        return self.is_seen and _EntryKind.STICKY_CANCEL.entry() in self._history
 
     def deliver(self, call: str) -> None:
         """Raises the cancel from a new call, if it is due."""
@@ -69,7 +69,7 @@ class _Cancellation:
 
     def cancel(self) -> Cancelled:
         """Ends the steps that were started before the cancel, and returns the exception."""
-        self._is_seen = True
+        self.is_seen = True
         cancelled = Cancelled(self.MESSAGE)
         for step in self._steps.all:
             if not (step.is_shielded or step in self._steps.running or self._steps.is_settled(step)):

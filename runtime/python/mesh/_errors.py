@@ -97,5 +97,7 @@ def _with_causes(error: BaseException) -> list[BaseException]:
 
 
 def _is_cancel(error: BaseException) -> bool:
-    """Returns whether an exception comes from Cancelled."""
+    """Returns whether an exception comes from Cancelled. In a group, each member must."""
+    if members := _members_of(error):
+        return all(map(_is_cancel, members))
     return any(isinstance(it, Cancelled) for it in _with_causes(error))

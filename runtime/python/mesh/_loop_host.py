@@ -10,9 +10,9 @@ import time
 from typing import Any, Callable
 
 from ._background import _running_loop
-from ._branches import _Awaits, _Branches, _OwnFuture, _TimeLimit
+from ._branches import _Awaits, _Branch, _Branches, _is_in_group, _OwnFuture, _TimeLimit
 from ._entries import _EntryKind
-from ._errors import _Left
+from ._errors import Cancelled, _Left
 from ._flow import _Flow
 from ._pending import Pending
 from ._run import _Outcome, _outcome_of
@@ -36,7 +36,8 @@ class _LoopHost(_Host):
 
     def __init__(self, flow: _Flow, jobs: _Jobs) -> None:
         super().__init__(flow.turns)
-        self.branches = _Branches(self.wake)
+        self.branches = _Branches(self.wake, lambda: not (self.is_over or self._is_between_turns),
+                                  self._is_cancel_early)
         self.may_have_branches = False
         self.is_main_in_call = False
         self.is_over = False
@@ -76,7 +77,22 @@ class _LoopHost(_Host):
             if self._futures.pop(wait, None) is not None:
                 self.turns.open.remove(wait)
                 self.abandon(f"'{wait.call}'", wait.sources)
+                if _is_in_group(asyncio.current_task()) and not self.is_over:
+                    self._check_cut(wait)
             raise
+
+    def _is_cancel_early(self) -> bool:
+        """Returns whether a wait of a clean-up has yet to get Cancelled at its turn."""
+        return self._flow.cancels.is_sticking() and any(not it.shields for it in self._futures)
+
+    def _check_cut(self, wait: _Wait) -> None:
+        """Keeps a cancel in a TaskGroup that was not held back from skipping a compensation in silence."""
+        cancels = self._flow.cancels
+        if wait.shields and not (self._is_time_out or isinstance(asyncio.current_task(), _Branch)):
+            self._run.leave({"error": f"a TaskGroup has cancelled the wait for '{wait.call}' inside uncancellable();"
+                                      " run the worker on a loop without a task factory, or use asyncio.gather()"})
+        elif cancels.is_seen and not (wait.shields or self._is_time_out):
+            raise Cancelled(cancels.MESSAGE) from None
 
     def abandon(self, what: str, sources: list[Pending[Any]]) -> None:
         """Follows asyncio, which has cancelled a wait."""
@@ -284,6 +300,7 @@ class _LoopHost(_Host):
                 main.cancel()
         for wait in list(self.turns.open):
             self.drop(wait)
+        self.branches.release_cancels(is_forced=True)
 
 
 def _settle(future: asyncio.Future[Any], value: object) -> None:

@@ -24,6 +24,12 @@ async def approval(task: mesh.AsyncTask) -> Any:
     return await task.signal("approved")
 
 
+def own_task_factory() -> Any:
+    """Acts as if the running loop had had a task factory before its first handler."""
+    return mock.patch.object(asyncio.get_running_loop().get_task_factory(), "_earlier",
+                             lambda loop, coroutine, **options: asyncio.Task(coroutine, loop=loop, **options))
+
+
 class TimeOuts(Case):
     def check(self, limited: Any) -> None:
         async def handler(task: mesh.AsyncTask) -> Any:
@@ -220,6 +226,110 @@ class Branches(Case):
 
         peer = Mesh(**{"signal:go": "7", "a": "1", "b": "2", "taken:signal:go": ""})
         self.assertEqual("[1,2,7]", peer.run(handler)["result"])
+
+
+@needs_3_11
+class Compensations(Case):
+    async def transfer(self, task: mesh.AsyncTask) -> None:
+        with task.uncancellable():
+            await task.step("debit", self.pay, "debit")
+            await asyncio.gather(task.sleep(5), task.step("other", int))
+            await task.step("credit", self.pay, "credit")
+        await task.step("more", self.pay, "more")
+
+    async def in_failing_group(self, task: mesh.AsyncTask) -> None:
+        async def fail() -> None:
+            await task.sleep(1)
+            raise ValueError()
+
+        with contextlib.suppress(Exception):
+            async with asyncio.TaskGroup() as group:
+                group.create_task(self.transfer(task))
+                group.create_task(fail())
+
+    def test_a_cancel_of_asyncio_comes_after_an_uncancellable_block(self) -> None:
+        async def limited(task: mesh.AsyncTask) -> None:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(2):
+                    await self.transfer(task)
+
+        for handler in (self.in_failing_group, limited):
+            self.effects.clear()
+            self.start(handler, 0).result()
+            self.assertEqual(["debit", "credit"], self.effects)
+
+    def test_a_time_out_inside_the_block_still_cuts_its_call(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            with task.uncancellable():
+                with contextlib.suppress(TimeoutError):
+                    await asyncio.wait_for(approval(task), 60)
+                async with asyncio.timeout(60):
+                    await approval(task)
+
+        self.assertRaisesRegex(mesh.NotCompleted, "TimeoutError", self.start(handler, 0).result)
+
+    def test_a_cut_that_another_task_factory_allows_fails_the_attempt(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            async def transfer() -> None:
+                with task.uncancellable():
+                    await task.sleep(5)
+
+            with own_task_factory(), contextlib.suppress(Exception):
+                async with asyncio.TaskGroup() as group:
+                    group.create_task(transfer())
+                    group.create_task(task.step("fail", divmod, 1, 0))
+
+        self.assertRaisesRegex(mesh.NotCompleted, "inside uncancellable", self.start(handler, 0).result)
+
+    def clean_up(self, wait: Any, release: Any, is_sticky: bool = True) -> Any:
+        async def book(task: mesh.AsyncTask, name: str) -> None:
+            await task.step(f"book-{name}", int)
+            try:
+                await wait(task.signal(name))
+            except mesh.Cancelled:
+                with task.uncancellable():
+                    await task.sleep(ord(name))
+                    await task.step(f"release-{name}", release, name)
+                raise
+
+        async def handler(task: mesh.AsyncTask) -> None:
+            async with asyncio.TaskGroup() as group:
+                group.create_task(task.signal("first"))
+                for name in "ab":
+                    group.create_task(book(task, name))
+
+        kind = mesh.Kind(f"kind{len(self.kit.worker._handlers)}", retries=0)
+        self.kit.worker.handle(kind, sticky_cancel=is_sticky)(handler)
+        task = self.kit.client.start(kind)
+        self.kit.run_for(1)
+        task.cancel()
+        return self.kit.client.result(task.id + ":cleanup")
+
+    def test_each_branch_of_a_group_gets_cancelled_and_compensates(self) -> None:
+        for wait, is_sticky in ((lambda it: it, True), (lambda it: it, False),
+                                (lambda it: asyncio.wait_for(it, 600), True)):
+            self.effects.clear()
+            self.clean_up(wait, self.pay, is_sticky)
+            self.assertEqual([*"ab"], self.effects)
+
+    def test_the_cancel_of_a_group_does_not_outlast_it(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            with contextlib.suppress(Exception):
+                async with asyncio.TaskGroup() as group:
+                    for name in "ab":
+                        group.create_task(task.signal(name))
+            await asyncio.sleep(0.01)
+            with task.uncancellable():
+                await task.step("release", self.pay)
+
+        task = self.start(handler, 0)
+        self.kit.run_until_idle()
+        task.cancel()
+        self.kit.client.result(task.id + ":cleanup")
+        self.assertEqual(["pay"], self.effects)
+
+    def test_a_failed_compensation_in_a_group_fails_the_clean_up(self) -> None:
+        self.assertRaises(mesh.NotCompleted, self.clean_up, lambda it: it, int)
 
 
 class DeadBranches(Case):
