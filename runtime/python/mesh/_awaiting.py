@@ -8,7 +8,7 @@ import types
 from typing import Any, Awaitable, Callable, Coroutine, Generator, NoReturn
 
 from ._background import _running_loop
-from ._branches import _Awaits, _gathered, _owner_of_branch, _OwnFuture
+from ._branches import _Awaits, _Branch, _gathered, _owner_of_branch, _OwnFuture
 from ._entries import _EntryKind
 from ._errors import _is_cancel, _Left
 from ._flow import _Flow
@@ -127,11 +127,17 @@ class _Driver:
         host = self._host
         if self._is_branch():
             if not self.is_main():
-                self._callers.add(asyncio.current_task())
+                self._note_caller(asyncio.current_task())
                 self.flow.has_branches = host.may_have_branches = True
             if host.is_over:  # the run has ended without this branch
                 raise _Left() if self.is_main() else asyncio.CancelledError()
             host.note_call()
+
+    def _note_caller(self, branch: asyncio.Task[Any] | None) -> None:
+        if branch and not (branch in self._callers or isinstance(branch, _Branch)):
+            self.flow.values.warn("the worker's task factory has not made a branch, so the sets of asyncio.wait() have"
+                                  " another order in each run; go through your own list of the tasks")
+        self._callers.add(branch)
 
     def is_main(self) -> bool:
         return asyncio.current_task() is self._host.branches.main

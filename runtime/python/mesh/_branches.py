@@ -9,6 +9,7 @@ import enum
 import functools
 import gc
 import types
+from collections import Counter
 from typing import Any, Callable, Iterator, NamedTuple
 
 from ._background import _running_loop
@@ -102,7 +103,16 @@ class _Branch(asyncio.Task[Any]):
     def __init__(self, owner: _Branches, coroutine: Any, **options: Any) -> None:
         self.block: object = None  # stands for its outermost open uncancellable()
         self._owner = owner
+        self._children: Counter[str] = Counter()  # by their functions, since a lookup's tasks differ between runs
+        self._number = 0  # the same in each run; the handler itself has none
+        if isinstance(parent := asyncio.current_task(), _Branch):
+            parent._children[function := getattr(coroutine, "__qualname__", "")] += 1
+            self._number = hash(parent._number * 1009 + parent._children[function])
         super().__init__(coroutine, **options)
+
+    def __hash__(self) -> int:
+        """Gives a set of branches, such as those of asyncio.wait(), the same order in each run."""
+        return self._number or super().__hash__()
 
     def _must_hold(self) -> bool:
         if self.block and self.block not in _open_blocks.get():

@@ -155,6 +155,31 @@ class Branches(Case):
             self.assertEqual(is_certain, "could get the outcome of another" not in task.get().get("error", ""))
             self.assertEqual(is_certain, task.get()["status"] == "completed")
 
+    def test_the_set_of_ended_branches_has_the_same_order_in_each_run(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            async def quote(number: int) -> int:
+                return await task.step("quote", int, number)
+
+            await asyncio.gather(*[asyncio.sleep(0) for _ in self.effects])  # a lookup with other tasks in each run
+            done, _ = await asyncio.wait([asyncio.ensure_future(quote(it)) for it in range(12)])
+            self.effects.append(tuple(it.result() for it in done))
+            for _ in range(4):
+                await task.sleep(1)
+
+        task = self.start(handler, 0)
+        task.result()
+        self.assertEqual((5, 1), (len(self.effects), len(set(self.effects))))
+        self.assertNotIn("warnings", task.get())
+
+    def test_a_branch_of_another_task_factory_gives_a_warning(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            with own_task_factory():
+                await asyncio.wait([asyncio.ensure_future(task.step("a", int))])
+
+        task = self.start(handler, 0)
+        task.result()
+        self.assertIn("another order in each run", task.get()["warnings"][0])
+
     def test_a_branch_that_never_returns_gives_a_warning(self) -> None:
         async def handler(task: mesh.AsyncTask) -> Any:
             forever = asyncio.ensure_future(asyncio.sleep(600))
