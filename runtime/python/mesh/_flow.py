@@ -116,6 +116,7 @@ class _Flow:
         return threading.current_thread() is self._thread or self.is_handler()
 
     def next_sleep(self, span: Seconds) -> str:
+        self.names.pauses += 1
         return self.names.next(_EntryKind.SLEEP, effect=_millis(span))
 
     async def sleep(self, span: Seconds) -> None:

@@ -29,6 +29,7 @@ class _CallNames:
 
     def __init__(self, history: _History, numbers_repeats: bool, warn: Callable[[str], None]) -> None:
         self.used: set[str] = set()  # entries
+        self.pauses = 0  # the sleeps, timers and signals that the handler has asked for
         # Takes a call's series, its entry and its effect, and returns the calls that it might have changed places with.
         self.rivals_of: Callable[[str, str, object], list[str]] | None = None
         self._history = history
@@ -88,14 +89,20 @@ class _CallNames:
         except ValueError as error:
             raise self._run.refuse(str(error)) from None
 
-    def unique(self, kind: _EntryKind, name: str, fingerprint: _Fingerprint | None = None) -> str:
-        """Returns the entry of a call that the handler has named."""
+    def unique(self, kind: _EntryKind, name: str, fingerprint: _Fingerprint | None = None,
+               is_strict: bool = False) -> str:
+        """Returns the entry of a call that the handler has named.
+
+        is_strict: whether the fingerprint chooses the use even after a pause
+        """
         entry = kind.entry(self.checked(name))
         if self._numbers_repeats:
             uses = self._uses_of(entry)
             if entry in self.used:  # perhaps as a later use of a shorter name
                 uses.taken.add(1)
-            uses.latest, changes = uses.match(fingerprint) if fingerprint else (uses.lowest_free(), {})
+            is_next_round = not is_strict and uses.pauses not in (None, self.pauses)
+            uses.pauses = self.pauses
+            uses.latest, changes = uses.match(fingerprint, is_next_round) if fingerprint else (uses.lowest_free(), {})
             uses.taken.add(uses.latest)
             for number, use in changes.items():
                 self._note(entry, number, use)

@@ -28,6 +28,7 @@ class _Namesakes:
         self.noted: dict[int, _Use] = {}
         self.taken: set[int] = set()  # in this run
         self.latest = 0
+        self.pauses: int | None = None  # those of the handler at its latest call of this name
         self.has_shifted = False  # whether this run has seen a soft part that cannot be trusted
         self.has_loosened = False  # whether a call of this run has taken a use with another firm part
         self._entry = entry
@@ -48,18 +49,31 @@ class _Namesakes:
     def entry_of(self, number: int) -> str:
         return self._entry if number == 1 else f"{self._entry}.{number}"
 
-    def match(self, call: _Fingerprint) -> tuple[int, dict[int, _Use]]:
-        """Returns the number of a call's use, and the changes that the note needs."""
+    def match(self, call: _Fingerprint, is_next_round: bool) -> tuple[int, dict[int, _Use]]:
+        """Returns the number of a call's use, and the changes that the note needs.
+
+        is_next_round: whether a pause lies between this call and the previous one, so that the order alone decides
+        """
         changes = self._watch(call) if call.containers else {}
-        number = self._choose(call.text)
+        number = self._begin_round() if is_next_round else self._choose(call.text)
         self._called.add(call.text)
         if not self._history.has_trace(self.entry_of(number)):
             if self._displaced:
                 self._check_not_displaced(call.text)
             changes[number] = _Use(_SHIFTING if self._has_changing_container else _EXACT, [call.text])
-        elif use := self._take_traced(number, call.text):
+        elif use := self._take_traced(number, call.text, is_next_round):
             changes[number] = use
+        if is_next_round:
+            changes.update({at: _Use(_LOOSE, it.owners) for at, it in {**self.noted, **changes}.items()
+                            if at <= number and it.mark != _LOOSE})
         return number, changes
+
+    def _begin_round(self) -> int:
+        if self._displaced and not self._has_changing_container:  # no later call can prove a swap of soft parts
+            self._warn_of_difference()
+        self._displaced.clear()
+        self._skipped.clear()
+        return self.lowest_free()
 
     def _watch(self, call: _Fingerprint) -> dict[int, _Use]:
         """Lets the soft parts of all uses shift, once two calls have seen the same container with other parts."""
@@ -85,21 +99,22 @@ class _Namesakes:
         self._skipped.update(alike[:alike.index(number)])
         return number
 
-    def _take_traced(self, number: int, call: str) -> _Use | None:
+    def _take_traced(self, number: int, call: str, is_next_round: bool) -> _Use | None:
         """Returns the new form of a use that has begun, if it has one. Stops the run if the call proves a swap."""
         history, firm = self._history, _firm_part(call)
         mark, owners = self.noted.get(number, (_EXACT, []))
         others = [it for it in owners if it != call]
         strangers = {_firm_part(it) for it in others} - {firm}
-        if (strangers and number < max(self.taken, default=0)) or (others and number in self._skipped):
+        is_behind = not is_next_round and number < max(self.taken, default=0)
+        if (strangers and is_behind) or (others and number in self._skipped):
             self._stop()
         if others or not owners:
             self._check_not_displaced(call, is_alike=bool(owners) and not strangers)
         if not others:
             return None
-        if strangers:  # not for the soft part, which differs whenever a replay skips a step that has changed it
-            self._warn(f"a call named '{self._entry}' has other arguments than in an earlier run, and gets the outcome"
-                       " of that earlier call; let a step return each value or list that can differ between runs")
+        # A soft part differs whenever a replay skips a step that has changed it, so it warns only in a loose use.
+        if strangers or ((is_next_round or mark == _LOOSE) and not self._has_changing_container):
+            self._warn_of_difference()
         self._displaced.update(strangers, (it for it in others if it != firm))
         self.has_shifted, self.has_loosened = True, self.has_loosened or bool(strangers)
         joins = call not in owners and history.is_open_step(self.entry_of(number))  # the outcome may yet be this call's
@@ -111,6 +126,10 @@ class _Namesakes:
         trusts_soft_part = call != firm and not (self._history.run.has_run_step or self._has_changing_container)
         if (firm in self._displaced and not is_alike) or (trusts_soft_part and call in self._displaced):
             self._stop()
+
+    def _warn_of_difference(self) -> None:
+        self._warn(f"a call named '{self._entry}' has other arguments than in an earlier run, and gets the outcome"
+                   " of that earlier call; let a step return each value or list that can differ between runs")
 
     def _stop(self) -> None:
         raise self._history.run.wrong_version(

@@ -54,7 +54,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     flow.cancels.check_may_start()
     hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
     fingerprint = _fingerprint((work, *args, *sorted(keywords.items()))) if flow.names.wants_fingerprints else None
-    entry = flow.names.unique(_EntryKind.STEP, name, fingerprint)
+    entry = flow.names.unique(_EntryKind.STEP, name, fingerprint, flow.rules.is_strict or is_at_most_once)
     step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
     if returns is _UNSET and not flow.rules.trusts_annotations:
         step.loose = _LooseAnnotation(entry, work, hint)

@@ -169,7 +169,7 @@ class Task(_BaseTask):
         with self._flow.call() as flow:
             arguments = getattr(kind, "name", kind), payload
             fingerprint = _fingerprint(arguments, is_copied=True) if flow.names.wants_fingerprints else None
-            entry = flow.names.unique(_EntryKind.CHILD, name, fingerprint)
+            entry = flow.names.unique(_EntryKind.CHILD, name, fingerprint, flow.rules.is_strict)
             place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any))
             is_started = _EntryKind.START.entry(entry) in flow.history
             data = b"" if is_started else flow.values.write(payload, place, getattr(kind, "strict", False))
@@ -208,6 +208,7 @@ class Task(_BaseTask):
     def timer(self, name: str, span: Seconds) -> Pending[None]:
         """Starts a timer, for example as a time-out in first()."""
         with self._flow.call() as flow:
+            flow.names.pauses += 1
             return flow.start_timer(flow.names.unique(_EntryKind.TIMER, name), span)
 
     @overload
@@ -222,6 +223,7 @@ class Task(_BaseTask):
 
     def _next(self, kind: type[_Signal], name: Signal[Any] | str) -> _Signal:
         flow = self._flow
+        flow.names.pauses += 1
         if isinstance(name, Signal):
             return kind(flow, flow.signals, name.name, name.value, name.reply)
         return kind(flow, flow.signals, flow.names.checked(name))

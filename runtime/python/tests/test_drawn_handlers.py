@@ -149,15 +149,21 @@ class DrawnHandlers(unittest.TestCase):
         counts = Counter(whom for _, whom, _ in program.effects)
         self.assertEqual([], [it for it in program.effects if it[1][0] != it[2]])
         self.assertEqual([], [whom for whom, what in calls.items() if what == "pay" and counts[whom] > 1])
+        has_rounds = program.style != "plain" and "sleep" in calls.values() and "lookup" in str(program.branches)
         if "error" in end:
             self.assertRegex(end["error"], "(could get|has got) the outcome of another")
-            self.assertTrue({"unnamed", "hosted", "signed"}.intersection(calls.values()), end["error"])
+            self.assertTrue(has_rounds or {"unnamed", "hosted", "signed"}.intersection(calls.values()), end["error"])
             self.assertTrue(program.style != "plain" and "lookup" in str(program.branches), end["error"])
             return False
         seen, order = json.loads(end["result"])
         self.assertEqual(calls.keys(), seen.keys())
+        warnings = program.peer.history.get("note:warnings", "")
+        swapped = {whom for whom, what in calls.items() if has_rounds and what != "pay" and any(
+            f"'{it}' has other arguments" in warnings for it in (("left", "right") if what == "both" else (what,)))}
         for whom, what in calls.items():
-            if not (what == "pay" and seen[whom] == "unknown" and program.peer.crashes):
+            if whom in swapped:  # after a sleep, the order alone decides
+                self.assertEqual(what, calls[seen[whom]])
+            elif not (what == "pay" and seen[whom] == "unknown" and program.peer.crashes):
                 self.assertEqual(whom, seen[whom])
                 expected = {"sleep": 0, "both": 2}.get(what, 1) if program.style != "plain" else 1
                 (self.assertGreaterEqual if program.peer.crashes else self.assertEqual)(counts[whom], expected, whom)

@@ -101,6 +101,35 @@ class RepeatedNames(Case):
 
             self.assertEqual("[1,2,3]", self.runs(call, "x", "yy", "yyy"))
 
+    def loop(self, pause: Any, *orders: str, form: Any = str, is_strict: bool = False, **options: Any) -> Any:
+        """Runs a loop with a step and a pause for each letter. Returns its outcome, and whether it has a warning."""
+        peer = Mesh()
+        peer.kind = mesh.Kind("k", strict=is_strict)
+        for order in orders:
+            def handler(task: mesh.Task, *, order: str = order) -> str:
+                found = ""
+                for it in order:
+                    found += task.step("poll", "".join, form(it), **options)
+                    pause(task)
+                return found if order is orders[-1] else task.signal("never")
+
+            while not (end := peer.run(handler)) and peer.history.pop("signal:never", None) is None:
+                pass
+        return end.get("result") or end["error"], "other arguments" in peer.history.get("note:warnings", "")
+
+    def test_the_order_alone_decides_after_a_pause(self) -> None:
+        for pause in (lambda task: task.sleep(1), lambda task: task.timer("t", 1), lambda task: task.signal("go")):
+            for form in (str, list):
+                self.assertEqual(('"abc"', False), self.loop(pause, "ab", "abc", form=form))
+                self.assertEqual(('"aba"', True), self.loop(pause, "a", "bb", "bca", form=form))
+                self.assertEqual(('"abc"', True), self.loop(pause, "abc", "cab", form=form))
+                self.assertEqual(('"aa"', True), self.loop(pause, "a", "ba", form=form))
+
+    def test_a_pause_changes_nothing_for_a_strict_kind_or_a_step_at_most_once(self) -> None:
+        for option in ({"is_strict": True}, {"at_most_once": True}):
+            self.assertEqual(('"cab"', False), self.loop(lambda task: task.timer("t", 1), "abc", "cab", **option))
+            self.assertIn("in another order", self.loop(lambda task: task.sleep(1), "a", "ba", **option)[0])
+
     def test_a_lower_use_with_other_arguments_proves_a_swap_after_a_later_one(self) -> None:
         for form in (str, list):
             def call(task: mesh.Task, name: str, form: Any = form) -> str:
