@@ -103,11 +103,11 @@ class _Branch(asyncio.Task[Any]):
     def __init__(self, owner: _Branches, coroutine: Any, **options: Any) -> None:
         self.block: object = None  # stands for its outermost open uncancellable()
         self._owner = owner
-        self._children: Counter[str] = Counter()  # by their functions, since a lookup's tasks differ between runs
+        self._started: Counter[str] = Counter()  # its tasks by function, since those of a lookup differ between runs
         self._number = 0  # the same in each run; the handler itself has none
         if isinstance(parent := asyncio.current_task(), _Branch):
-            parent._children[function := getattr(coroutine, "__qualname__", "")] += 1
-            self._number = hash(parent._number * 1009 + parent._children[function])
+            parent._started[function := getattr(coroutine, "__qualname__", "")] += 1
+            self._number = hash(parent._number * 1009 + parent._started[function])
         super().__init__(coroutine, **options)
 
     def __hash__(self) -> int:
