@@ -151,7 +151,8 @@ class DrawnHandlers(unittest.TestCase):
         self.assertEqual([], [whom for whom, what in calls.items() if what == "pay" and counts[whom] > 1])
         has_rounds = program.style != "plain" and "sleep" in calls.values() and "lookup" in str(program.branches)
         if "error" in end:
-            self.assertRegex(end["error"], "(could get|has got) the outcome of another")
+            # Branches with swapped outcomes go on in another order, which a replay may notice.
+            self.assertRegex(end["error"], "(could get|has got) the outcome of another" + "|has left out" * has_rounds)
             self.assertTrue(has_rounds or {"unnamed", "hosted", "signed"}.intersection(calls.values()), end["error"])
             self.assertTrue(program.style != "plain" and "lookup" in str(program.branches), end["error"])
             return False
