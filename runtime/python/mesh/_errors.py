@@ -94,3 +94,10 @@ def _with_causes(error: BaseException) -> list[BaseException]:
     for it in found:  # the list grows
         found += [*_members_of(it), *([] if it.__cause__ is None else [it.__cause__])][:100 - len(found)]
     return found
+
+
+def _is_cancel(error: BaseException) -> bool:
+    """Returns whether an exception comes from Cancelled. In a group, each member must."""
+    if members := _members_of(error):
+        return all(map(_is_cancel, members))
+    return any(isinstance(it, Cancelled) for it in _with_causes(error))

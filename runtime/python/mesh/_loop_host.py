@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import queue
 import time
 from typing import Any, Callable
 
 from ._background import _running_loop
-from ._branches import _Awaits, _Branches, _OwnFuture, _TimeLimit
+from ._branches import _Awaits, _Branch, _Branches, _is_in_group, _OwnFuture, _TimeLimit
 from ._entries import _EntryKind
-from ._errors import _Left
+from ._errors import Cancelled, _Left
 from ._flow import _Flow
 from ._pending import Pending
 from ._run import _Outcome, _outcome_of
@@ -29,13 +30,14 @@ class _LoopHost(_Host):
     Within a turn that has a lookup, the order of calls is not certain; rivals_of() tells _CallNames.
     """
 
-    PATIENCE = 10  # for the lookups of a turn, and for a branch that a replay still misses
+    PATIENCE = 10  # for the lookups of a turn, a branch that a replay still misses, and a handler that stalls
     GRACE = 0.5  # for a blocked branch, before the run ends for a wait
     MAX_ROUNDS = 1000  # of the loop in one turn, because a branch may spin with sleep(0)
 
     def __init__(self, flow: _Flow, jobs: _Jobs) -> None:
         super().__init__(flow.turns)
-        self.branches = _Branches()
+        self.branches = _Branches(self.wake, lambda: not (self.is_over or self._is_between_turns),
+                                  self._is_cancel_early)
         self.may_have_branches = False
         self.is_main_in_call = False
         self.is_over = False
@@ -75,7 +77,22 @@ class _LoopHost(_Host):
             if self._futures.pop(wait, None) is not None:
                 self.turns.open.remove(wait)
                 self.abandon(f"'{wait.call}'", wait.sources)
+                if _is_in_group(asyncio.current_task()) and not self.is_over:
+                    self._check_cut(wait)
             raise
+
+    def _is_cancel_early(self) -> bool:
+        """Returns whether a wait of a clean-up has yet to get Cancelled at its turn."""
+        return self._flow.cancels.is_sticking() and any(not it.shields for it in self._futures)
+
+    def _check_cut(self, wait: _Wait) -> None:
+        """Keeps a cancel in a TaskGroup that was not held back from skipping a compensation in silence."""
+        cancels = self._flow.cancels
+        if wait.shields and not (self._is_time_out or isinstance(asyncio.current_task(), _Branch)):
+            self._run.leave({"error": f"a TaskGroup has cancelled the wait for '{wait.call}' inside uncancellable();"
+                                      " run the worker on a loop without a task factory, or use asyncio.gather()"})
+        elif cancels.is_seen and not (wait.shields or self._is_time_out):
+            raise Cancelled(cancels.MESSAGE) from None
 
     def abandon(self, what: str, sources: list[Pending[Any]]) -> None:
         """Follows asyncio, which has cancelled a wait."""
@@ -204,14 +221,14 @@ class _LoopHost(_Host):
     def has_calls(self) -> bool:
         return bool(self._futures)
 
-    async def await_call(self) -> None:
+    async def await_call(self, seconds: float | None) -> None:
         """Waits while the handler awaits only other things. Its time-outs then go by the clock of the loop again."""
         wait, limit = min(self._limits.items(), key=lambda it: it[1].deadline, default=(None, None))
         if wait and limit and limit.deadline <= self.loop.time():
             self.drop(wait)
             self.branches.context.run(limit.expire)
         else:
-            await self.pause(limit.deadline - self.loop.time() if limit else None)
+            await self.pause(min(limit.deadline - self.loop.time(), seconds or math.inf) if limit else seconds)
 
     async def take_turn(self, poll: float) -> bool:
         """Lets a wait end, and returns True; or else works, or ends the run."""
@@ -283,6 +300,7 @@ class _LoopHost(_Host):
                 main.cancel()
         for wait in list(self.turns.open):
             self.drop(wait)
+        self.branches.release_cancels(is_forced=True)
 
 
 def _settle(future: asyncio.Future[Any], value: object) -> None:

@@ -24,6 +24,12 @@ async def approval(task: mesh.AsyncTask) -> Any:
     return await task.signal("approved")
 
 
+def own_task_factory() -> Any:
+    """Acts as if the running loop had had a task factory before its first handler."""
+    return mock.patch.object(asyncio.get_running_loop().get_task_factory(), "_earlier",
+                             lambda loop, coroutine, **options: asyncio.Task(coroutine, loop=loop, **options))
+
+
 class TimeOuts(Case):
     def check(self, limited: Any) -> None:
         async def handler(task: mesh.AsyncTask) -> Any:
@@ -149,6 +155,31 @@ class Branches(Case):
             self.assertEqual(is_certain, "could get the outcome of another" not in task.get().get("error", ""))
             self.assertEqual(is_certain, task.get()["status"] == "completed")
 
+    def test_the_set_of_ended_branches_has_the_same_order_in_each_run(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            async def quote(number: int) -> int:
+                return await task.step("quote", int, number)
+
+            await asyncio.gather(*[asyncio.sleep(0) for _ in self.effects])  # a lookup with other tasks in each run
+            done, _ = await asyncio.wait([asyncio.ensure_future(quote(it)) for it in range(12)])
+            self.effects.append(tuple(it.result() for it in done))
+            for _ in range(4):
+                await task.sleep(1)
+
+        task = self.start(handler, 0)
+        task.result()
+        self.assertEqual((5, 1), (len(self.effects), len(set(self.effects))))
+        self.assertNotIn("warnings", task.get())
+
+    def test_a_branch_of_another_task_factory_gives_a_warning(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            with own_task_factory():
+                await asyncio.wait([asyncio.ensure_future(task.step("a", int))])
+
+        task = self.start(handler, 0)
+        task.result()
+        self.assertIn("another order in each run", task.get()["warnings"][0])
+
     def test_a_branch_that_never_returns_gives_a_warning(self) -> None:
         async def handler(task: mesh.AsyncTask) -> Any:
             forever = asyncio.ensure_future(asyncio.sleep(600))
@@ -220,6 +251,151 @@ class Branches(Case):
 
         peer = Mesh(**{"signal:go": "7", "a": "1", "b": "2", "taken:signal:go": ""})
         self.assertEqual("[1,2,7]", peer.run(handler)["result"])
+
+
+@needs_3_11
+class Compensations(Case):
+    async def transfer(self, task: mesh.AsyncTask) -> None:
+        with task.uncancellable():
+            await task.step("debit", self.pay, "debit")
+            await asyncio.gather(task.sleep(5), task.step("other", int))
+            await task.step("credit", self.pay, "credit")
+        await task.step("more", self.pay, "more")
+
+    async def in_failing_group(self, task: mesh.AsyncTask) -> None:
+        async def fail() -> None:
+            await task.sleep(1)
+            raise ValueError()
+
+        with contextlib.suppress(Exception):
+            async with asyncio.TaskGroup() as group:
+                group.create_task(self.transfer(task))
+                group.create_task(fail())
+
+    def test_a_cancel_of_asyncio_comes_after_an_uncancellable_block(self) -> None:
+        async def limited(task: mesh.AsyncTask) -> None:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(2):
+                    await self.transfer(task)
+
+        for handler in (self.in_failing_group, limited):
+            self.effects.clear()
+            self.start(handler, 0).result()
+            self.assertEqual(["debit", "credit"], self.effects)
+
+    def test_a_time_out_inside_the_block_still_cuts_its_call(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            with task.uncancellable():
+                with contextlib.suppress(TimeoutError):
+                    await asyncio.wait_for(approval(task), 60)
+                async with asyncio.timeout(60):
+                    await approval(task)
+
+        self.assertRaisesRegex(mesh.NotCompleted, "TimeoutError", self.start(handler, 0).result)
+
+    def test_a_cut_that_another_task_factory_allows_fails_the_attempt(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            async def transfer() -> None:
+                with task.uncancellable():
+                    await task.sleep(5)
+
+            with own_task_factory(), contextlib.suppress(Exception):
+                async with asyncio.TaskGroup() as group:
+                    group.create_task(transfer())
+                    group.create_task(task.step("fail", divmod, 1, 0))
+
+        self.assertRaisesRegex(mesh.NotCompleted, "inside uncancellable", self.start(handler, 0).result)
+
+    def clean_up(self, wait: Any, release: Any, is_sticky: bool = True) -> Any:
+        async def book(task: mesh.AsyncTask, name: str) -> None:
+            await task.step(f"book-{name}", int)
+            try:
+                await wait(task.signal(name))
+            except mesh.Cancelled:
+                with task.uncancellable():
+                    await task.sleep(ord(name))
+                    await task.step(f"release-{name}", release, name)
+                raise
+
+        async def handler(task: mesh.AsyncTask) -> None:
+            async with asyncio.TaskGroup() as group:
+                group.create_task(task.signal("first"))
+                for name in "ab":
+                    group.create_task(book(task, name))
+
+        kind = mesh.Kind(f"kind{len(self.kit.worker._handlers)}", retries=0)
+        self.kit.worker.handle(kind, sticky_cancel=is_sticky)(handler)
+        task = self.kit.client.start(kind)
+        self.kit.run_for(1)
+        task.cancel()
+        return self.kit.client.result(task.id + ":cleanup")
+
+    def test_each_branch_of_a_group_gets_cancelled_and_compensates(self) -> None:
+        for wait, is_sticky in ((lambda it: it, True), (lambda it: it, False),
+                                (lambda it: asyncio.wait_for(it, 600), True)):
+            self.effects.clear()
+            self.clean_up(wait, self.pay, is_sticky)
+            self.assertEqual([*"ab"], self.effects)
+
+    def test_the_cancel_of_a_group_does_not_outlast_it(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            with contextlib.suppress(Exception):
+                async with asyncio.TaskGroup() as group:
+                    for name in "ab":
+                        group.create_task(task.signal(name))
+            await asyncio.sleep(0.01)
+            with task.uncancellable():
+                await task.step("release", self.pay)
+
+        task = self.start(handler, 0)
+        self.kit.run_until_idle()
+        task.cancel()
+        self.kit.client.result(task.id + ":cleanup")
+        self.assertEqual(["pay"], self.effects)
+
+    def test_a_failed_compensation_in_a_group_fails_the_clean_up(self) -> None:
+        self.assertRaises(mesh.NotCompleted, self.clean_up, lambda it: it, int)
+
+
+class DeadBranches(Case):
+    def run_beside(self, work: Any, rest: Any) -> mesh.Handle[Any]:
+        async def handler(task: mesh.AsyncTask) -> Any:
+            async def branch() -> None:
+                await work(task)
+                raise KeyError("iban")
+
+            return await rest(task, asyncio.ensure_future(branch()))
+
+        return self.start(handler, 0)
+
+    def test_an_exception_that_nobody_retrieves_fails_the_attempt(self) -> None:
+        async def renew(task: mesh.AsyncTask, _: Any) -> None:
+            await task.sleep(1)
+            if not task.payload:
+                await task.continue_as_new(1)
+
+        for rest in (lambda *_: asyncio.sleep(0), lambda task, _: task.sleep(1)):
+            for work, error in ((lambda task: task.step("a", divmod, 1, 0), "ZeroDivisionError"),
+                                (lambda task: task.step("a", int), "iban"), (lambda _: asyncio.sleep(0), "iban")):
+                self.assertRaisesRegex(mesh.NotCompleted, error, self.run_beside(work, rest).result)
+        task = self.run_beside(lambda task: task.step("a", lambda: self.pay()), renew)
+        self.assertRaisesRegex(mesh.NotCompleted, "iban", task.result)
+        self.assertEqual(["pay"], self.effects)
+
+    def test_a_handler_that_stalls_fails_with_that_exception(self) -> None:
+        with mock.patch.object(internals._LoopHost, "PATIENCE", 0.05):
+            for work in (lambda task: task.step("a", int), lambda _: asyncio.sleep(0)):
+                task = self.run_beside(work, lambda *_: asyncio.wait_for(asyncio.Event().wait(), 5))
+                self.assertRaisesRegex(mesh.NotCompleted, "iban", task.result)
+
+    def test_a_handler_may_retrieve_the_exception_later(self) -> None:
+        async def rest(task: mesh.AsyncTask, branch: Any) -> str:
+            await asyncio.sleep(0.2)
+            await task.sleep(1)
+            return repr(branch.exception())
+
+        with mock.patch.object(internals._LoopHost, "PATIENCE", 0.05):
+            self.assertEqual("KeyError('iban')", self.run_beside(lambda _: asyncio.sleep(0), rest).result())
 
 
 if __name__ == "__main__":
