@@ -180,9 +180,12 @@ class _Driver:
         self._host.abandon(call._what, [call._pending] if call._pending else [])
 
     def raise_failure_of_branch(self) -> None:
-        """Raises the first exception of a branch that nobody has retrieved."""
+        """Raises the first exception that nobody has retrieved from a branch with calls, and warns of other such."""
         for branch in self._failed_branches():
-            branch.result()
+            if branch in self._callers or isinstance(branch.get_coro(), AsyncPending):
+                branch.result()
+            self.flow.values.warn("an asyncio task of the handler has raised an exception that nobody has retrieved,"
+                                  " so a part of its work is not done; await that task")
 
     def _failed_branches(self) -> list[asyncio.Task[Any]]:
         """Leaves out an asyncio task around a call that is no step, because such a call may fail without an await."""
@@ -241,7 +244,7 @@ class _Driver:
         elif self._stalled_since is None:
             self._stalled_since = host.loop.time()
         elif host.loop.time() - self._stalled_since >= host.PATIENCE:
-            self.raise_failure_of_branch()
+            failed[0].result()
         return host.PATIENCE / 10 if failed else None
 
     def _release_wrappers(self) -> bool:

@@ -376,11 +376,20 @@ class DeadBranches(Case):
 
         for rest in (lambda *_: asyncio.sleep(0), lambda task, _: task.sleep(1)):
             for work, error in ((lambda task: task.step("a", divmod, 1, 0), "ZeroDivisionError"),
-                                (lambda task: task.step("a", int), "iban"), (lambda _: asyncio.sleep(0), "iban")):
+                                (lambda task: task.step("a", int), "iban")):
                 self.assertRaisesRegex(mesh.NotCompleted, error, self.run_beside(work, rest).result)
         task = self.run_beside(lambda task: task.step("a", lambda: self.pay()), renew)
         self.assertRaisesRegex(mesh.NotCompleted, "iban", task.result)
         self.assertEqual(["pay"], self.effects)
+
+    def test_an_exception_of_a_branch_without_calls_only_gives_a_warning(self) -> None:
+        async def rest(task: mesh.AsyncTask, _: Any) -> None:
+            await asyncio.sleep(0.01)
+            await task.step("a", int)
+
+        task = self.run_beside(lambda _: asyncio.sleep(0), rest)
+        self.assertIsNone(task.result())
+        self.assertIn("nobody has retrieved", task.get()["warnings"][0])
 
     def test_a_handler_that_stalls_fails_with_that_exception(self) -> None:
         with mock.patch.object(internals._LoopHost, "PATIENCE", 0.05):
