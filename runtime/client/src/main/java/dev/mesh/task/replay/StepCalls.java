@@ -137,8 +137,9 @@ final class StepCalls {
                 () -> Fingerprint.ofCaptures(given.code()),
                 given.isAtMostOnce());
     Checkpoint checkpoint = checkpoints.of(entry);
+    Callable<byte[]> work = () -> body.run(entry, checkpoint);
     StepWork step =
-        new StepWork(entry, context.wrap(entry, () -> body.run(entry, checkpoint)), given);
+        new StepWork(entry, steps.hasResult(entry) ? work : context.wrap(entry, work), given);
     step.isShielded = cancels.isShielded();
     steps.add(step);
     return step;

@@ -118,6 +118,11 @@ final class StepRunner {
     want(step);
   }
 
+  /** Returns whether the history has the result of a step, whose work then never runs again. */
+  boolean hasResult(String step) {
+    return history.has(step);
+  }
+
   /** Lets a step run, unless it has ended. */
   void want(StepWork step) {
     step.isWanted = true;
