@@ -108,6 +108,46 @@ class OrdinaryCodeTest extends KitFixture {
     assertEquals(List.of(), task.view().warnings());
   }
 
+  /** A class for values, as Lombok generates it. */
+  private static final class Email {
+    private final String address;
+
+    Email(String address) {
+      this.address = address;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Email it && it.address.equals(address);
+    }
+
+    @Override
+    public int hashCode() {
+      return address.hashCode();
+    }
+  }
+
+  @Test
+  void aValueObjectTellsCallsApartAndAnIndexIntoAnotherListWarns() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              List<String> users = runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada");
+              List<String> got = new ArrayList<>();
+              for (int i = 0; i < users.size(); i++) {
+                int index = i;
+                Email email = new Email(users.get(i));
+                got.add(steps.step("value", String.class, () -> email.address));
+                steps.step("indexed", String.class, () -> users.get(index));
+              }
+              steps.sleep(HOUR);
+              return got;
+            });
+    assertEquals(List.of("bob", "ada"), task.result());
+    assertEquals(1, task.view().warnings().size());
+    assertContains("'indexed' has other arguments", task.view().warnings().get(0));
+  }
+
   @Test
   void aSwapThatNoArgumentCouldPreventStopsTheTask() {
     start(
@@ -139,6 +179,23 @@ class OrdinaryCodeTest extends KitFixture {
             });
     assertEquals(List.of(1, 2, 3, 4, 5), task.result());
     assertContains("'poll' has other arguments", task.view().warnings().toString());
+  }
+
+  @Test
+  void aFinishedLoopOverAFewHostsIsNoSwap() {
+    AtomicInteger polls = new AtomicInteger();
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              for (int i = 0; i < 2; i++) {
+                String host = "host " + polls.getAndIncrement() % 3;
+                steps.step("poll", String.class, () -> host);
+              }
+              steps.sleep(HOUR);
+              return steps.step("last", String.class, () -> "done");
+            });
+    assertEquals("done", task.result());
+    assertEquals(2, runs.get());
   }
 
   @Test

@@ -23,6 +23,10 @@ import java.util.stream.Stream;
  * <p>The note has a line for each name, with a word for each of its uses: the fingerprints of the
  * calls from which its outcome may have come. A use is <i>loose</i> once a call with another
  * fingerprint has taken it: its arguments differ between runs, so only its place counts.
+ *
+ * <p>A sign of a swap may also come from a loop that picks one of a few hosts. A true swap does
+ * harm only in a loop that has calls left to make, so a <i>suspect</i> run stops at such a call.
+ * The uses of a finished loop never become loose, so any order of the same calls still matches.
  */
 final class Namesakes {
   private static final String FIRM = "=";
@@ -34,6 +38,9 @@ final class Namesakes {
 
     /** The fingerprints whose outcomes calls with other fingerprints have got. */
     final Set<String> displaced = new HashSet<>();
+
+    /** The words of the uses that become loose if the name gets another outcome. */
+    final Map<Integer, String> doubtful = new HashMap<>();
 
     /** The number of the run's waits at the latest call. */
     int waits;
@@ -48,6 +55,7 @@ final class Namesakes {
   private final RunWarnings warnings;
   private final Map<String, Uses> byName = new HashMap<>();
   private final Map<String, List<String>> noted = new LinkedHashMap<>();
+  private Optional<String> suspect = Optional.empty();
   private int waits;
   private int noteBytes;
   private boolean isChanged;
@@ -76,6 +84,7 @@ final class Namesakes {
   /** Notes that the handler has asked for a timer or a signal. */
   void countWait() {
     waits++;
+    suspect = Optional.empty();
   }
 
   /**
@@ -93,7 +102,7 @@ final class Namesakes {
       uses.displaced.clear();
     }
     int use = isInSequence ? next : find(name, print, uses).orElse(next);
-    judge(name, use, print, uses);
+    judge(name, use, print, uses, isExact);
     uses.taken.set(use);
     for (; isInSequence && uses.loosened <= use; uses.loosened++) {
       List<String> owners = ownersOf(name, uses.loosened);
@@ -105,30 +114,45 @@ final class Namesakes {
   }
 
   /** Notes a call at its use, or stops the run if it shows that calls have swapped outcomes. */
-  private void judge(String name, int use, String print, Uses uses) {
+  private void judge(String name, int use, String print, Uses uses, boolean isExact) {
     String entry = entryOf(name, use);
     boolean isTraced = history.hasTraceOf(entry);
+    boolean isOpen = !history.isSettled(entry) && !history.has(EntryKind.START.entry(entry));
     List<String> owners = isTraced ? ownersOf(name, use) : List.of();
     boolean differs = !owners.stream().allMatch(print::equals);
     boolean isMatch = !owners.isEmpty() && !differs;
-    if ((!isMatch && uses.displaced.contains(print)) || (differs && uses.taken.length() > use)) {
+    boolean showsSwap =
+        (!isMatch && uses.displaced.contains(print)) || (differs && uses.taken.length() > use);
+    suspect = showsSwap ? Optional.of(name) : suspect;
+    if ((showsSwap && (isExact || hasLooseUse(name)))
+        || (suspect.isPresent() && isOpen && (showsSwap || use > 0))) {
       throw end.wrongVersion(
           "the handler makes the calls named '%s' in another order than an earlier run, and with other arguments, so that one would get the result of another; give each call a name of its own, or let a step return the list that decides their order"
-              .formatted(name));
+              .formatted(suspect.orElseThrow()));
     } else if (differs) {
       warnings.add(
           "a call named '%s' has other arguments than in an earlier run, and gets the outcome of that earlier call; let a step return each value or list that can differ between runs"
               .formatted(name));
       owners.stream().filter(it -> !it.equals(print)).forEach(uses.displaced::add);
       // The outcome of an unfinished step may yet come from this call.
-      boolean joins =
-          !owners.contains(print)
-              && !history.isSettled(entry)
-              && !history.has(EntryKind.START.entry(entry));
-      note(name, use, LOOSE + String.join(",", owners) + (joins ? "," + print : ""));
+      boolean joins = isOpen && !owners.contains(print);
+      uses.doubtful.put(use, LOOSE + String.join(",", owners) + (joins ? "," + print : ""));
+      if (joins) {
+        loosen(name, uses);
+      }
     } else if (!isTraced) {
+      loosen(name, uses);
       note(name, use, FIRM + print);
     }
+  }
+
+  private void loosen(String name, Uses uses) {
+    uses.doubtful.forEach((use, word) -> note(name, use, word));
+    uses.doubtful.clear();
+  }
+
+  private boolean hasLooseUse(String name) {
+    return noted.getOrDefault(name, List.of()).stream().anyMatch(it -> it.startsWith(LOOSE));
   }
 
   private String wordOf(String name, int use) {

@@ -15,6 +15,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.RandomAccess;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -53,7 +54,10 @@ public final class Fingerprint {
           LocalDate.class,
           YearMonth.class);
 
-  /** The fields of a record, the captures of a lambda or an anonymous class, or else the id. */
+  /**
+   * The fields of a record, and the captures of a lambda or an anonymous class. Of another class,
+   * the id counts, and the final fields if the class defines its equality.
+   */
   private static final ClassValue<List<Field>> FIELDS =
       new ClassValue<>() {
         @Override
@@ -102,8 +106,31 @@ public final class Fingerprint {
       for (Field field : FIELDS.get(value.getClass())) {
         if (++fields <= MAX_FIELDS) {
           addValue(read(field, value));
+          addIndexed(field, value);
         }
       }
+    }
+  }
+
+  /** Adds the elements that a lambda can pick from a captured list by a captured index. */
+  private void addIndexed(Field index, Object lambda) {
+    if (index.getType() != int.class || !lambda.getClass().isSynthetic()) {
+      return;
+    }
+    int place = (Integer) read(index, lambda);
+    for (Field field : FIELDS.get(lambda.getClass())) {
+      if (read(field, lambda) instanceof List<?> list && list instanceof RandomAccess) {
+        addValue(elementOf(list, place));
+      }
+    }
+  }
+
+  /** Returns null if the list has no such element. Another thread may change the list. */
+  private static Object elementOf(List<?> list, int index) {
+    try {
+      return index >= 0 && index < list.size() ? list.get(index) : null;
+    } catch (IndexOutOfBoundsException shrunk) {
+      return null;
     }
   }
 
@@ -117,7 +144,14 @@ public final class Fingerprint {
     }
     return Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
         .flatMap(it -> Stream.of(it.getDeclaredFields()))
-        .filter(it -> it.getName().equals("id"));
+        .filter(
+            it ->
+                it.getName().equals("id")
+                    || (Modifier.isFinal(it.getModifiers()) && hasEquals(it.getDeclaringClass())));
+  }
+
+  private static boolean hasEquals(Class<?> type) {
+    return Stream.of(type.getDeclaredMethods()).anyMatch(it -> it.getName().equals("equals"));
   }
 
   private static Object read(Field field, Object owner) {
