@@ -91,6 +91,8 @@ function ofStep(id, { name, peer, preview = '' }, childOf) {
       return { title: [badge('cleans up after', 'warn'), ' ', taskLink(preview)] };
     case 'cancelled':
       return { title: badge('the handler saw the cancel', 'warn') };
+    case 'outran':
+      return { title: badge('the handler has ended before the cancel; its state is stored', 'warn') };
     case 'untaken':
       return { title: badge(`${rest ? `signal ${rest}` : 'other signals'}: ${preview} not taken`, 'warn') };
     case 'handled':

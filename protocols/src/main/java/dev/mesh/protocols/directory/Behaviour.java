@@ -113,6 +113,27 @@ public enum Behaviour {
   NO_RETRY_AFTER_DISCARD(LEVEL_3),
   /** A cancelled workflow keeps a history that its previews would cut. Before, it may lose it. */
   ARCHIVE_OF_CANCELLED(LEVEL_3),
+  /** A clean-up stores the state that matches its effects. Before, it drops nearly every state. */
+  STATE_OF_CLEANUP(LEVEL_3),
+  /** A keyed child fails only in a true deadlock. Before, it fails if one is possible. */
+  DEADLOCK_PROBES(LEVEL_3),
+  /** A parent that ends without asking for a refused child gets a warning. Before, it gets none. */
+  WARNING_OF_REFUSED_CHILD(LEVEL_3),
+  /** The successors in a key hear of an end in the order of acceptance. Before, by their ids. */
+  SUCCESSORS_IN_KEY_ORDER(LEVEL_3),
+  /** A task that a bulk cancel includes cannot start with its key. Before, it may. */
+  NO_START_IN_BULK_CANCEL(LEVEL_3),
+  /** A debounced task has the rank of the one that it replaces. Before, it goes to the back. */
+  DEBOUNCE_KEEPS_RANK(LEVEL_3),
+  /** A parent learns which task has superseded its child. Before, it sees only a cancel. */
+  WINNER_OF_CHILD(LEVEL_3),
+  /** Tasks that have run wait in a line of their own. Before, younger ones may block them. */
+  WOKEN_LINES(LEVEL_3),
+  /**
+   * Tasks with a tenant or several limits wait in lanes, and all tasks take part in the rounds.
+   * Before, each task gets a round when it is due, and takes its permits one after the other.
+   */
+  LANES(LEVEL_3),
   /** A keyed child whose answer is owed does not start again. Before, a restore may start it. */
   OWED_CHILD_STARTS_ONCE(LEVEL_3);
 

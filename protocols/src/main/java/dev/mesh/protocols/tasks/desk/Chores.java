@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.spec.Line;
@@ -137,7 +138,15 @@ final class Chores {
           } else {
             Draft draft = desk.draft();
             draft.entry.add(new Change.Grant(id));
-            draft.then(take(tickets, id, LedgerBounds.TOUCH_BYTES));
+            Runnable refund = tickets.countStart(id);
+            AfterCommit release = take(tickets, id, LedgerBounds.TOUCH_BYTES);
+            draft.then(
+                verdict -> {
+                  if (verdict != Verdict.DONE) {
+                    refund.run();
+                  }
+                  release.run(verdict);
+                });
           }
           return true;
         });

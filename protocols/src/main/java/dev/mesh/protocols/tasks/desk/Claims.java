@@ -232,7 +232,7 @@ final class Claims {
   void assignAheadOfPeers() {
     Optional<Place> ofPeers = waiting.isEmpty() ? Optional.empty() : queue.firstForPeers();
     if (ofPeers.isPresent()) {
-      Predicate<Place> isAhead = it -> Place.BY_RANK.compare(it, ofPeers.get()) < 0;
+      Predicate<Place> isAhead = it -> queue.isAhead(it, ofPeers.get());
       waiting.removeIf(it -> queue.nextFor(it.claim()).filter(isAhead).isPresent() && assign(it));
     }
   }

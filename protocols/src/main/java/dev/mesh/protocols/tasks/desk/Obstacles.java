@@ -68,16 +68,12 @@ final class Obstacles {
               .formatted(
                   String.join(", ", task.waits().unfit().workers()),
                   task.record().tries().lastAttempt().map(Tries.Note::text).orElse("")));
-    } else if (task.seat().heldPermits() < task.spec().queueing().firstLimits().size()) {
+    } else if (task.lacksFirstPermits()) {
       return Optional.of(
           "it waits for a permit of limit '%s'"
-              .formatted(
-                  task.spec().queueing().firstLimits().get(task.seat().heldPermits()).key()));
+              .formatted(task.firstLimits().get(task.seat().heldPermits()).key()));
     }
-    return task.spec()
-        .limit()
-        .filter(any -> !state.hasPermitFor(task, now.steady()))
-        .map(Obstacles::limit);
+    return state.fullLimitOf(task, now.steady()).map(Obstacles::limit);
   }
 
   private static String key(String key, KeyRows keys) {
@@ -88,9 +84,21 @@ final class Obstacles {
         : "it waits for its key '%s', which task '%s' has".formatted(key, head);
   }
 
-  /** Returns the error of a child that has not got its key in time. */
+  /** Returns the error of a task that has given up its wait for its key. */
   static String gaveUp(TaskRow task, LedgerState state) {
     Serial serial = task.spec().serial().orElseThrow();
+    Optional<String> keys =
+        state
+            .find(task.id())
+            .flatMap(it -> it.record().history().find(EntryKind.DEADLOCK))
+            .map(it -> it.result().asUtf8());
+    if (keys.equals(Optional.of(serial.key()))) {
+      return "it did not run: it needs the key '%s', which one of its ancestors holds while it waits for this task, which is a deadlock; do not wait for this task, or leave the key out"
+          .formatted(serial.key());
+    } else if (keys.isPresent()) {
+      return "it did not run: it needs the key '%s', and the tasks that hold '%s' wait for each other, which is a deadlock; call these keys from a task without a key"
+          .formatted(serial.key(), keys.get().replace(" ", "', '"));
+    }
     return "it did not run: it has waited %s ms for the key '%s'%s, while its ancestors hold '%s', which may be a deadlock; call both keys from a task without a key, or allow a longer wait"
         .formatted(
             serial.waitMillis(),

@@ -218,6 +218,7 @@ final class TaskQueue {
       Position task, WorkerId winner, boolean isInTurn, Consumer<Optional<TaskRecord>> then) {
     lines.withhold(task.id());
     awardingBytes += task.bytes();
+    Runnable refund = lines.countStart(task.id());
     Draft draft = desk.drafts().latest(LedgerBounds.TOUCH_BYTES + task.bytes());
     if (isInTurn) {
       draft.entry.add(new Change.Award(task.id(), winner));
@@ -228,7 +229,9 @@ final class TaskQueue {
         verdict -> {
           lines.release(task.id());
           awardingBytes -= task.bytes();
-          if (verdict == Verdict.DONE && winner.isOutside()) {
+          if (verdict != Verdict.DONE) {
+            refund.run();
+          } else if (winner.isOutside()) {
             desk.started(task.id(), desk.wall());
           }
           then.accept(
@@ -253,12 +256,23 @@ final class TaskQueue {
     } else if (wanted.task().isPresent()) {
       return waitingTask(wanted.task().get())
           .filter(it -> !state.isPaused(it.kind()) && !it.kind().equals(Wanted.VOTE_KIND))
-          .filter(it -> it.permit().isShelved() || state.hasPermitFor(it, desk.now()))
+          .filter(this::mayGetPermits)
           .filter(it -> !Requirement.fromBytes(it.requirement()).avoided().contains(name))
-          .flatMap(TaskRow::turn)
+          .flatMap(it -> it.isBehindInLane() ? it.ownTurn() : it.turn())
           .filter(it -> it.isDue(desk.stamp()));
     }
-    return due(it -> accepts(claim, it), 1).stream().min(Place.BY_RANK);
+    return lines.firstOf(due(it -> accepts(claim, it), 1));
+  }
+
+  private boolean mayGetPermits(TaskRow task) {
+    return task.permit().isShelved()
+        || state.hasPermitFor(task, desk.now())
+        || (task.isBehindInLane() && state.needsOtherLedger(task));
+  }
+
+  /** Returns whether a task is served before another one. */
+  boolean isAhead(Place task, Place other) {
+    return !task.equals(other) && lines.firstOf(List.of(task, other)).equals(Optional.of(task));
   }
 
   /** Returns the first tasks of each line that wait only for a worker. */

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 /**
  * Matches the tasks that wait for a worker with the workers: the auction. Each {@link Requirement}
  * has lines of its own, so a task that no worker can run does not block others. The order of the
- * tasks is {@link Place#BY_RANK}.
+ * tasks is that of {@link LineHeads#serve}.
  */
 final class WaitingTasks {
   private static final PlacementRule AUCTION = new Auction(AuctionWeights.DEFAULT);
@@ -106,7 +106,7 @@ final class WaitingTasks {
   }
 
   Optional<Place> firstForPeers() {
-    return lines.due(this::hasPeers).stream().min(Place.BY_RANK);
+    return lines.firstOf(lines.due(this::hasPeers));
   }
 
   /** Returns the first due tasks of each line whose requirement is wanted and not paused. */

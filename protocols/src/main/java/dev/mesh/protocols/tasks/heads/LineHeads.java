@@ -6,13 +6,14 @@ import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.table.Lines;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** The heads of the ledger's lines with one {@link Line.Purpose}. */
@@ -26,7 +27,11 @@ public final class LineHeads {
 
   private int lines;
 
-  LineHeads(Lines rows, LedgerClock clock) {
+  private final Turns turns = new Turns();
+  private final BooleanSupplier isByTurns;
+
+  LineHeads(Lines rows, LedgerClock clock, BooleanSupplier isByTurns) {
+    this.isByTurns = isByTurns;
     this.rows = rows;
     this.clock = clock;
   }
@@ -149,18 +154,28 @@ public final class LineHeads {
         .map(rows::ranked);
   }
 
+  /** Returns the one of these heads that is served first. */
+  public Optional<Place> firstOf(Collection<Place> heads) {
+    return turns.new Contest(heads, isByTurns.getAsBoolean()).takeFirst();
+  }
+
   /**
-   * Offers due tasks in the order of their rank.
+   * Counts the start of a task, and returns the action that takes it back if the state refuses it.
+   */
+  public Runnable countStart(String id) {
+    return turns.start(id);
+  }
+
+  /**
+   * Offers due tasks in the order of their rank and their {@link Turns}.
    *
    * @param take withholds the task and returns true, or returns false to skip the rest of its line
    */
   public void serve(Predicate<Bytes> isWanted, Predicate<Place> take) {
-    PriorityQueue<Place> heads = new PriorityQueue<>(Place.BY_RANK);
-    heads.addAll(due(isWanted));
-    while (!heads.isEmpty()) {
-      Place first = heads.remove();
-      if (take.test(first)) {
-        due(first.line()).ifPresent(heads::add);
+    Turns.Contest heads = turns.new Contest(due(isWanted), isByTurns.getAsBoolean());
+    for (Optional<Place> first = heads.takeFirst(); first.isPresent(); first = heads.takeFirst()) {
+      if (take.test(first.get())) {
+        due(first.get().line()).ifPresent(heads::add);
       }
     }
   }

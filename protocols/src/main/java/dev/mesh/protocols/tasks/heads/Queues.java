@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.heads;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -17,7 +18,7 @@ public final class Queues implements Lines.Listener {
   public Queues(LedgerState state, LedgerClock clock) {
     maxLines = state.bounds().lines();
     for (Line.Purpose purpose : Line.Purpose.values()) {
-      all.put(purpose, new LineHeads(state.lines(), clock));
+      all.put(purpose, new LineHeads(state.lines(), clock, () -> state.has(Behaviour.LANES)));
     }
     state.lines().stored().forEach(line -> of(line.purpose()).addStored(line));
     state.listen(this);

@@ -79,6 +79,8 @@ public enum EntryKind {
   CHECKPOINTS("note:checkpoints", 32 * 1024, EXACT, OF_LAST_RUN),
   /** The next state of the task's key. An empty value removes the state. */
   NEXT_KEY_STATE("note:key", History.MAX_VALUE_BYTES, EXACT, OF_LAST_RUN),
+  /** Says that the next state of the key counts, although the handler has got the cancel. */
+  STATE_COUNTS("note:counts", 0, EXACT, OF_LAST_RUN),
   /** The warnings of the handler's library, one in each line. */
   WARNINGS("note:warnings", 4 * 1024, EXACT, SHOWN, SHOWN_WHOLE, OUTLIVES_RUNS),
   /** The class, the causes and the stack of the latest exception, as text. */
@@ -125,6 +127,8 @@ public enum EntryKind {
   ENDED("ended:", LEDGER, SHOWN, ABOUT_AN_ENTRY),
   /** {@code cause:X}, right before {@code ended:X}, is the exception that has ended that child. */
   CAUSE("cause:", LEDGER, ABOUT_AN_ENTRY),
+  /** {@code winner:X} has the id of the task that has superseded that child. */
+  WINNER("winner:", LEDGER, ABOUT_AN_ENTRY),
   /** {@code unkept:X} says that this task has completed, but that its result is not kept. */
   UNKEPT("unkept:", LEDGER, ABOUT_AN_ENTRY),
 
@@ -136,6 +140,10 @@ public enum EntryKind {
   REPLACES("replaces:", LEDGER, SHOWN, SELF_CONTAINED),
   /** The id of the task that this one gives way to. */
   SUPERSEDED("superseded:", LEDGER, SHOWN, SELF_CONTAINED),
+  /** The keys of the deadlock that this task must end. */
+  DEADLOCK("deadlock:", LEDGER, OF_LAST_RUN),
+  /** Says that a clean-up has run its handler to the end, and stored the state of its key. */
+  OUTRAN("outran:", LEDGER, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
   /** In the proxy of a child with a key, the id of that child. */
   PROXY_OF("call:", LEDGER, SHOWN, SELF_CONTAINED),
   /** In the proxy of a child with a key, the end of that child. */

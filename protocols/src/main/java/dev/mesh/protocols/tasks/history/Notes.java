@@ -51,6 +51,16 @@ public final class Notes {
   }
 
   /** A handler that waits for the timer {@code retry:NAME:N} waits for the step NAME. */
+  /** Returns a history with one more warning, if that is new and there is room. */
+  public static History withWarning(History history, String warning, long now) {
+    String old = history.find(EntryKind.WARNINGS).map(it -> it.result().asUtf8()).orElse("");
+    String line = warning.replaceAll("\\R", " ");
+    Bytes all = Bytes.utf8(old.isEmpty() ? line : old + "\n" + line);
+    return old.contains(line) || all.length() > EntryKind.WARNINGS.maxNoteBytes()
+        ? history
+        : history.replacing(new HistoryEntry(EntryKind.WARNINGS, now, all));
+  }
+
   private static String stepOrEvent(String entry) {
     return EntryKind.RETRY.matches(entry) ? EntryNames.stepOf(entry) : entry;
   }

@@ -66,10 +66,37 @@ public sealed interface Letter {
   /**
    * Answers a {@link Start} or a {@link Stop}, when the task has ended and nothing of it works.
    *
-   * @param cause the exception of a failed task, if its handler has noted one
+   * @param cause the exception of a failed task, if its handler has noted one; the id of the task
+   *     that has superseded a cancelled one
    */
   record Returned(String task, String caller, TaskRecord.End end, Optional<Bytes> cause)
       implements Letter {}
+
+  /**
+   * Follows what a task waits for, in search of a deadlock. This letter and the next two need level
+   * 3.
+   *
+   * @param passed the tasks on the way so far that wait for their keys
+   * @param hops how many further tasks the letter may visit
+   */
+  record Probe(String task, List<Queued> passed, int hops) implements Letter {}
+
+  /**
+   * A task that waits for its key.
+   *
+   * @param expendability of the tasks in a deadlock, the one with the highest number fails
+   */
+  record Queued(String task, int expendability) {}
+
+  /** Asks the ledger of a child's proxy whether the child's wait for its key still has a bound. */
+  record Overdue(String task, String caller) implements Letter {}
+
+  /**
+   * Lets a task fail if it still waits for its key.
+   *
+   * @param keys the keys of its deadlock; none if its wait is over
+   */
+  record GiveUp(String task, List<String> keys) implements Letter {}
 
   /**
    * Brings a piece of a large value that later letters refer to. The receiver keeps the value until
@@ -120,6 +147,9 @@ public sealed interface Letter {
   int RETURNED = 10;
   int PIECE = 11;
   int UNPIN = 12;
+  int PROBE = 13;
+  int OVERDUE = 14;
+  int GIVE_UP = 15;
 
   /** Returns the large value that the letter's payload or result refers to. */
   default Optional<LargeValue> largeValue() {
@@ -141,6 +171,10 @@ public sealed interface Letter {
       return MAX_BYTES + it.piece().data().length();
     } else if (this instanceof Returned it) {
       return 2 * MAX_BYTES + it.end().output().length() + it.cause().map(Bytes::length).orElse(0);
+    } else if (this instanceof Probe it) {
+      return MAX_BYTES * (1 + it.passed().size());
+    } else if (this instanceof GiveUp it) {
+      return MAX_BYTES * (1 + it.keys().size());
     }
     return MAX_BYTES + (this instanceof Ended it ? it.result().map(Bytes::length).orElse(0) : 0);
   }
@@ -172,6 +206,14 @@ public sealed interface Letter {
       it.piece().writeTo(out.u8(PIECE));
     } else if (this instanceof Unpin it) {
       it.value().writeTo(out.u8(UNPIN));
+    } else if (this instanceof Probe it) {
+      out.u8(PROBE).text(it.task());
+      out.list(it.passed(), (one, to) -> to.text(one.task()).u8(one.expendability()));
+      out.i32(it.hops());
+    } else if (this instanceof Overdue it) {
+      out.u8(OVERDUE).text(it.task()).text(it.caller());
+    } else if (this instanceof GiveUp it) {
+      out.u8(GIVE_UP).text(it.task()).texts(it.keys());
     } else if (this instanceof Grant it) {
       out.u8(GRANT).i64(it.ticket()).text(it.task());
     } else if (this instanceof Release it) {
@@ -201,6 +243,9 @@ public sealed interface Letter {
               in.text(), in.text(), TaskRecord.End.readFrom(in), in.optional(BinaryReader::bytes));
       case PIECE -> new Piece(LargeValue.Piece.readFrom(in));
       case UNPIN -> new Unpin(LargeValue.readFrom(in));
+      case PROBE -> new Probe(in.text(), in.list(it -> new Queued(it.text(), it.u8())), in.i32());
+      case OVERDUE -> new Overdue(in.text(), in.text());
+      case GIVE_UP -> new GiveUp(in.text(), List.copyOf(in.texts()));
       case GRANT -> new Grant(in.i64(), in.text());
       case RELEASE -> new Release(in.i64(), in.i64());
       default -> throw new BinaryReader.MalformedException("a letter has the unknown kind " + code);

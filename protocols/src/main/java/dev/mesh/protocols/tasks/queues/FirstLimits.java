@@ -1,6 +1,5 @@
 package dev.mesh.protocols.tasks.queues;
 
-import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Position;
@@ -15,14 +14,11 @@ import java.util.stream.Stream;
 
 /**
  * The permits of a task with several limits, except for the last one, which {@link Limits} handles.
- * The task asks for them one after the other, always by a ticket, and keeps each while it waits for
- * the next. So only as many tasks as a narrow limit allows stand in the queue of a wide one.
+ * If its own ledger counts them all, the task takes them with its award. Otherwise it asks for them
+ * one after the other, always by a ticket, and keeps each while it waits for the next. {@link
+ * LimitOrder} chooses the way and the order.
  */
 public final class FirstLimits {
-
-  /** The permit of a rate, once the task has started. */
-  private static final Permit USED = Permit.NONE.granted(0);
-
   private final Limits limits;
   private final CurrentEntry entry;
 
@@ -31,14 +27,16 @@ public final class FirstLimits {
     this.entry = entry;
   }
 
-  private static List<Limit> limitsOf(TaskRow task) {
-    return task.spec().queueing().firstLimits();
-  }
-
   /** Follows a change of a task, and returns the changed task with its permits. */
   public TaskRow update(Optional<TaskRow> before, TaskRow after) {
-    if (limitsOf(after).isEmpty() || after.record().isHeld()) {
+    if (after.spec().queueing().firstLimits().isEmpty()) {
       return after;
+    }
+    boolean takesAtOnce = after.seat().lane().takesAtOnce();
+    if (after.record().isHeld()) {
+      return takesAtOnce && after.seat().permits().isEmpty()
+          ? after.with(after.seat().with(after.firstLimits().stream().map(limits::take).toList()))
+          : after;
     }
     Optional<Place> place = after.turnForPermits();
     TaskRow task = after;
@@ -55,11 +53,12 @@ public final class FirstLimits {
     }
     List<Permit> permits = task.seat().permits();
     if (place.isEmpty()
+        || takesAtOnce
         || permits.size() > task.seat().heldPermits()
-        || permits.size() == limitsOf(task).size()) {
+        || permits.size() == task.firstLimits().size()) {
       return task;
     }
-    Permit next = limits.ask(task, limitsOf(task).get(permits.size()), place.get(), true);
+    Permit next = limits.ask(task, task.firstLimits().get(permits.size()), place.get(), true);
     return task.with(task.seat().with(Stream.concat(permits.stream(), Stream.of(next)).toList()));
   }
 
@@ -78,8 +77,8 @@ public final class FirstLimits {
   private TaskRow released(TaskRow task, OptionalLong startedAt) {
     List<Permit> permits = task.seat().permits();
     for (int i = 0; i < permits.size(); i++) {
-      if (!permits.get(i).equals(USED)) {
-        limits.releaseTicket(limitsOf(task).get(i), permits.get(i), startedAt);
+      if (!permits.get(i).equals(Permit.USED)) {
+        limits.release(task.firstLimits().get(i), permits.get(i), startedAt);
       }
     }
     return task.with(task.seat().with(List.of()));
@@ -89,12 +88,15 @@ public final class FirstLimits {
   public TaskRow started(TaskRow task, long startedAt) {
     List<Permit> permits = new ArrayList<>(task.seat().permits());
     for (int i = 0; i < permits.size(); i++) {
-      if (limitsOf(task).get(i).isRate()) {
-        limits.releaseTicket(
-            limitsOf(task).get(i), permits.set(i, USED), OptionalLong.of(startedAt));
+      if (task.firstLimits().get(i).isRate()) {
+        limits.release(
+            task.firstLimits().get(i), permits.set(i, Permit.USED), OptionalLong.of(startedAt));
       }
     }
-    return task.with(task.seat().with(List.copyOf(permits)));
+    TaskRow next = task.with(task.seat().with(List.copyOf(permits)));
+    return next.limit().orElseThrow().isRate()
+        ? limits.release(next, OptionalLong.of(startedAt))
+        : next;
   }
 
   /** Returns a task with the permit of a ticket, if one of these requests has that number. */

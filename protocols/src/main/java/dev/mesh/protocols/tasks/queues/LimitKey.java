@@ -67,6 +67,9 @@ public final class LimitKey {
   /** The permits that tasks hold: under a rate until their start, otherwise while they run. */
   private int holders;
 
+  /** Whether the places of tenants keep their rounds while they wait for a rate. */
+  private boolean keepsRounds;
+
   /** The queues that a task has left since the key was read, so that their floors are no heads. */
   private final Set<Line> left = new LinkedHashSet<>();
 
@@ -164,6 +167,7 @@ public final class LimitKey {
   /** Puts the first tasks into the ledger's lines, and writes the key's row. */
   void save(Lines lines, CurrentEntry entry, int maxShown) {
     Stamp now = entry.stamp();
+    keepsRounds = entry.has(Behaviour.LANES);
     timed.headMap(now.steady(), true).clear();
     Set<Place> next = new LinkedHashSet<>();
     if (entry.has(Behaviour.SHELVED_PERMITS)) {
@@ -275,8 +279,16 @@ public final class LimitKey {
   }
 
   /** Returns the place of a task that is due, but not before its permit is free. */
-  private static Place delayed(Place place, long freeAt, Stamp now) {
+  private Place delayed(Place place, long freeAt, Stamp now) {
     long due = place.position().due();
+    if (keepsRounds && place.line().isFair()) {
+      Position it = place.position();
+      return freeAt == 0
+          ? place
+          : new Place(
+              place.line().with(Line.Timing.FAIR_LATER),
+              new Position(freeAt, due, it.id(), it.since(), it.bytes()));
+    }
     // A time by the wall clock cannot be compared with a wait until it has come.
     boolean waitsForPermit =
         place.line().timing() == Line.Timing.WALL ? freeAt > 0 && due <= now.wall() : freeAt > due;

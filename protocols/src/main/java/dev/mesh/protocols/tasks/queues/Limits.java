@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The permits for {@link Limit}s. A task takes a permit with its award. It gives the permit back
@@ -108,32 +109,41 @@ public final class Limits {
     return entry.ledger().homeOf(limit) == entry.ledger().number();
   }
 
-  /** Returns whether a waiting task has a permit, needs none, or can take one. Changes nothing. */
-  public boolean hasPermitFor(TaskRow task, long now) {
-    return mayStart(task, key -> new LimitKey(rows, key), now);
+  /** Returns whether a task needs the permit of another ledger. */
+  public boolean needsOtherLedger(TaskRow task) {
+    return !task.limits().stream().allMatch(this::isCountedHere);
   }
 
-  /** Works like {@link #hasPermitFor}, within an entry. */
-  public boolean mayAward(TaskRow task) {
-    return mayStart(task, this::use, entry.steady());
+  /** Returns a limit that keeps a waiting task from its award. Changes nothing. */
+  public Optional<Limit> obstacleFor(TaskRow task, long now) {
+    return obstacleFor(task, key -> new LimitKey(rows, key), now);
   }
 
-  private boolean mayStart(TaskRow task, Function<String, LimitKey> keys, long now) {
-    Optional<Limit> limit = task.spec().limit();
-    return limit.isEmpty()
-        || task.permit().isHeld()
-        || (isCountedHere(limit.get())
-            && keys.apply(limit.get().key()).freeAt(limit.get().max(), 0, now) == 0);
+  /** Works like {@link #obstacleFor(TaskRow, long)}, within an entry. */
+  public Optional<Limit> obstacleFor(TaskRow task) {
+    return obstacleFor(task, this::use, entry.steady());
+  }
+
+  private Optional<Limit> obstacleFor(TaskRow task, Function<String, LimitKey> keys, long now) {
+    if (task.limit().isEmpty() || task.permit().isHeld()) {
+      return Optional.empty();
+    }
+    Predicate<Limit> isFull =
+        it -> !isCountedHere(it) || keys.apply(it.key()).freeAt(it.max(), 0, now) != 0;
+    Optional<Limit> last = task.limit().filter(isFull);
+    return last.isEmpty() && task.seat().lane().takesAtOnce()
+        ? task.firstLimits().stream().filter(isFull).findFirst()
+        : last;
   }
 
   // ---- the tasks of this ledger
 
   /** Follows a change of a task, and returns the changed task with its permit. */
   public TaskRow update(Optional<TaskRow> before, TaskRow after) {
-    if (after.spec().limit().isEmpty()) {
+    if (after.limit().isEmpty()) {
       return after;
     }
-    Limit limit = after.spec().limit().get();
+    Limit limit = after.limit().get();
     boolean wasHeld = before.filter(it -> it.record().isHeld()).isPresent();
     Optional<Place> was = before.flatMap(TaskRow::turn);
     Optional<Place> is = after.turn();
@@ -150,10 +160,15 @@ public final class Limits {
     if (task.record().isHeld()
         && !wasHeld
         && (entry.has(Behaviour.COUNTED_RATES) || !limit.isRate())) {
-      use(limit.key()).take();
-      return task.with(Permit.NONE.granted(entry.steady()));
+      return task.with(take(limit));
     }
     return task;
+  }
+
+  /** Takes a permit that this ledger counts. */
+  Permit take(Limit limit) {
+    use(limit.key()).take();
+    return Permit.NONE.granted(entry.steady());
   }
 
   /** Returns the latest wall time at which a run that is over can have started, if it did. */
@@ -170,19 +185,18 @@ public final class Limits {
    * @param startedAt when its handler started, by the wall clock; empty if it did not
    */
   public TaskRow release(TaskRow task, OptionalLong startedAt) {
-    Limit limit = task.spec().limit().orElseThrow();
-    if (isCountedHere(limit)) {
-      use(limit.key()).release(limit, freeIn(limit, task.permit(), startedAt), entry.steady());
-    } else {
-      releaseTicket(limit, task.permit(), startedAt);
-    }
+    release(task.limit().orElseThrow(), task.permit(), startedAt);
     return task.with(Permit.NONE);
   }
 
-  void releaseTicket(Limit limit, Permit permit, OptionalLong startedAt) {
-    mail.send(
-        entry.ledger().homeOf(limit),
-        new Letter.Release(permit.ticket(), freeIn(limit, permit, startedAt)));
+  /** Gives a permit back, or withdraws the request for one. */
+  void release(Limit limit, Permit permit, OptionalLong startedAt) {
+    long freeIn = freeIn(limit, permit, startedAt);
+    if (permit.ticket() == 0) {
+      use(limit.key()).release(limit, freeIn, entry.steady());
+    } else {
+      mail.send(entry.ledger().homeOf(limit), new Letter.Release(permit.ticket(), freeIn));
+    }
   }
 
   /** Returns how long a permit still counts. */
@@ -232,7 +246,7 @@ public final class Limits {
                 line.purpose(), line.requirement(), priority, line.shard(), Line.Timing.STEADY),
             new Position(
                 now, task.record().order(), task.id(), isShelved ? now + SHELVED_MILLIS : now, 0));
-    long ticket = ask(task, task.spec().limit().orElseThrow(), last, false).ticket();
+    long ticket = ask(task, task.limit().orElseThrow(), last, false).ticket();
     return released.with(new Permit(ticket, false, 0, isShelved));
   }
 
@@ -254,7 +268,7 @@ public final class Limits {
     long due =
         ask.asker()
             .tenant()
-            .map(it -> rounds.join(line, it))
+            .map(it -> rounds.join(line, it, ask.ticket()))
             .orElse(Math.max(0, there.due() + (line.timing() == Line.Timing.WALL ? 0 : shift)));
     String id = ticketId(from, ask.ticket());
     Place here = new Place(line, new Position(due, there.order(), id, there.since() + shift, 0));

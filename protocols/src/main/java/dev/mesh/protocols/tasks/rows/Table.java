@@ -111,7 +111,13 @@ public enum Table {
    */
   COMPLETED(68),
   CANCELLED(69),
-  EXPIRED(70);
+  EXPIRED(70),
+  /** By name: the first tasks of a lane. This table and the next two need level 3. */
+  LANES(71),
+  /** By name, rank, order and id: the other tasks of a lane. */
+  LANE_TASKS(72),
+  /** By name: the lanes whose first tasks have yet to get their rounds. */
+  UNSETTLED_LANES(73);
 
   private final byte code;
 

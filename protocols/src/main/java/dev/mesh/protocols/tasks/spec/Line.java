@@ -47,7 +47,14 @@ public record Line(Purpose purpose, Bytes requirement, int priority, int shard, 
     /**
      * At once, in the order of their tenants' rounds. A position has its round in place of a time.
      */
-    FAIR
+    FAIR,
+    /**
+     * Like {@link #STEADY}, for tasks that have run. These rank before most others, and so must not
+     * stand behind them. This timing and the next need level 3.
+     */
+    WOKEN,
+    /** Like {@link #STEADY}, for tenants under a rate. A position has its round as its order. */
+    FAIR_LATER
   }
 
   public Line with(Purpose other) {
@@ -60,12 +67,22 @@ public record Line(Purpose purpose, Bytes requirement, int priority, int shard, 
 
   /** Returns one line for all lines whose tasks have the same workers and the same clock. */
   public Line market() {
-    return new Line(
-        purpose, requirement, 0, shard, timing == Timing.AT_ONCE ? Timing.STEADY : timing);
+    boolean isSteady = timing == Timing.AT_ONCE || timing == Timing.WOKEN;
+    return new Line(purpose, requirement, 0, shard, isSteady ? Timing.STEADY : timing);
   }
 
   public boolean isFair() {
     return timing == Timing.FAIR;
+  }
+
+  /** Returns whether the tasks of this line have rounds, also if they wait for a rate. */
+  public boolean hasRounds() {
+    return isFair() || timing == Timing.FAIR_LATER;
+  }
+
+  /** Returns the one line for the tenants that have the same workers as this line. */
+  public Line forTenants() {
+    return new Line(purpose, requirement, 0, shard, Timing.FAIR);
   }
 
   public boolean isForRevisits() {

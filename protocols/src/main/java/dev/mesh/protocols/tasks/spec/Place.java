@@ -14,10 +14,29 @@ public record Place(Line line, Position position) {
    * #MILLIS_PER_PRIORITY} ms for each level of priority. So low priorities do not starve.
    */
   public static final Comparator<Place> BY_RANK =
-      Comparator.<Place>comparingLong(
-              it -> it.position().since() - it.line().priority() * MILLIS_PER_PRIORITY)
+      Comparator.comparingLong(Place::rank)
           .thenComparingLong(it -> it.position().order())
           .thenComparing(it -> it.position().id());
+
+  /** A task's order in the ledger has fewer bits than this. */
+  private static final int ORDER_BITS = 48;
+
+  public long rank() {
+    return position.since() - line.priority() * MILLIS_PER_PRIORITY;
+  }
+
+  /** Returns this place among those of all tenants. Within a round, the priority decides. */
+  public Place inRound(long round) {
+    long order = ((long) (Byte.MAX_VALUE - line.priority()) << ORDER_BITS) + position.order();
+    return new Place(
+        line.forTenants(),
+        new Position(round, order, position.id(), position.since(), position.bytes()));
+  }
+
+  /** Returns the round of a place in a line that {@link Line#hasRounds}. */
+  public long round() {
+    return line.isFair() ? position.due() : position.order();
+  }
 
   public boolean isDue(Stamp now) {
     return line.isFair() || position.due() <= line.time(now);

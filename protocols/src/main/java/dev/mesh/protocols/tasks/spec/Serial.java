@@ -10,7 +10,8 @@ import java.util.Optional;
  * ids begin with the key and {@link #MARK}, so one ledger has them all.
  *
  * @param ttlMillis how long the state outlives the key's last task; 0 leaves that as it is
- * @param waitMillis how long a child waits for the key while its ancestors hold other keys
+ * @param waitMillis how long a child waits for the key while its ancestors hold keys, see {@link
+ *     #hasOwnWait}
  * @param caller present if a handler has started the task
  */
 public record Serial(
@@ -34,7 +35,7 @@ public record Serial(
   /**
    * The proxy of a child in its parent's ledger.
    *
-   * @param heldKeys the keys of the ancestors that cannot end before the child
+   * @param heldKeys the keys of the ancestors that may wait for the child
    */
   public record Caller(String task, boolean isAttached, List<String> heldKeys) {}
 
@@ -50,6 +51,11 @@ public record Serial(
 
   public Serial calledBy(Caller other) {
     return new Serial(key, mode, ttlMillis, waitMillis, Optional.of(other));
+  }
+
+  /** Returns whether the task has named a bound for its wait. From level 3 on, only that counts. */
+  public boolean hasOwnWait() {
+    return waitMillis != DEFAULT_WAIT_MILLIS;
   }
 
   public boolean isAttached() {

@@ -132,10 +132,16 @@ final class EntryFrame implements LedgerEntry.Applier {
       inLot(state.dependencies::goOn);
       entry.beginLot(state.bounds.lotBytes()); // the leader has weighed most of these letters
       deliverToSelf();
+      if (entry.has(Behaviour.LANES)) {
+        entry.beginLot(state.bounds.lotBytes());
+        state.lanes.settle(state.token, state.limitOrder::admitted);
+        deliverToSelf();
+      }
     } else if (!entry.ledgerHas(Behaviour.WORK_IN_LOTS)) {
       deliverToSelf();
     }
     entry.workOn("");
+    state.lanes.endEntry();
     state.limits.endEntry();
   }
 
@@ -212,6 +218,12 @@ final class EntryFrame implements LedgerEntry.Applier {
       state.proxies.receive(it);
     } else if (letter instanceof Letter.Returned it) {
       state.proxies.receive(it);
+    } else if (letter instanceof Letter.Probe it) {
+      state.deadlocks.receive(it);
+    } else if (letter instanceof Letter.Overdue it) {
+      state.deadlocks.receive(it);
+    } else if (letter instanceof Letter.GiveUp it) {
+      state.deadlocks.receive(it);
     } else {
       throw new IllegalArgumentException("no rule for " + letter);
     }

@@ -16,6 +16,7 @@ import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.values.SharedResults;
 import dev.mesh.protocols.tasks.workflows.Dependencies;
+import dev.mesh.protocols.tasks.workflows.WatcherNames;
 import dev.mesh.protocols.tasks.workflows.Watchers;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -140,9 +141,15 @@ final class Invariants {
     Map<String, Long> holders = new TreeMap<>();
     Map<String, Long> queued = new TreeMap<>();
     for (TaskRow task : tasks) {
-      Optional<Limit> limit = task.spec().limit().filter(state.limits::isCountedHere);
+      Optional<Limit> limit = task.limit().filter(state.limits::isCountedHere);
       if (limit.isPresent() && (task.permit().isHeld() || task.turn().isPresent())) {
         (task.permit().isHeld() ? holders : queued).merge(limit.get().key(), 1L, Long::sum);
+      }
+      for (int i = 0; i < task.seat().permits().size(); i++) {
+        TaskRow.Permit permit = task.seat().permits().get(i);
+        if (permit.ticket() == 0 && !permit.equals(TaskRow.Permit.USED)) {
+          holders.merge(task.firstLimits().get(i).key(), 1L, Long::sum);
+        }
       }
     }
     state.rows.forEach(
@@ -176,7 +183,8 @@ final class Invariants {
         state.rows.get(Dependencies.unlinkedKey(task.id())).isEmpty() && !state.mail.hasWorkLeft();
     if (task.record().isOpen() && task.waits().failed().isEmpty() && isLinked) {
       for (String other : task.waits().tasks()) {
-        boolean watches = state.rows.get(Watchers.of(other).endingIn(task.id())).isPresent();
+        boolean watches =
+            state.rows.get(Watchers.of(other).endingIn(WatcherNames.of(task))).isPresent();
         boolean willEnd =
             state.watchers.isTelling(other)
                 || state

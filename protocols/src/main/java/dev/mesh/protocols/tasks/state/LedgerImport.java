@@ -70,6 +70,7 @@ public final class LedgerImport {
 
   /** Stores what has gathered in the heap, if that is much. */
   public void storeIfDue() {
+    state.lanes.endEntry();
     state.limits.endEntry();
     if (state.checkpointUrgency() >= 1) {
       checkpoint.run();
@@ -78,6 +79,7 @@ public final class LedgerImport {
 
   /** Stores everything. */
   public void store() {
+    state.lanes.endEntry();
     state.limits.endEntry();
     checkpoint.run();
   }

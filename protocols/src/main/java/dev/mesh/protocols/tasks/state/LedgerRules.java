@@ -18,6 +18,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
+import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
@@ -86,7 +87,7 @@ final class LedgerRules {
         .on(Change.PassOn.class, this::passOn)
         .on(Change.OfferAgain.class, this::offerAgain)
         .on(Change.Reopen.class, this::reopen)
-        .on(Change.Revisit.class, it -> tasks.change(tasks.open(it.id()), task -> task))
+        .on(Change.Revisit.class, this::revisit)
         .on(Change.Skip.class, this::skip)
         // workflows
         .on(Change.CarryOut.class, this::carryOut)
@@ -169,9 +170,14 @@ final class LedgerRules {
 
   private Verdict award(Change.Award change) {
     TaskRow task = tasks.open(change.id()).orElse(null);
-    if (task == null || task.record().isHeld() || task.isBlocked(entry.steady())) {
+    if (task != null && state.limitOrder.bypassLane(task)) {
+      return Verdict.TOO_MANY;
+    } else if (task == null || task.record().isHeld() || task.isBlocked(entry.steady())) {
       return Verdict.STALE;
-    } else if (!state.limits.mayAward(task)) {
+    }
+    Optional<Limit> full = state.limits.obstacleFor(task);
+    if (full.isPresent()) {
+      state.limitOrder.refused(task, full.get());
       // A worker wants the task, so it asks with its own rank again.
       if (task.permit().isShelved()) {
         tasks.replace(task, state.limits.release(task, OptionalLong.empty()));
@@ -201,7 +207,12 @@ final class LedgerRules {
     long at = change.startedAt();
     return tasks.change(
         heldUnder(change.id(), change.token()).filter(TaskRow::awaitsStart),
-        it -> state.limits.release(state.firstLimits.started(it, at), OptionalLong.of(at)));
+        it -> state.firstLimits.started(it, at));
+  }
+
+  private Verdict revisit(Change.Revisit change) {
+    tasks.open(change.id()).ifPresent(state.limitOrder::revisit);
+    return tasks.change(tasks.open(change.id()), task -> task);
   }
 
   private Verdict yieldPermit(String id, boolean isShelved) {
@@ -236,7 +247,12 @@ final class LedgerRules {
     TaskRecord record = task.record();
     Note note = record.award().orElseThrow().note(entry.wall(), why);
     int failures = how == Award.State.FAILED ? 1 : 0;
-    return task.with(record.waiting(how, record.tries().with(failures, losses, notBefore, note)));
+    return afterRun(task)
+        .with(record.waiting(how, record.tries().with(failures, losses, notBefore, note)));
+  }
+
+  private TaskRow afterRun(TaskRow task) {
+    return entry.has(Behaviour.WOKEN_LINES) ? task.with(task.waits().woken(true)) : task;
   }
 
   private Verdict offerAgain(Change.OfferAgain change) {
@@ -265,10 +281,10 @@ final class LedgerRules {
     return tasks.change(
         tasks.accepting(change.id(), change.token()),
         task -> {
-          TaskRow next = marked.apply(task);
-          return state.dependencies.await(
-              next.with(next.record().suspended(change.awaits(), change.until())),
-              change.awaits().task().stream().toList());
+          TaskRow next = afterRun(marked.apply(task));
+          next = next.with(next.record().suspended(change.awaits(), change.until()));
+          state.deadlocks.suspended(next);
+          return state.dependencies.await(next, change.awaits().task().stream().toList());
         });
   }
 
@@ -306,6 +322,9 @@ final class LedgerRules {
       state.attachments.chunksOf(task.id()).ifPresent(it -> it.completed(token));
     }
     TaskRow last = how == Status.FAILED ? state.shared.withCopies(task) : withTimeOut(task, how);
+    if (how == Status.COMPLETED) {
+      last = state.keyStates.marked(state.workflows.warnedOfRefusals(last));
+    }
     close(task, last, state.workflows.ended(last, end), end);
     countEnd(task, how, token != 0);
     state.kinds.hourOf(task.kind()).ended(end, entry.steady());

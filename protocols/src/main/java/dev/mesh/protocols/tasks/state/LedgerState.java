@@ -13,6 +13,8 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.queues.FirstLimits;
 import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.queues.Lanes;
+import dev.mesh.protocols.tasks.queues.LimitOrder;
 import dev.mesh.protocols.tasks.queues.Limits;
 import dev.mesh.protocols.tasks.queues.Mail;
 import dev.mesh.protocols.tasks.queues.TenantTable;
@@ -21,6 +23,7 @@ import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Rows;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
@@ -37,9 +40,11 @@ import dev.mesh.protocols.tasks.values.SharedResults;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.protocols.tasks.workflows.Children;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.Deadlocks;
 import dev.mesh.protocols.tasks.workflows.Dependencies;
 import dev.mesh.protocols.tasks.workflows.Holds;
 import dev.mesh.protocols.tasks.workflows.KeptTasks;
+import dev.mesh.protocols.tasks.workflows.KeyStates;
 import dev.mesh.protocols.tasks.workflows.Keys;
 import dev.mesh.protocols.tasks.workflows.Release02;
 import dev.mesh.protocols.tasks.workflows.Release03;
@@ -70,8 +75,8 @@ import java.util.function.Consumer;
  *       Limits};
  *   <li>children and continuing as new: {@link Workflows}, {@link Children}; signals: {@link
  *       Signals};
- *   <li>keys: {@link Keys}, {@link ChildProxies}; tenants: {@link Rounds}; several limits: {@link
- *       FirstLimits};
+ *   <li>keys: {@link Keys}, {@link ChildProxies}; tenants: {@link Lanes}, {@link Rounds}; several
+ *       limits: {@link FirstLimits};
  *   <li>cancels: {@link Cleanups}, {@link Holds};
  *   <li>large values, streams and tags: {@link Attachments}; ended tasks: {@link KeptTasks};
  *   <li>repairs: {@link RepairPlanner}, {@link Repairs};
@@ -112,10 +117,14 @@ public final class LedgerState {
   final Holds holds;
   final KeyRows keyRows;
   final Keys keys;
+  final KeyStates keyStates;
+  final Deadlocks deadlocks;
   final ChildProxies proxies;
   final Rounds rounds;
   final TenantTable tenants;
   final FirstLimits firstLimits;
+  final Lanes lanes;
+  final LimitOrder limitOrder;
   final Attachments attachments;
   final KeptTasks kept;
   final Signals signals;
@@ -158,12 +167,14 @@ public final class LedgerState {
     mail = new Mail(rows, entry, attachments.values());
     limits = new Limits(rows, entry, lines, mail, bounds.shown());
     firstLimits = new FirstLimits(limits, entry);
+    lanes = new Lanes(rows, entry, bounds, tasks, rounds, limits);
+    limitOrder = new LimitOrder(entry, tasks, lanes, limits);
     keyRows = new KeyRows(rows);
     tenants = new TenantTable(rows);
 
     WorkflowRules rules =
         new WorkflowRules(
-            entry, bounds, rows, tasks, ended, kinds, attachments, shared, keyRows, mail);
+            entry, bounds, rows, tasks, ended, kinds, attachments, shared, keyRows, groups, mail);
     workflows = rules.workflows;
     children = rules.children;
     proxies = rules.proxies;
@@ -173,6 +184,8 @@ public final class LedgerState {
     dependencies = rules.dependencies;
     watchers = rules.watchers;
     keys = rules.keys;
+    keyStates = rules.keyStates;
+    deadlocks = rules.deadlocks;
     kept = rules.kept;
     release02 = rules.release02;
     release03 = rules.release03;
@@ -272,7 +285,17 @@ public final class LedgerState {
 
   /** Returns whether no limit keeps a waiting task from starting at this steady time. */
   public boolean hasPermitFor(TaskRow task, long now) {
-    return limits.hasPermitFor(task, now);
+    return fullLimitOf(task, now).isEmpty();
+  }
+
+  /** Returns a limit that keeps a waiting task from starting at this steady time. */
+  public Optional<Limit> fullLimitOf(TaskRow task, long now) {
+    return limits.obstacleFor(task, now);
+  }
+
+  /** Returns whether a task needs the permit of another ledger. */
+  public boolean needsOtherLedger(TaskRow task) {
+    return limits.needsOtherLedger(task);
   }
 
   /** Returns the places of this ledger's tasks that wait for the same permits as a ticket. */
@@ -375,6 +398,7 @@ public final class LedgerState {
     return dependencies.hasWorkLeft()
         || watchers.hasWorkLeft()
         || children.hasWorkLeft()
+        || lanes.hasWorkLeft()
         || mail.hasWorkLeft();
   }
 
@@ -428,6 +452,7 @@ public final class LedgerState {
     mail.store();
     seals.store();
     limits.store();
+    lanes.store();
     watchers.store();
     children.store();
     BinaryWriter out = new BinaryWriter(128).i64(order).i64(token);

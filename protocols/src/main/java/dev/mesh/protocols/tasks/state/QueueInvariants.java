@@ -7,8 +7,9 @@ import dev.mesh.protocols.tasks.queues.TenantTable;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
-import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Tenant;
+import dev.mesh.protocols.tasks.table.LaneSeat;
 import dev.mesh.protocols.tasks.table.Rounds;
 import dev.mesh.protocols.tasks.table.Seat;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -26,6 +27,7 @@ record QueueInvariants(LedgerState state, List<TaskRow> tasks) {
 
   void check() {
     checkKeys();
+    checkLanes();
     checkRounds();
     checkTenants();
   }
@@ -86,20 +88,31 @@ record QueueInvariants(LedgerState state, List<TaskRow> tasks) {
             .toList());
   }
 
+  /** The lanes have exactly the tasks that say so, each with the round of its slot. */
+  private void checkLanes() {
+    Map<String, Long> found = new HashMap<>();
+    tasks.stream()
+        .filter(it -> it.seat().lane().stage() == LaneSeat.Stage.INSIDE)
+        .forEach(it -> found.put(it.id(), it.seat().round()));
+    Invariants.checkEqual("tasks in lanes", state.lanes.roundsOfTasks(), found);
+  }
+
   /** Lines and tenants count their waiting tasks and tickets, and have no row without one. */
   private void checkRounds() {
     Map<Key, Long> found = new HashMap<>();
-    BiConsumer<Place, Tenant> count =
-        (place, tenant) -> {
-          found.merge(Rounds.keyOf(place.line()), 1L, Long::sum);
-          found.merge(Rounds.keyOf(place.line(), tenant.name()), 1L, Long::sum);
+    BiConsumer<Line, Tenant> count =
+        (line, tenant) -> {
+          found.merge(Rounds.keyOf(line), 1L, Long::sum);
+          found.merge(Rounds.keyOf(line, tenant.name()), 1L, Long::sum);
         };
-    tasks.forEach(
-        task ->
-            task.spec()
-                .tenant()
-                .ifPresent(
-                    it -> task.turnForPermits().ifPresent(place -> count.accept(place, it))));
+    state.lanes.forEachRound(count);
+    for (TaskRow task : tasks) {
+      task.spec()
+          .tenant()
+          .filter(any -> task.seat().lane().stage() == LaneSeat.Stage.NONE)
+          .ifPresent(
+              it -> task.turnForPermits().ifPresent(place -> count.accept(place.line(), it)));
+    }
     state.rows.forEach(
         Table.TICKETS.key(),
         (key, value) -> {
@@ -108,7 +121,7 @@ record QueueInvariants(LedgerState state, List<TaskRow> tasks) {
               .asker()
               .tenant()
               .filter(any -> !ticket.isGranted())
-              .ifPresent(it -> count.accept(ticket.place(), it));
+              .ifPresent(it -> count.accept(ticket.place().line(), it));
         });
     Invariants.checkEqual("tasks in rounds", state.rounds.counts(), found);
   }

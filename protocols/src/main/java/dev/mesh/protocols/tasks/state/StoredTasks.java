@@ -166,7 +166,8 @@ final class StoredTasks implements TaskStore {
       return state.limits.update(before, after);
     }
     state.tenants.update(before, after);
-    TaskRow inRound = state.rounds.update(before, state.keys.update(after));
+    TaskRow inRound =
+        state.rounds.update(before, state.lanes.update(before, state.keys.update(after)));
     return state.limits.update(before, state.firstLimits.update(before, inRound));
   }
 

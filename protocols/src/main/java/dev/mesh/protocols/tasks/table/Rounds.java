@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.table;
 
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -15,7 +16,8 @@ import java.util.Optional;
 
 /**
  * The weighted rounds between the tenants of a fair {@link Line}. A task gets its round when it is
- * due, and the line is sorted by round. A round takes as many of a tenant's tasks as its weight.
+ * among the first of its lane, or without a lane when it is due, and the line is sorted by round. A
+ * round takes as many of a tenant's tasks as its weight.
  *
  * <p>The rounds of one tenant are two numbers apart, and a newcomer gets the number after the
  * line's present one. So a newcomer waits for at most one round of each other tenant. It does not
@@ -79,11 +81,11 @@ public final class Rounds {
   }
 
   /**
-   * Follows a change of a task, and returns the changed task with its round. An award moves the
+   * Follows a change of a task without a lane, and returns it with its round. An award moves the
    * line on, unless the awarded task has lost its round.
    */
   public TaskRow update(Optional<TaskRow> before, TaskRow after) {
-    if (after.spec().tenant().isEmpty()) {
+    if (after.spec().tenant().isEmpty() || after.seat().lane().stage() != LaneSeat.Stage.NONE) {
       return after;
     }
     Tenant tenant = after.spec().tenant().get();
@@ -97,12 +99,18 @@ public final class Rounds {
       return after;
     }
     was.ifPresent(line -> leave(line, tenant, after.record().isHeld() ? after.seat().round() : 0));
-    return after.with(after.seat().inRound(is.map(line -> join(line, tenant)).orElse(0L)));
+    return after.with(after.seat().inRound(is.map(line -> join(line, tenant, 0)).orElse(0L)));
   }
 
-  /** Counts a task in, and returns its round. */
-  public long join(Line line, Tenant tenant) {
-    Present present = Present.read(rows, keyOf(line)).orElse(new Present(0, entry.steady(), 0));
+  /**
+   * Counts a task in, and returns its round.
+   *
+   * @param starts a number that grows with each start from the line. A line that was empty begins
+   *     with a higher round than before, so that the leader sees that its last round is over
+   */
+  public long join(Line line, Tenant tenant, long starts) {
+    long first = entry.has(Behaviour.LANES) ? 2 * starts : 0;
+    Present present = Present.read(rows, keyOf(line)).orElse(new Present(first, entry.steady(), 0));
     Key key = keyOf(line, tenant.name());
     Optional<Last> last = Last.read(rows, key);
     boolean hasRoom =
@@ -138,6 +146,25 @@ public final class Rounds {
         Math.max(served, present.round()),
         served > present.round() ? entry.steady() : present.beganAt(),
         present.tasks() - 1);
+  }
+
+  /**
+   * Counts a task out whose turn has not come. If its round is the tenant's last, that is free
+   * again.
+   */
+  public void giveBack(Line line, Tenant tenant, long round) {
+    Key key = keyOf(line, tenant.name());
+    Last last = Last.read(rows, key).orElseThrow();
+    if (last.round() == round) {
+      boolean isEmpty = last.used() == 1;
+      write(
+          key,
+          true,
+          isEmpty ? round - 2 : round,
+          isEmpty ? tenant.weight() : last.used() - 1,
+          last.tasks());
+    }
+    leave(line, tenant, 0);
   }
 
   private void write(Key key, boolean exists, long round, long detail, long tasks) {

@@ -16,9 +16,11 @@ import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -27,8 +29,8 @@ import java.util.stream.Stream;
  *
  * @param since when the task was submitted or, if it has failed, when it failed
  * @param page the page of ended tasks that has the id of a failed task; 0 for an open task
- * @param requeuedAt when the task went to the back of its line; 0 if it has the rank of its
- *     submission
+ * @param requeuedAt when the task went to the back of its line, or the rank of a task that it has
+ *     replaced; 0 if it has the rank of its submission
  * @param unreadBytes the size of the payload and the steps, if the record was read without them
  */
 public record TaskRow(
@@ -53,20 +55,30 @@ public record TaskRow(
    * @param failed a predecessor that has ended without completing
    * @param overAt when the latest wait for a task or a signal was over; 0 if there was none
    * @param unfit the workers that must not get the task for now
+   * @param isWoken whether the task has had a worker since it got its rank
    */
-  public record Waits(List<String> tasks, Optional<String> failed, long overAt, Unfit unfit) {
-    public static final Waits NONE = new Waits(List.of(), Optional.empty(), 0, Unfit.NONE);
+  public record Waits(
+      List<String> tasks, Optional<String> failed, long overAt, Unfit unfit, boolean isWoken) {
+    public static final Waits NONE = new Waits(List.of(), Optional.empty(), 0, Unfit.NONE, false);
 
     public Waits forTasks(List<String> others) {
-      return new Waits(others, Optional.empty(), overAt, unfit);
+      return forTasks(others, Optional.empty());
+    }
+
+    public Waits forTasks(List<String> others, Optional<String> failedOne) {
+      return new Waits(others, failedOne, overAt, unfit, isWoken);
     }
 
     public Waits overAt(long time) {
-      return new Waits(tasks, failed, time, unfit);
+      return new Waits(tasks, failed, time, unfit, isWoken);
     }
 
     public Waits with(Unfit next) {
-      return new Waits(tasks, failed, overAt, next);
+      return new Waits(tasks, failed, overAt, next, isWoken);
+    }
+
+    public Waits woken(boolean is) {
+      return new Waits(tasks, failed, overAt, unfit, is);
     }
   }
 
@@ -121,6 +133,9 @@ public record TaskRow(
    */
   public record Permit(long ticket, boolean isHeld, long at, boolean isShelved) {
     public static final Permit NONE = new Permit(0, false, 0, false);
+
+    /** Stands for the permit of a first limit that is a rate, once the task has started. */
+    public static final Permit USED = NONE.granted(0);
 
     public Permit granted(long now) {
       return new Permit(ticket, true, now, isShelved);
@@ -205,7 +220,7 @@ public record TaskRow(
             ties,
             permit,
             seat,
-            Math.max(since, requeuedAt),
+            rank(),
             unreadBytes);
   }
 
@@ -299,7 +314,8 @@ public record TaskRow(
 
   /** Returns the row of a task that has ended, or is open again. */
   public TaskRow moved(TaskRecord next, long now, int nextPage) {
-    return new TaskRow(next, spec, kind, now, nextPage, waits, ties, permit, seat, 0, unreadBytes);
+    return new TaskRow(
+        next, spec, kind, now, nextPage, waits.woken(false), ties, permit, seat, 0, unreadBytes);
   }
 
   /** Returns a copy that does not share its bytes with a larger array, such as a log entry. */
@@ -326,7 +342,55 @@ public record TaskRow(
     return record.isHeld() ? Table.HELD : Table.WAITING;
   }
 
+  // ---- limits
+
+  /** Returns the limits in the order in which the task takes their permits. */
+  public List<Limit> limits() {
+    List<Limit> all = new ArrayList<>(spec.queueing().firstLimits());
+    spec.limit().ifPresent(all::add);
+    Collections.rotate(all, -seat.lane().shift());
+    return all;
+  }
+
+  /** Returns the last of the {@link #limits}, to which {@link #permit} belongs. */
+  public Optional<Limit> limit() {
+    int shift = seat.lane().shift();
+    return shift == 0 ? spec.limit() : Optional.of(spec.queueing().firstLimits().get(shift - 1));
+  }
+
+  /** Returns the other {@link #limits}, to which the permits of the seat belong. */
+  public List<Limit> firstLimits() {
+    List<Limit> first = spec.queueing().firstLimits();
+    return seat.lane().shift() == 0 ? first : limits().subList(0, first.size());
+  }
+
+  public boolean lacksFirstPermits() {
+    return !seat.lane().takesAtOnce() && seat.heldPermits() < spec.queueing().firstLimits().size();
+  }
+
+  /** Returns whether a worker has the task under a rate limit, and its start is not recorded. */
+  public boolean awaitsStart() {
+    return record.isHeld()
+        && ((permit.isHeld() && limit().orElseThrow().isRate())
+            || (seat.lane().shift() != 0
+                && IntStream.range(0, seat.permits().size())
+                    .anyMatch(
+                        i ->
+                            firstLimits().get(i).isRate()
+                                && !seat.permits().get(i).equals(Permit.USED))));
+  }
+
   // ---- when the task is due
+
+  /** Returns the time by which the task ranks among others of its priority. */
+  public long rank() {
+    return requeuedAt == 0 ? since : requeuedAt;
+  }
+
+  /** Returns whether the task has the rank of an earlier one that it has replaced. */
+  public boolean hasInheritedRank() {
+    return rank() < since;
+  }
 
   /** Returns until when the handler sleeps or waits for a signal; 0 if it does not. */
   public long sleepsUntil() {
@@ -346,15 +410,6 @@ public record TaskRow(
     return spec.serial().isPresent() && !isHead();
   }
 
-  private boolean lacksFirstPermits() {
-    return seat.heldPermits() < spec.queueing().firstLimits().size();
-  }
-
-  /** Returns whether a worker has the task under a rate limit, and its start is not recorded. */
-  public boolean awaitsStart() {
-    return record.isHeld() && permit.isHeld() && spec.limit().orElseThrow().isRate();
-  }
-
   /**
    * Returns the place at which the task waits for a worker; empty if it waits for anything else.
    */
@@ -364,16 +419,31 @@ public record TaskRow(
 
   /** Returns the place of a task that has its key and its round, if it needs these. */
   public Optional<Place> turnForPermits() {
-    if (spec.tenant().isEmpty()) {
+    if (!needsRound()) {
       return turnForRound();
     }
-    return turnForRound()
-        .filter(any -> seat.round() != 0)
-        .map(it -> place(it.line().with(Line.Timing.FAIR), seat.round()));
+    Optional<Place> own = turnForRound().filter(any -> seat.round() != 0);
+    if (spec.tenant().isEmpty()) {
+      return own;
+    }
+    return own.map(
+        it ->
+            seat.lane().stage() == LaneSeat.Stage.NONE
+                ? place(it.line().with(Line.Timing.FAIR), seat.round())
+                : it.inRound(seat.round()));
+  }
+
+  private boolean needsRound() {
+    return spec.tenant().isPresent() || seat.lane().stage() != LaneSeat.Stage.NONE;
+  }
+
+  /** Returns whether the task is due, and waits behind the first tasks of its lane. */
+  public boolean isBehindInLane() {
+    return seat.lane().stage() == LaneSeat.Stage.INSIDE && seat.round() == 0;
   }
 
   /** Returns the place of a task that has its key, if it needs one. */
-  Optional<Place> turnForRound() {
+  public Optional<Place> turnForRound() {
     return lacksKey() ? Optional.empty() : ownTurn();
   }
 
@@ -385,16 +455,19 @@ public record TaskRow(
     long due = Math.max(since, Math.max(waits.overAt(), record.tries().notBefore()));
     due = Math.max(due, sleepsUntil());
     boolean startsLater = spec.notBefore() > record.submittedAt() + (due - since);
-    Line.Timing bySteadyClock = due == since ? Line.Timing.AT_ONCE : Line.Timing.STEADY;
+    if (isHead() && hasInheritedRank() && record.award().isEmpty()) { // its own waits are over
+      return Optional.of(place(line(Line.Timing.AT_ONCE), rank()));
+    } else if (startsLater) {
+      return Optional.of(place(line(Line.Timing.WALL), spec.notBefore()));
+    }
+    Line.Timing later = waits.isWoken() ? Line.Timing.WOKEN : Line.Timing.STEADY;
+    return Optional.of(place(line(due == since ? Line.Timing.AT_ONCE : later), due));
+  }
+
+  private Line line(Line.Timing timing) {
     boolean byHash = Requirement.wayOf(spec.requirement()) == Requirement.Way.HASH;
-    Line line =
-        new Line(
-            Line.Purpose.WORKER,
-            requirement(),
-            spec.priority(),
-            byHash ? HashPlacement.shardOf(id()) : 0,
-            startsLater ? Line.Timing.WALL : bySteadyClock);
-    return Optional.of(place(line, startsLater ? spec.notBefore() : due));
+    int shard = byHash ? HashPlacement.shardOf(id()) : 0;
+    return new Line(Line.Purpose.WORKER, requirement(), spec.priority(), shard, timing);
   }
 
   /** Returns the task's places in the lines. {@code Limits} adds those that need a permit. */
@@ -433,9 +506,10 @@ public record TaskRow(
     if (seat.stage() == Seat.Stage.QUEUED) {
       return keyWaitEnd().map(it -> place(Line.REVISITS, it));
     } else if (seat.heldPermits() > 0) {
-      return Optional.of(place(Line.REVISITS, seat.yieldsAt()));
+      return Optional.of(place(Line.REVISITS, seat.reordersAt()));
     }
-    boolean isEarly = lacksKey() ? !hasPassed() : spec.tenant().isPresent() && seat.round() == 0;
+    boolean isEarly =
+        lacksKey() ? !hasPassed() : needsRound() && seat.round() == 0 && !isBehindInLane();
     return ownTurn()
         .filter(any -> isEarly)
         .map(
@@ -450,12 +524,11 @@ public record TaskRow(
   /** Returns when a queued task gives up, because it may be part of a deadlock. */
   public Optional<Long> keyWaitEnd() {
     return spec.serial()
-        .filter(it -> !it.heldKeys().isEmpty() && record.award().isEmpty())
+        .filter(it -> !it.heldKeys().isEmpty() && record.award().isEmpty() && seat.joinedAt() != 0)
         .map(it -> seat.joinedAt() + it.waitMillis());
   }
 
   private Place place(Line line, long due) {
-    return new Place(
-        line, new Position(due, record.order(), id(), Math.max(since, requeuedAt), bytes()));
+    return new Place(line, new Position(due, record.order(), id(), rank(), bytes()));
   }
 }

@@ -18,13 +18,17 @@ import java.util.function.Supplier;
 /**
  * The binary form of a {@link TaskRow}. A large payload and large steps are a second row, so that
  * lists need not read them. The last two parts of the first row are optional: the size of the
- * second row, which only guides the leader, and the fields of level 2.
+ * second row, which only guides the leader, and the fields of later levels.
  */
 final class TaskRowCodec {
   private static final int MAX_INLINE_BYTES = 1024;
 
   /** Stands for the size of a second row that release 0.3 has written. */
   private static final int UNKNOWN_BYTES = 64 * 1024;
+
+  // The bits of a row's marks.
+  private static final int SHELVED = 1;
+  private static final int WOKEN = 2;
 
   private TaskRowCodec() {}
 
@@ -57,8 +61,9 @@ final class TaskRowCodec {
       out.i32(row.bytes() - head.bytes());
     }
     boolean hasSeat = !row.spec().queueing().isEmpty();
-    if (row.requeuedAt() != 0 || row.permit().isShelved() || hasSeat) {
-      out.i64(row.requeuedAt()).flag(row.permit().isShelved());
+    int marks = (row.permit().isShelved() ? SHELVED : 0) | (row.waits().isWoken() ? WOKEN : 0);
+    if (row.requeuedAt() != 0 || marks != 0 || hasSeat) {
+      out.i64(row.requeuedAt()).u8(marks);
     }
     if (hasSeat) {
       row.seat().writeTo(out);
@@ -83,7 +88,9 @@ final class TaskRowCodec {
     long since = in.i64();
     int page = in.i32();
     TaskRow row = TaskRow.of(head, since).moved(head, since, page);
-    row = row.with(new Waits(List.copyOf(in.texts()), in.optionalText(), in.i64(), readUnfit(in)));
+    row =
+        row.with(
+            new Waits(List.copyOf(in.texts()), in.optionalText(), in.i64(), readUnfit(in), false));
     row =
         row.with(
             new Ties(
@@ -94,11 +101,11 @@ final class TaskRowCodec {
     boolean hasDataRow = in.flag();
     boolean stillWaits = in.flag();
     int dataBytes = hasDataRow && in.hasMore() ? in.i32() : UNKNOWN_BYTES;
+    row = in.hasMore() ? row.requeued(in.i64()) : row;
+    int marks = in.hasMore() ? in.u8() : 0;
     row =
-        in.hasMore()
-            ? row.requeued(in.i64())
-                .with(new Permit(permit.ticket(), permit.isHeld(), permit.at(), in.flag()))
-            : row.with(permit);
+        row.with(new Permit(permit.ticket(), permit.isHeld(), permit.at(), (marks & SHELVED) != 0))
+            .with(row.waits().woken((marks & WOKEN) != 0));
     row = in.hasMore() ? row.with(Seat.readFrom(in)) : row;
     if (!hasDataRow) {
       return row;

@@ -139,9 +139,9 @@ public final class ChildProxies {
   }
 
   /** Returns why a child could never get its key, or its predecessors. */
-  static Optional<String> refusal(TaskSpec child, List<String> heldKeys) {
+  Optional<String> refusal(TaskSpec child, List<String> heldKeys) {
     String key = child.serial().orElseThrow().key();
-    if (heldKeys.contains(key)) {
+    if (heldKeys.contains(key) && !entry.has(Behaviour.DEADLOCK_PROBES)) {
       return Optional.of(
           "it needs the key '%s', which one of its ancestors holds; start it detached, or leave the key out"
               .formatted(key));
@@ -177,6 +177,10 @@ public final class ChildProxies {
     return proxy.spec().queueing().called().orElseThrow();
   }
 
+  static boolean isAttached(TaskRow proxy) {
+    return calledBy(proxy).serial().orElseThrow().isAttached();
+  }
+
   /** Sends the letter to which an open proxy has no answer yet. It may be sent again. */
   public TaskRow asked(TaskRow proxy) {
     String id = childOf(proxy.record()).orElseThrow();
@@ -194,7 +198,7 @@ public final class ChildProxies {
   public TaskRow retried(TaskRow proxy) {
     TaskRow open =
         proxy.at(Seat.Stage.OUTSIDE).with(proxy.record().history().without(EntryKind.RETURNED));
-    return calledBy(open).serial().orElseThrow().isAttached() ? withNewChild(open) : asked(open);
+    return isAttached(open) ? withNewChild(open) : asked(open);
   }
 
   /** Returns the end of a proxy's child. Without one, passes the cancel on to that child. */
@@ -236,14 +240,16 @@ public final class ChildProxies {
               new HistoryEntry(
                   EntryKind.RETURNED.entry("value"), entry.wall(), letter.end().output()));
     }
-    // The note begins with a fencing token, and a proxy has none.
+    // The note of a failure begins with a fencing token, and a proxy has none.
     Optional<HistoryEntry> cause =
         letter
             .cause()
             .map(
                 it ->
-                    new HistoryEntry(
-                        EntryKind.FAILURE, entry.wall(), Bytes.utf8("0 " + it.asUtf8())));
+                    letter.end().status() == Status.CANCELLED
+                        ? new HistoryEntry(EntryKind.SUPERSEDED, entry.wall(), it)
+                        : new HistoryEntry(
+                            EntryKind.FAILURE, entry.wall(), Bytes.utf8("0 " + it.asUtf8())));
     return proxy.with(cause.map(history::plus).orElse(history)).at(Seat.Stage.RETURNED);
   }
 
@@ -299,8 +305,28 @@ public final class ChildProxies {
           caller,
           "task '%s' has ended and is no longer kept (mesh.tasks.retention)".formatted(id));
     } else if (!isOwed(id)) {
-      task.get().end().flatMap(end -> answerOf(task.get(), end)).ifPresent(this::send);
+      Optional<End> outran = endOfOutrunCancel(task.get());
+      task.get()
+          .end()
+          .flatMap(end -> answerOf(task.get(), end))
+          .map(answer -> outran.map(it -> withEnd(answer, it)).orElse(answer))
+          .ifPresent(this::send);
     }
+  }
+
+  /** Returns the end of the clean-up that has done all the work of a stopped task. */
+  private Optional<End> endOfOutrunCancel(TaskRecord stopped) {
+    return stopped
+        .history()
+        .find(EntryKind.CLEANUP)
+        .filter(any -> entry.has(Behaviour.STATE_OF_CLEANUP))
+        .flatMap(it -> endedTasks.find(it.result().asUtf8()))
+        .filter(it -> it.history().has(EntryKind.OUTRAN))
+        .flatMap(TaskRecord::end);
+  }
+
+  static Letter.Returned withEnd(Letter.Returned answer, End end) {
+    return new Letter.Returned(answer.task(), answer.caller(), end, Optional.empty());
   }
 
   /** Returns whether the answer for a stopped child waits until nothing of that child works. */
@@ -319,12 +345,18 @@ public final class ChildProxies {
   }
 
   /** Returns the letter for the caller of a keyed task, if it has a caller. */
-  static Optional<Letter.Returned> answerOf(TaskRecord task, End end) {
+  Optional<Letter.Returned> answerOf(TaskRecord task, End end) {
     return task.content()
         .readQueueing()
         .serial()
         .flatMap(Serial::caller)
-        .map(it -> new Letter.Returned(task.id(), it.task(), end, Outcomes.causeOf(task, end)));
+        .map(it -> new Letter.Returned(task.id(), it.task(), end, causeOf(task, end)));
+  }
+
+  private Optional<Bytes> causeOf(TaskRecord task, End end) {
+    return end.status() == Status.CANCELLED && entry.has(Behaviour.WINNER_OF_CHILD)
+        ? task.history().find(EntryKind.SUPERSEDED).map(HistoryEntry::result)
+        : Outcomes.causeOf(task, end);
   }
 
   void send(Letter.Returned answer) {

@@ -193,7 +193,7 @@ public final class Children {
     return Optional.of(Workflows.handlerId(id, history)).filter(any -> isAttached);
   }
 
-  private static Optional<Started.Child> startOf(History history, String name) {
+  static Optional<Started.Child> startOf(History history, String name) {
     return history
         .find(EntryKind.START.entry(name))
         .filter(Started.Child::isStoredIn)

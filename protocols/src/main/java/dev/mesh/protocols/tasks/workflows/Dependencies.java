@@ -61,7 +61,7 @@ public final class Dependencies {
     }
     List<String> distinct = others.stream().distinct().toList();
     if (entry.has(Behaviour.WATCHES)) {
-      distinct.forEach(other -> send(other, new Letter.Watch(other, task.id())));
+      distinct.forEach(other -> send(other, new Letter.Watch(other, WatcherNames.of(task))));
     }
     return task.with(task.waits().forTasks(distinct));
   }
@@ -70,7 +70,7 @@ public final class Dependencies {
   public void forget(TaskRow task) {
     for (String other : task.waits().tasks()) {
       if (entry.has(Behaviour.WATCHES)) {
-        send(other, new Letter.Unwatch(other, task.id()));
+        send(other, new Letter.Unwatch(other, WatcherNames.of(task)));
       } else {
         doNotLink(task);
       }
@@ -82,8 +82,9 @@ public final class Dependencies {
   }
 
   public void receive(Letter.Ended letter) {
-    entry.workOn(letter.dependent());
-    Optional<TaskRow> dependent = tasks.find(letter.dependent());
+    String id = WatcherNames.idOf(letter.dependent());
+    entry.workOn(id);
+    Optional<TaskRow> dependent = tasks.find(id);
     entry.charge(dependent.map(it -> it.record().bytes()).orElse(0));
     Optional<TaskRow> found = dependent.filter(it -> it.waits().tasks().contains(letter.task()));
     boolean willDo =
@@ -104,20 +105,20 @@ public final class Dependencies {
     Optional<String> failed = task.waits().failed().filter(id -> !id.equals(other));
     if (entry.has(Behaviour.ALL_FAILED_PREDECESSORS) && !failed.equals(task.waits().failed())) {
       // The task has kept only its first failed predecessor, so it asks the others again.
-      left.forEach(id -> send(id, new Letter.Watch(id, task.id())));
+      left.forEach(id -> send(id, new Letter.Watch(id, WatcherNames.of(task))));
       entry.charge((long) left.size() * Letter.MAX_BYTES);
     }
     TaskRow informed =
         task.record().award().isPresent()
             ? rules.release02.adoptAwaited(task, other)
             : rules.outcomes.withPredecessor(task, letter);
-    return informed.with(new Waits(left, failed, entry.steady(), task.waits().unfit()));
+    return informed.with(task.waits().forTasks(left, failed).overAt(entry.steady()));
   }
 
   private static TaskRow doomed(TaskRow task, String other) {
     Waits waits = task.waits();
     return task.with(
-        new Waits(waits.tasks(), waits.failed().or(() -> Optional.of(other)), 0, waits.unfit()));
+        waits.forTasks(waits.tasks(), waits.failed().or(() -> Optional.of(other))).overAt(0));
   }
 
   // ---- imported tasks
@@ -166,13 +167,14 @@ public final class Dependencies {
     String id = unlinked.key().endingAfter(Table.UNLINKED.key(), 0);
     entry.workOn(id);
     boolean isOld = new BinaryReader(unlinked.value()).flag();
-    for (String other : tasks.findBrief(id).map(it -> it.waits().tasks()).orElse(List.of())) {
+    Optional<TaskRow> task = tasks.findBrief(id);
+    for (String other : task.map(it -> it.waits().tasks()).orElse(List.of())) {
       entry.charge(LedgerBounds.TOUCH_BYTES);
       boolean isLongGone = isOld && entry.ledger().keeps(other) && !tasks.isKnown(other);
       if (isLongGone) {
         send(id, new Letter.Ended(other, id, true, Optional.empty()));
       } else {
-        send(other, new Letter.Watch(other, id));
+        send(other, new Letter.Watch(other, WatcherNames.of(task.get())));
       }
     }
   }

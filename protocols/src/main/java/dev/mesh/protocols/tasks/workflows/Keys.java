@@ -1,8 +1,8 @@
 package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
-import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
@@ -13,8 +13,10 @@ import dev.mesh.protocols.tasks.queues.KeyRows;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.Seat;
+import dev.mesh.protocols.tasks.table.TaskGroups;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskStore;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -32,7 +34,9 @@ import java.util.Optional;
  *   <tr><td>is stopped otherwise</td><td>passes on when its run no longer works, see {@link Holds}</td></tr>
  * </table>
  *
- * <p>Only {@link #passOn} frees a key. {@link ChildProxies} has the children with keys.
+ * <p>Only {@link #passOn} frees a key. {@link KeyStates} has the states, {@link Rivals} the
+ * debounced tasks and singletons, and {@link ChildProxies} and {@link Deadlocks} the children with
+ * keys.
  */
 public final class Keys {
 
@@ -41,54 +45,44 @@ public final class Keys {
   private final LedgerBounds bounds;
   private final TaskStore tasks;
   private final KeyRows keyRows;
+  private final TaskGroups groups;
 
   Keys(
       WorkflowRules rules,
       CurrentEntry entry,
       LedgerBounds bounds,
       TaskStore tasks,
-      KeyRows keyRows) {
+      KeyRows keyRows,
+      TaskGroups groups) {
     this.rules = rules;
     this.entry = entry;
     this.bounds = bounds;
     this.tasks = tasks;
     this.keyRows = keyRows;
+    this.groups = groups;
   }
 
   private static Serial serialOf(TaskRow task) {
     return task.spec().serial().orElseThrow();
   }
 
-  private TaskRow noting(TaskRow task, EntryKind kind, Bytes value) {
+  TaskRow noting(TaskRow task, EntryKind kind, Bytes value) {
     return task.with(task.record().history().with(new HistoryEntry(kind, entry.wall(), value)));
   }
 
   // ---- joining
 
-  /** Returns a new task after it has replaced its rival, or has given way to it. */
+  /** Returns a new task as it enters the ledger. */
   public TaskRow accepted(TaskRow task) {
-    Serial.Mode mode = task.spec().serial().map(Serial::mode).orElse(Serial.Mode.QUEUE);
-    if (mode == Serial.Mode.QUEUE) {
+    if (task.spec().serial().isEmpty()) {
       return task;
     }
-    Optional<TaskRow> rival =
-        keyRows.rivalOf(task).flatMap(tasks::find).filter(it -> !it.isAbandoned());
-    if (mode == Serial.Mode.SINGLETON && rival.isPresent()) {
-      return superseded(task, rival.get().id());
-    }
-    keyRows.setRival(task);
-    if (rival.isEmpty()
-        || rival.get().record().award().isPresent()
-        || !rival.get().record().isOpen()) {
-      return task;
-    }
-    entry.charge(rival.get().weight());
-    tasks.replace(rival.get(), superseded(rival.get(), task.id()));
-    return noting(task, EntryKind.REPLACES, Bytes.utf8(rival.get().id()));
-  }
-
-  private TaskRow superseded(TaskRow task, String by) {
-    return noting(task, EntryKind.SUPERSEDED, Bytes.utf8(by)).with(task.seat().unwanted());
+    Seat seat = task.seat();
+    boolean isNumbered =
+        entry.has(Behaviour.SUCCESSORS_IN_KEY_ORDER) && !task.spec().after().isEmpty();
+    return rules.rivals.accepted(
+        isNumbered ? task.with(seat.with(new Seat.Arrival(task.record().order() + 1, 0))) : task,
+        serialOf(task));
   }
 
   /** Follows a change of a task: lets it join the queue if it is due, or give up if it is late. */
@@ -102,10 +96,29 @@ public final class Keys {
       return join(task);
     } else if (stage == Seat.Stage.QUEUED
         && task.keyWaitEnd().filter(it -> it <= entry.steady()).isPresent()) {
-      leave(task);
-      return task.at(Seat.Stage.PASSED);
+      return overdue(task);
     }
     return task;
+  }
+
+  private TaskRow overdue(TaskRow task) {
+    if (entry.has(Behaviour.DEADLOCK_PROBES)) {
+      rules.deadlocks.overdue(task);
+      return task.with(task.seat().queued(task.seat().number(), 0));
+    }
+    leave(task);
+    return task.at(Seat.Stage.PASSED);
+  }
+
+  /** Takes a task out of the queue, so that the leader lets it fail. */
+  void giveUp(TaskRow task, List<String> keysOfDeadlock) {
+    entry.charge(task.weight());
+    leave(task);
+    TaskRow fresh = task.with(task.record().history().without(EntryKind.DEADLOCK));
+    Bytes keys = Bytes.utf8(String.join(" ", keysOfDeadlock));
+    tasks.replace(
+        task,
+        (keys.isEmpty() ? fresh : noting(fresh, EntryKind.DEADLOCK, keys)).at(Seat.Stage.PASSED));
   }
 
   private TaskRow join(TaskRow task) {
@@ -114,7 +127,9 @@ public final class Keys {
     if (row.phase() != KeyQueue.Phase.IDLE) {
       keyRows.enqueue(key, row.next(), task.id());
       keyRows.write(key, row, row.joined());
-      return task.with(task.seat().queued(row.next(), entry.steady()));
+      rules.deadlocks.joined(task, row.head());
+      boolean hasBound = !entry.has(Behaviour.DEADLOCK_PROBES) || serialOf(task).hasOwnWait();
+      return task.with(task.seat().queued(row.next(), hasBound ? entry.steady() : 0));
     }
     boolean isOver = row.isOver(entry.steady());
     if (isOver) {
@@ -128,7 +143,24 @@ public final class Keys {
   private TaskRow asHead(TaskRow task) {
     Bytes value = keyRows.state(serialOf(task).key());
     entry.charge(value.length());
-    return noting(task, EntryKind.KEY, value).at(Seat.Stage.HEAD);
+    TaskRow head = noting(task, EntryKind.KEY, value).at(Seat.Stage.HEAD);
+    return isInBulkCancel(task) ? head.with(head.seat().unwanted()) : head;
+  }
+
+  /** Returns whether the cancel of its group or of its parent has yet to reach a task. */
+  private boolean isInBulkCancel(TaskRow task) {
+    return entry.has(Behaviour.NO_START_IN_BULK_CANCEL)
+        && (task.spec()
+                .group()
+                .flatMap(groups::cancelOf)
+                .filter(it -> task.record().order() < it)
+                .isPresent()
+            || serialOf(task)
+                .caller()
+                .filter(it -> it.isAttached() && entry.ledger().keeps(it.task()))
+                .flatMap(it -> tasks.findBrief(it.task()))
+                .filter(it -> it.isAbandoned() || rules.children.isUnsettledOrphan(it))
+                .isPresent());
   }
 
   private void leave(TaskRow task) {
@@ -153,7 +185,7 @@ public final class Keys {
     if (task.spec().serial().isEmpty() || blocks(task, end)) {
       return task;
     }
-    boolean isFinal = task.isHead() || task.hasPassed() || serialOf(task).isAttached();
+    boolean isFinal = task.isHead() || serialOf(task).isAttached();
     return task.at(isFinal ? Seat.Stage.PASSED : Seat.Stage.OUTSIDE);
   }
 
@@ -168,7 +200,9 @@ public final class Keys {
       return cleanup;
     }
     keyRows.write(key, row, row.headedBy(cleanup.id(), serialOf(cleanup)));
-    return cleanup.at(Seat.Stage.HEAD);
+    return entry.has(Behaviour.STATE_OF_CLEANUP)
+        ? cleanup.with(cleanup.seat().inherited())
+        : cleanup.at(Seat.Stage.HEAD);
   }
 
   /**
@@ -181,9 +215,9 @@ public final class Keys {
       return;
     }
     if (!blocks(task, end)) {
-      forgetRival(task);
+      rules.rivals.forget(task);
     }
-    Optional<Letter.Returned> answer = ChildProxies.answerOf(task.record(), end);
+    Optional<Letter.Returned> answer = rules.proxies.answerOf(task.record(), end);
     if (task.isHead()) {
       headEnded(task, end, answer);
     } else {
@@ -191,12 +225,6 @@ public final class Keys {
         leave(task);
       }
       answer.ifPresent(rules.proxies::send);
-    }
-  }
-
-  private void forgetRival(TaskRow task) {
-    if (serialOf(task).mode() != Serial.Mode.QUEUE) {
-      keyRows.removeRival(task);
     }
   }
 
@@ -217,33 +245,13 @@ public final class Keys {
       keyRows.write(key, row, owing.headedBy(lastRun, serialOf(task)).in(KeyQueue.Phase.STOPPING));
     } else {
       if (end.status() == Status.COMPLETED) {
-        storeState(task);
+        if (rules.keyStates.hasOutrunCancel(task)) { // the caller must not undo that work
+          owing = owing.owing(owing.owed().map(it -> ChildProxies.withEnd(it, end)));
+        }
+        rules.keyStates.store(task);
       }
       passOn(key, row, owing);
     }
-  }
-
-  private void storeState(TaskRow head) {
-    History history = head.record().history();
-    String key = serialOf(head).key();
-    history
-        .find(EntryKind.NEXT_KEY_STATE)
-        .filter(any -> !history.has(EntryKind.CANCEL) || hasOutrunCancel(history, key))
-        .ifPresent(it -> keyRows.writeState(key, it.result()));
-  }
-
-  /**
-   * A cancel changes no state, with one exception. If a keyed child has completed, and the handler
-   * has come to its end without meeting the cancel, nothing has undone that child. Then both
-   * changes count.
-   */
-  private boolean hasOutrunCancel(History cleanup, String key) {
-    return !cleanup.has(EntryKind.CANCELLED)
-        && cleanup.entries().stream().anyMatch(ChildProxies::isResult)
-        && cleanup
-            .find(EntryKind.KEY)
-            .map(HistoryEntry::result)
-            .equals(Optional.of(keyRows.state(key)));
   }
 
   private KeyQueue answered(KeyQueue row) {
@@ -272,7 +280,7 @@ public final class Keys {
     tasks.replace(next, asHead(next).with(next.waits().overAt(entry.steady())));
   }
 
-  private void passOn(String key) {
+  void passOn(String key) {
     KeyQueue row = keyRows.read(key);
     passOn(key, row, row);
   }
@@ -282,7 +290,7 @@ public final class Keys {
     if (!task.isHead()) {
       return task;
     }
-    storeState(task);
+    rules.keyStates.store(task);
     passOn(serialOf(task).key());
     return task.at(Seat.Stage.OUTSIDE);
   }
@@ -311,7 +319,7 @@ public final class Keys {
 
   public void skip(TaskRow failed) {
     tasks.replaceKept(failed, failed.at(Seat.Stage.PASSED));
-    forgetRival(failed);
+    rules.rivals.forget(failed);
     passOn(serialOf(failed).key());
   }
 

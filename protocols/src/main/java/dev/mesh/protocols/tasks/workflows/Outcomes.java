@@ -135,6 +135,14 @@ public final class Outcomes {
       String detail = child.brief().end().orElseThrow().output().asUtf8();
       error += " (%s); retry that task first".formatted(detail);
     }
+    Optional<HistoryEntry> winner = child.history().find(EntryKind.SUPERSEDED);
+    if (winner.isPresent() && child.history().has(EntryKind.PROXY_OF)) {
+      Bytes id = winner.get().result();
+      error += ", because task '%s' runs in its place".formatted(id.asUtf8());
+      return history
+          .plus(new HistoryEntry(EntryKind.WINNER.entry(name), end.at(), id))
+          .plus(failure(name, end.at(), error));
+    }
     return withCause(history, name, child).plus(failure(name, end.at(), error));
   }
 

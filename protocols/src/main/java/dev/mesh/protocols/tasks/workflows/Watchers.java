@@ -99,7 +99,9 @@ public final class Watchers {
       return List.of();
     }
     Key all = of(task.id());
-    return rows.first(all, limit).stream().map(it -> it.key().endingAfter(all, 0)).toList();
+    return rows.first(all, limit).stream()
+        .map(it -> WatcherNames.idOf(it.key().endingAfter(all, 0)))
+        .toList();
   }
 
   // ---- letters
@@ -146,15 +148,16 @@ public final class Watchers {
       // The task may still watch an earlier task with this id, which has failed and was dropped.
       told(id, letter.dependent(), Status.COMPLETED);
     }
-    if (result.isEmpty()) {
+    boolean waitsItsTurn = WatcherNames.isNumbered(letter.dependent()) && isTelling(id);
+    if (result.isEmpty() && !waitsItsTurn) {
       mail.send(entry.ledger().homeOf(letter.dependent()), ended);
-    } else if (!tellNow(ended)) {
+    } else if (waitsItsTurn || !tellNow(ended)) {
       add(letter);
       Optional<News> told = newsOf(id);
       if (told.isEmpty()) {
         begin(id, Status.COMPLETED, result);
       } else if (letter.dependent().compareTo(told.get().lastTold()) <= 0) {
-        news.put(id, new News(Status.COMPLETED, "").toBytes());
+        news.put(id, new News(waitsItsTurn ? told.get().end() : Status.COMPLETED, "").toBytes());
       }
     }
   }

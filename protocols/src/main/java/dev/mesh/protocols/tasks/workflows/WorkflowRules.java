@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.queues.Mail;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.KindTable;
+import dev.mesh.protocols.tasks.table.TaskGroups;
 import dev.mesh.protocols.tasks.table.TaskStore;
 import dev.mesh.protocols.tasks.values.Attachments;
 import dev.mesh.protocols.tasks.values.SharedResults;
@@ -26,10 +27,13 @@ public final class WorkflowRules {
   public final Dependencies dependencies;
   public final Watchers watchers;
   public final Keys keys;
+  public final KeyStates keyStates;
+  public final Deadlocks deadlocks;
   public final KeptTasks kept;
   public final Release02 release02;
   public final Release03 release03;
   final Outcomes outcomes;
+  final Rivals rivals;
 
   public WorkflowRules(
       CurrentEntry entry,
@@ -41,6 +45,7 @@ public final class WorkflowRules {
       Attachments attachments,
       SharedResults shared,
       KeyRows keyRows,
+      TaskGroups groups,
       Mail mail) {
     workflows = new Workflows(this, entry, bounds, tasks, attachments);
     children = new Children(this, entry, bounds, rows, tasks);
@@ -50,7 +55,10 @@ public final class WorkflowRules {
     holds = new Holds(this, entry, bounds, rows, tasks);
     dependencies = new Dependencies(this, entry, bounds, rows, tasks, mail);
     watchers = new Watchers(this, entry, bounds, rows, tasks, ended, attachments, mail);
-    keys = new Keys(this, entry, bounds, tasks, keyRows);
+    keys = new Keys(this, entry, bounds, tasks, keyRows, groups);
+    keyStates = new KeyStates(entry, keyRows);
+    deadlocks = new Deadlocks(this, entry, tasks, keyRows, mail);
+    rivals = new Rivals(this, entry, tasks, keyRows);
     kept = new KeptTasks(this, entry, bounds, rows, tasks, ended, kinds, attachments, shared);
     outcomes = new Outcomes(entry, bounds, tasks, attachments, shared);
     release02 = new Release02(this, entry, tasks);

@@ -129,9 +129,11 @@ public final class Workflows {
     TaskContent content = withTagsOf(parent, withTenantOf(parent, command.content()));
     boolean hasKey = content.readQueueing().serial().isPresent();
     List<String> heldKeys =
-        hasKey && !command.isDetached() ? rules.proxies.keysHeldFor(parent) : List.of();
+        hasKey && (!command.isDetached() || entry.has(Behaviour.DEADLOCK_PROBES))
+            ? rules.proxies.keysHeldFor(parent)
+            : List.of();
     Optional<String> why =
-        hasKey ? ChildProxies.refusal(content.readSpec(), heldKeys) : Optional.empty();
+        hasKey ? rules.proxies.refusal(content.readSpec(), heldKeys) : Optional.empty();
     why =
         why.or(
             () ->
@@ -190,11 +192,39 @@ public final class Workflows {
 
   // ---- children
 
+  /** Returns a task that is done with a warning of each refused child that it knows nothing of. */
+  public TaskRow warnedOfRefusals(TaskRow task) {
+    History history = task.record().history();
+    if (!entry.has(Behaviour.WARNING_OF_REFUSED_CHILD) || !history.hasBegun()) {
+      return task;
+    }
+    History warned = history;
+    for (HistoryEntry it : history.entries()) {
+      if (EntryKind.ENDED.matches(it.name()) && isUnheardRefusal(history, it)) {
+        String warning =
+            "the handler has not asked for a child that never ran: " + it.result().asUtf8();
+        warned = Notes.withWarning(warned, warning, entry.wall());
+      }
+    }
+    return task.with(warned);
+  }
+
+  /** Only a refusal comes right behind the start of its child, and has no task. */
+  private boolean isUnheardRefusal(History history, HistoryEntry end) {
+    String name = EntryKind.ENDED.subjectOf(end.name());
+    return !history.has(EntryKind.FAILED.entry(name))
+        && history.positionOf(end.name()) == history.positionOf(EntryKind.START.entry(name)) + 1
+        && Children.startOf(history, name).filter(it -> !tasks.isKnown(it.id())).isPresent();
+  }
+
   /** Returns a waiting task with the history for its next run. */
   public TaskRow woken(TaskRow task) {
     History history = noted(task.record().history());
     // The state that an earlier run has sent must not commit with the result of this run.
-    history = task.isHead() ? history.without(EntryKind.NEXT_KEY_STATE) : history;
+    history =
+        task.isHead()
+            ? history.without(EntryKind.NEXT_KEY_STATE).without(EntryKind.STATE_COUNTS)
+            : history;
     return task.with(rules.release02.withCaughtChildren(task.id(), history).woken(entry.stamp()));
   }
 
@@ -311,7 +341,7 @@ public final class Workflows {
 
   /** Returns a task with a new payload, and with only those entries that are still needed. */
   public TaskRow continued(TaskRow task, Continuation next) {
-    History old = task.record().history();
+    History old = warnedOfRefusals(task).record().history();
     List<String> lastTaken =
         entry.has(Behaviour.REQUESTS) ? Signals.lastOf(old, next.lastTaken()) : next.lastTaken();
     List<HistoryEntry> kept =
@@ -325,7 +355,8 @@ public final class Workflows {
         task.record()
             .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
             .withData(next.payload(), History.of(kept));
-    TaskRow continued = task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
+    TaskRow continued =
+        task.with(fresh).with(task.waits().overAt(entry.steady()).woken(false)).continued();
     // With its old rank, an endless workflow would come before every later task for ever.
     return entry.has(Behaviour.REQUEUE_ON_CONTINUE)
         ? continued.requeued(entry.steady())

@@ -37,6 +37,8 @@ class EntryKindTest {
           EntryKind.SUPERSEDED,
           EntryKind.PROXY_OF,
           EntryKind.RETURNED,
+          EntryKind.DEADLOCK,
+          EntryKind.OUTRAN,
           EntryKind.HANDLED,
           EntryKind.SIBLING,
           EntryKind.UNTAKEN,

@@ -377,6 +377,9 @@ final class Handler {
       store(EntryKind.CANCELLED.entry(), Bytes.EMPTY);
     }
     setKeyState();
+    if (isCleanup() && plan.key.isPresent() && world.scenario.isOfLevel3() && draws.chance(50)) {
+      note("counts", Bytes.EMPTY);
+    }
     if (plan.flaw == Plan.Flaw.FAILS_SOMETIMES && draws.chance(60)) {
       end(Outcome.FAILURE, text("bad luck", 0));
     } else if (plan.flaw == Plan.Flaw.FAILS_PERMANENTLY_ONCE && award.task.endings.isEmpty()) {

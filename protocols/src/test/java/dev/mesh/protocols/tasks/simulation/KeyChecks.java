@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
@@ -15,9 +16,12 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import dev.mesh.protocols.tasks.spec.Serial;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -40,6 +44,9 @@ final class KeyChecks {
 
     /** The latest head that was stopped during a run; null if there is none. */
     ModelTask stopped;
+
+    /** The id of the head after the latest entry; that task may not have run yet. */
+    Optional<String> shownHead = Optional.empty();
 
     long usedAt;
 
@@ -81,6 +88,7 @@ final class KeyChecks {
   void awarded(ModelTask task, long now) {
     assertFalse(
         task.isProxy() || task.isSuperseded || task.hasPassed, () -> task + " must not run");
+    assertFalse(task.isBehindCancelledTask, () -> task + " starts during the cancel of its group");
     if (task.key().isEmpty()) {
       return;
     }
@@ -124,7 +132,30 @@ final class KeyChecks {
               && !mayGiveUp(other)
               && joinedAt(other) < head.queuedAt,
           () -> head + " overtakes " + other);
+      if (joinsWith(other, head) && other.acceptedAt < head.acceptedAt) {
+        fail(head + " overtakes " + other + ", which has waited for the same tasks");
+      }
+      world.coverage.addIf(
+          other != head && joinsWith(other, head), Situation.SUCCESSORS_IN_ONE_KEY);
     }
+  }
+
+  /** Returns whether the waits of two tasks of a key end together. A restore loses that order. */
+  private boolean joinsWith(ModelTask one, ModelTask other) {
+    return world.scenario.isOfLevel3()
+        && !world.scenario.has(Feature.RESTORES)
+        && one.key().equals(other.key())
+        && !one.spec.after().isEmpty()
+        && one.spec.after().equals(other.spec.after())
+        && (one.spec.after().anyEnd() || model.countFailedPredecessors(one) == 0)
+        && Stream.of(one, other)
+            .allMatch(
+                it ->
+                    it.spec.notBefore() == 0
+                        && it.award == null
+                        && it.endings.isEmpty()
+                        && isWanted(it)
+                        && !it.wasInDeadlock);
   }
 
   /** The model learns of a child with a key only at the end of an entry. */
@@ -133,19 +164,54 @@ final class KeyChecks {
   }
 
   private static boolean isWanted(ModelTask task) {
-    return !task.isSuperseded && !(task.proxy != null && task.proxy.hasPassedCancelOn);
+    return !task.isSuperseded
+        && !task.isInCancelledGroup
+        && !(task.proxy != null && (task.proxy.hasPassedCancelOn || task.proxy.isOrphan));
   }
 
-  private static boolean mayGiveUp(ModelTask task) {
-    return task.spec.serial().filter(it -> !it.heldKeys().isEmpty()).isPresent();
+  private boolean mayGiveUp(ModelTask task) {
+    return task.wasInDeadlock
+        || task.spec
+            .serial()
+            .filter(
+                it ->
+                    !it.heldKeys().isEmpty()
+                        && (it.waitMillis() != 60_000 || !world.scenario.isOfLevel3()))
+            .isPresent();
   }
 
-  /** Returns whether a child has failed because it has waited too long under another key. */
+  /** Returns whether a task has failed in a deadlock, or has waited too long under another key. */
   boolean hasGivenUp(ModelTask task, End end) {
+    String error = end.output().asUtf8();
+    boolean isDeadlock = error.contains("which is a deadlock");
     boolean hasGivenUp =
-        mayGiveUp(task) && keyHeldBy(task).isEmpty() && end.output().asUtf8().contains("deadlock");
-    world.coverage.addIf(hasGivenUp, Situation.KEY_WAIT_IS_OVER);
+        (isDeadlock ? task.wasInDeadlock : mayGiveUp(task) && error.contains("may be a deadlock"))
+            && keyHeldBy(task).isEmpty();
+    world.coverage.addIf(hasGivenUp, isDeadlock ? Situation.DEADLOCK : Situation.KEY_WAIT_IS_OVER);
     return hasGivenUp;
+  }
+
+  /** Returns the tasks whose ends a task waits for. */
+  private Stream<ModelTask> awaitedBy(ModelTask task) {
+    Stream<ModelTask> head =
+        task.key().map(it -> keys.get(it).head).filter(it -> it != task).stream();
+    Stream<ModelTask> children =
+        task.awaits.stream().map(task.generation.children::get).filter(Objects::nonNull);
+    Stream<ModelTask> others =
+        Stream.concat(Stream.ofNullable(task.calledId), task.spec.after().tasks().stream())
+            .flatMap(it -> model.find(it).stream());
+    return task.isOpen() && !task.isHeld
+        ? Stream.of(head, children, others).flatMap(it -> it)
+        : Stream.of();
+  }
+
+  private boolean waitsForItself(ModelTask task) {
+    Set<ModelTask> seen = new HashSet<>();
+    Deque<ModelTask> next = new ArrayDeque<>(List.of(task));
+    while (!next.isEmpty() && !seen.contains(task)) {
+      awaitedBy(next.remove()).filter(seen::add).forEach(next::add);
+    }
+    return seen.contains(task);
   }
 
   // ---- ends
@@ -165,6 +231,9 @@ final class KeyChecks {
   void ended(ModelTask task, End end, long now) {
     boolean isAttached = task.spec.serial().filter(Serial::isAttached).isPresent();
     task.hasPassed |= isAttached;
+    if (task.isInCancelledGroup && task.isStopped() && world.scenario.isOfLevel3()) {
+      markTasksBehind(task);
+    }
     Optional<ModelKey> held = keyHeldBy(task);
     if (held.isEmpty()) {
       return;
@@ -186,11 +255,34 @@ final class KeyChecks {
     }
   }
 
-  /** A clean-up changes the state only if a child has changed one, and nothing undoes that. */
+  private void markTasksBehind(ModelTask cancelled) {
+    if (cancelled.key().flatMap(it -> keys.get(it).shownHead).equals(Optional.of(cancelled.id))) {
+      for (ModelTask it : model.open) {
+        if (it.isInCancelledGroup && it.key().equals(cancelled.key())) {
+          world.coverage.add(Situation.KEY_IN_CANCELLED_GROUP);
+          it.isBehindCancelledTask = true;
+        }
+      }
+    }
+  }
+
+  /**
+   * A clean-up changes the state that it has seen: if its run says so, or if it has missed the
+   * cancel and no other task has had the key. Otherwise a child must have changed a state.
+   */
   private void storeState(ModelTask head, ModelKey key, Bytes next) {
+    boolean hasMissedCancel = !head.generation.stored.containsKey("cancelled:");
+    boolean isFresh = key.state.equals(head.award.history.get("key:"));
     if (head.cleansUpAfter == null) {
       key.store(next);
-    } else if (!head.generation.stored.containsKey("cancelled:")) {
+    } else if (hasMissedCancel && head.hasInheritedKey && isFresh) {
+      world.coverage.add(Situation.OUTRUN_CANCEL);
+      head.cleansUpAfter.endOfCleanup = head.end;
+      key.store(next);
+    } else if (!hasMissedCancel && head.award.hasStateThatCounts && isFresh) {
+      world.coverage.add(Situation.STATE_AFTER_CANCEL);
+      key.store(next);
+    } else if (hasMissedCancel) {
       Map<String, Bytes> seen = head.award.history;
       head.generation.children.forEach(
           (entry, child) -> {
@@ -215,6 +307,8 @@ final class KeyChecks {
 
   /** Gives the key of a stopped head to its clean-up. */
   void handOver(ModelTask stopped, ModelTask cleanup) {
+    cleanup.hasInheritedKey =
+        keyHeldBy(stopped).isPresent() && world.ledgerOf(stopped.id).isAtLevel3();
     keyHeldBy(stopped).ifPresent(key -> key.head = cleanup);
   }
 
@@ -236,6 +330,9 @@ final class KeyChecks {
           .forEach(it -> check(ledger, ledger.viewOf(it)));
       ledger.forEachTask(this::checkTask);
       checkRivals(ledger);
+      model.open.stream()
+          .filter(it -> it.key().isPresent() && !it.wasInDeadlock)
+          .forEach(it -> it.wasInDeadlock = waitsForItself(it));
     }
   }
 
@@ -253,6 +350,7 @@ final class KeyChecks {
       key.store(Bytes.EMPTY);
     }
     key.otherState = key.state;
+    key.shownHead = view.head();
     checkView(view);
     assertEquals(key.state, view.state(), () -> "the state of " + view.key());
   }
@@ -290,7 +388,8 @@ final class KeyChecks {
           () -> "the state that " + task + " sees");
     }
     Optional<String> winner = found.history().find("superseded:").map(it -> it.result().asUtf8());
-    if (winner.isPresent() && !task.isSuperseded && task.cleansUpAfter == null) {
+    task.hasReplacedRival |= found.history().has("replaces:");
+    if (winner.isPresent() && !task.isSuperseded && !task.isProxy() && task.cleansUpAfter == null) {
       Serial.Mode mode = task.spec.serial().orElseThrow().mode();
       world.coverage.add(mode);
       task.isSuperseded = true;
@@ -305,7 +404,10 @@ final class KeyChecks {
     return List.of(task.key(), task.kind, task.spec.serial().orElseThrow().mode());
   }
 
-  /** A key and a kind have one open singleton, and one debounced task that has not started. */
+  /**
+   * A key and a kind have one open singleton, and one debounced task that has not started. From
+   * level 3 on, one that has lost the place of its rival may stay beside the next.
+   */
   private static void checkRivals(SimulatedLedger ledger) {
     Set<List<Object>> rivalries = new HashSet<>();
     ledger
@@ -316,7 +418,9 @@ final class KeyChecks {
               Serial.Mode mode = task.spec.serial().orElseThrow().mode();
               boolean counts =
                   mode == Serial.Mode.SINGLETON
-                      || (mode == Serial.Mode.DEBOUNCE && task.award == null);
+                      || (mode == Serial.Mode.DEBOUNCE
+                          && task.award == null
+                          && !(task.hasReplacedRival && ledger.isAtLevel3()));
               assertTrue(!counts || rivalries.add(rivalryOf(task)), () -> task + " has a rival");
             });
   }

@@ -86,6 +86,7 @@ final class Model {
     task.retryAt = 0;
     task.isAbandoned = false;
     task.isInCancelledGroup = false;
+    task.isBehindCancelledTask = false;
     task.isDropped = false;
 
     open.add(task);

@@ -137,6 +137,9 @@ final class ModelTask {
     /** The latest state that the run has sent for its key. */
     Optional<Bytes> nextKeyState = Optional.empty();
 
+    /** Whether the run has said that this state counts, although it has got the cancel. */
+    boolean hasStateThatCounts;
+
     /** Whether the run has ended with a report that the ledger has accepted. */
     boolean hasCounted;
 
@@ -276,6 +279,20 @@ final class ModelTask {
 
   /** Whether a debounced task or a singleton has taken the place of this one. */
   boolean isSuperseded;
+
+  boolean hasReplacedRival;
+
+  /** Whether the cancel of its group has taken a task before this one from their key. */
+  boolean isBehindCancelledTask;
+
+  /** Whether the task has waited for its key in a cycle of waits. */
+  boolean wasInDeadlock;
+
+  /** Whether the task is a clean-up that has got the key from its task. */
+  boolean hasInheritedKey;
+
+  /** The end of the clean-up that has run the handler of this stopped task to its end. */
+  Ending endOfCleanup;
 
   /** For a child with a key, the task that stands for it in its parent's ledger. */
   ModelTask proxy;

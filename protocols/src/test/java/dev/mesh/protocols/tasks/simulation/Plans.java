@@ -14,8 +14,8 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>A task waits only for roots with a lower number, and for its earlier siblings.
- *   <li>Under a key, a child waits for no root, and nothing waits for a detached child. Either one
- *       may need that key.
+ *   <li>Below level 3, which ends deadlocks: under a key, a child waits for no root, and nothing
+ *       waits for a detached child. Either one may need that key.
  * </ul>
  */
 final class Plans {
@@ -107,12 +107,13 @@ final class Plans {
     Plan plan = add(parent.root, parent.depth + 1);
     plan.key = specs.key(45);
     plan.isUnderKey = parent.isUnderKey || plan.key.isPresent();
-    plan.isDetached = draws.chance(20) && !(parent.isUnderKey && isAwaited);
+    boolean avoidsDeadlocks = parent.isUnderKey && !world.scenario.isOfLevel3();
+    plan.isDetached = draws.chance(20) && !(avoidsDeadlocks && isAwaited);
     List<String> after = new ArrayList<>();
     if (world.chance(Feature.PREDECESSORS, plan.key.isPresent() ? 5 : 45)) {
       sibling.ifPresent(after::add);
       int earlier = parent.root - 1 - draws.below(3);
-      if (earlier >= 0 && !parent.isUnderKey && draws.chance(40)) {
+      if (earlier >= 0 && !avoidsDeadlocks && draws.chance(40)) {
         world.model.find(rootId(earlier)).ifPresent(it -> after.add(it.id));
       }
     }

@@ -41,7 +41,7 @@ final class ProxyChecks {
     boolean needsHeldKey =
         !command.isDetached() && keysHeldFor(parent).contains(spec.serial().get().key());
     world.coverage.addIf(needsHeldKey, Situation.CHILD_WITH_KEY_OF_ANCESTOR);
-    return needsHeldKey || !spec.after().isEmpty();
+    return (needsHeldKey && !ledger.isAtLevel3()) || !spec.after().isEmpty();
   }
 
   /** Returns the keys of a task, and of the ancestors that wait for it, also in their clean-ups. */
@@ -96,11 +96,27 @@ final class ProxyChecks {
       proxy.hasPassedCancelOn = true;
       return Optional.empty();
     }
-    End end = ledger.find(proxy.id).flatMap(TaskRecord::end).orElseThrow();
+    TaskRecord ended = ledger.find(proxy.id).orElseThrow();
+    End end = ended.end().orElseThrow();
     Optional<ModelTask> child = model.latest(proxy.calledId);
+    if (world.scenario.isOfLevel3()
+        && child.filter(it -> it.isSuperseded).isPresent()
+        && !hasNoChild(proxy, end)) {
+      world.coverage.add(Situation.WINNER_OF_CHILD);
+      assertTrue(
+          ended.history().has("superseded:") || end.status() != Status.CANCELLED,
+          () -> proxy + " does not name the winner");
+    }
+    // A cancel that the child has outrun must not reach the parent, which would compensate.
     boolean isOfChild =
         child.stream()
-            .flatMap(it -> it.endings.stream())
+            .flatMap(
+                it ->
+                    it.endOfCleanup == null
+                        ? it.endings.stream()
+                        : Stream.concat(
+                            it.endings.stream().filter(one -> one.status == Status.FAILED),
+                            Stream.of(it.endOfCleanup)))
             .anyMatch(it -> it.status == end.status() && it.output.equals(end.output()));
     assertTrue(
         isOfChild || hasNoChild(proxy, end),

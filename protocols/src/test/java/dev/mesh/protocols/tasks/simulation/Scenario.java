@@ -110,6 +110,11 @@ record Scenario(
     return new Scenario(features, ledgers, slots, bounds, settings, faultMillis, level2At, level);
   }
 
+  /** Returns whether all of the seed runs at level 3. */
+  boolean isOfLevel3() {
+    return level2At == 0 && highestLevel >= Build.LEVEL_3;
+  }
+
   boolean hasFewLines() {
     return bounds.lines() < AMPLE_LINES;
   }
@@ -120,7 +125,7 @@ record Scenario(
 
   /** Returns how much of a history's room a value needs at least. */
   int roomFor(Bytes value) {
-    boolean mayOverflow = level2At == 0 && highestLevel >= Build.LEVEL_3 && !hasFewLargeBytes();
+    boolean mayOverflow = isOfLevel3() && !hasFewLargeBytes();
     return mayOverflow ? Math.min(value.length(), Values.LONGEST_REFERENCE) : value.length();
   }
 

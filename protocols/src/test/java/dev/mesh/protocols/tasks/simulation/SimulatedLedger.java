@@ -114,6 +114,10 @@ final class SimulatedLedger {
     return observer.hasWorkLeft();
   }
 
+  boolean isAtLevel3() {
+    return highestLevel >= 3;
+  }
+
   boolean isAtLevel2() {
     return highestLevel >= 2;
   }

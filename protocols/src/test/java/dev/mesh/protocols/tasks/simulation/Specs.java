@@ -133,7 +133,9 @@ final class Specs {
     Serial.Mode mode =
         draws.chance(60) ? Serial.Mode.QUEUE : draws.pick(List.of(Serial.Mode.values()));
     long ttl = key.equals(FLEETING) ? TTL_MILLIS : 0;
-    return new Serial(key, mode, ttl, KEY_WAIT_MILLIS, Optional.empty());
+    boolean hasBound = !world.scenario.isOfLevel3() || draws.chance(40);
+    return new Serial(
+        key, mode, ttl, hasBound ? KEY_WAIT_MILLIS : Serial.DEFAULT_WAIT_MILLIS, Optional.empty());
   }
 
   /** Draws a few tags, and now and then nearly as many as a task can have. */

@@ -250,7 +250,7 @@ final class TaskChecks {
         || task.spec.group().filter(model.cancelledGroups::contains).isPresent()
         || task.isOrphan
         || task.isSuperseded
-        || (task.proxy != null && task.proxy.hasPassedCancelOn);
+        || (task.proxy != null && (task.proxy.hasPassedCancelOn || task.proxy.isOrphan));
   }
 
   private boolean hasPredecessorFailed(ModelTask task) {

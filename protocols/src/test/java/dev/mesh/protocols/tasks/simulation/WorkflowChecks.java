@@ -209,6 +209,8 @@ final class WorkflowChecks {
       assertTrue(task.tags.size() <= MAX_TAGS, () -> task + " has too many tags");
     } else if (name.equals("note:key")) {
       task.award.nextKeyState = Optional.of(value);
+    } else if (name.equals("note:counts")) {
+      task.award.hasStateThatCounts = true;
     }
   }
 

@@ -27,6 +27,7 @@ final class Cancellation {
 
   private boolean hasAskedForSticky;
   private boolean isSeen;
+  private boolean hasStartedSince;
 
   /** The depth of the blocks that a cancel must not skip. */
   private int shields;
@@ -66,6 +67,18 @@ final class Cancellation {
   /** Returns whether the handler has yet to get the cancel. */
   boolean isPending() {
     return !isSeen && isCleanup();
+  }
+
+  boolean isSeen() {
+    return isSeen;
+  }
+
+  /**
+   * Returns whether the handler has started anything since it got the cancel, as a compensation
+   * does.
+   */
+  boolean hasStartedSince() {
+    return hasStartedSince;
   }
 
   boolean isDue() {
@@ -127,6 +140,7 @@ final class Cancellation {
       end.countCancel();
       throw exception();
     }
+    hasStartedSince = isSeen;
   }
 
   /**

@@ -114,7 +114,7 @@ public final class HandlerRun implements KindHandler.Run {
     checks = new CallChecks(task, host, values, end);
     defaults = new StoredDefaults(history, host, gate, values, warnings, this::isOnHandlerThread);
     RunValues typed = new RunValues(host, warnings, defaults, present);
-    keyState = new KeyState(history, gate, typed, end);
+    keyState = new KeyState(history, gate, typed, end, cancels);
     Handles handles = new Handles(gate, flow, types, values, typed, end, present);
     CallNames names = new CallNames(end, present, namesakes, warnings);
     Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);

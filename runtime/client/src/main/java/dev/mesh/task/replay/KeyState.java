@@ -7,10 +7,12 @@ import dev.mesh.json.StateClass;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -25,13 +27,20 @@ final class KeyState {
   private final CallGate gate;
   private final RunValues values;
   private final RunEnd end;
+  private final Cancellation cancels;
   private final UnknownFields unknown = new UnknownFields();
   private volatile Optional<Bytes> next = Optional.empty();
 
   /** The type of the latest reading. It is also that of a next state which fits it. */
   private volatile Optional<Type> readAs = Optional.empty();
 
-  KeyState(RunHistory history, CallGate gate, RunValues values, RunEnd end) {
+  /** The latest state from inside {@code uncancellable} or from after the cancel. */
+  private volatile Optional<Bytes> despiteCancel = Optional.empty();
+
+  private volatile boolean isSetAfterCancel;
+
+  KeyState(RunHistory history, CallGate gate, RunValues values, RunEnd end, Cancellation cancels) {
+    this.cancels = cancels;
     this.history = history;
     this.gate = gate;
     this.values = values;
@@ -75,7 +84,12 @@ final class KeyState {
 
   /** Sets the next state; null removes it. */
   void write(Object value) {
-    gate.quietRun(() -> next = Optional.of(bytesOf(value, next.orElse(stored()))));
+    gate.quietRun(
+        () -> {
+          next = Optional.of(bytesOf(value, next.orElse(stored())));
+          isSetAfterCancel = cancels.isSeen();
+          despiteCancel = isSetAfterCancel || cancels.isShielded() ? next : despiteCancel;
+        });
   }
 
   private Bytes bytesOf(Object value, Bytes present) {
@@ -111,9 +125,22 @@ final class KeyState {
     return values.hasAdditions() ? StateClass.note(state.bytes(), value) : state.bytes();
   }
 
-  /** Returns the request that must go with a result, if the state has changed. */
-  Optional<StepRequest> change() {
-    return next.filter(it -> !it.equals(stored()))
-        .map(it -> UnsentRequests.store(EntryKind.NEXT_KEY_STATE.entry(), it));
+  /** Returns the requests that must go with a result; none if the state stays as it is. */
+  List<StepRequest> change(int level, RunWarnings warnings) {
+    boolean isAfterCancel = cancels.isSeen() && Behaviour.STATE_OF_CLEANUP.isAt(level);
+    Optional<Bytes> state =
+        (isAfterCancel ? despiteCancel : next).filter(it -> !it.equals(stored()));
+    if (state.isEmpty()) {
+      return List.of();
+    }
+    StepRequest request = UnsentRequests.store(EntryKind.NEXT_KEY_STATE.entry(), state.get());
+    if (!isAfterCancel) {
+      return List.of(request);
+    } else if (isSetAfterCancel || !cancels.hasStartedSince()) {
+      return List.of(request, UnsentRequests.store(EntryKind.STATE_COUNTS.entry(), Bytes.EMPTY));
+    }
+    warnings.add(
+        "the state that the handler has set inside uncancellable is not stored, because its clean-up may have undone that work; set the state again after the cancel");
+    return List.of();
   }
 }

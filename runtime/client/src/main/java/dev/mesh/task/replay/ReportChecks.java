@@ -57,7 +57,9 @@ public final class ReportChecks {
           EntryKind.CALLS,
           Behaviour.FINGERPRINTS,
           EntryKind.LAST_ATTEMPT,
-          Behaviour.LAST_ATTEMPT);
+          Behaviour.LAST_ATTEMPT,
+          EntryKind.STATE_COUNTS,
+          Behaviour.STATE_OF_CLEANUP);
 
   private ReportChecks() {}
 

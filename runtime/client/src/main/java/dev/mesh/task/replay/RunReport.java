@@ -225,9 +225,10 @@ final class RunReport {
             : Optional.empty();
     history.addTags();
     history.addState();
-    Optional<StepRequest> nextState = keyState.change();
-    if (nextState.isPresent() && (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED)) {
-      unsent.add(nextState.get());
+    if (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED) {
+      for (StepRequest request : keyState.change(host.level(), warnings)) {
+        unsent.add(request);
+      }
     }
     if (timeOut.isPresent()) {
       history.note(timeOut.get());

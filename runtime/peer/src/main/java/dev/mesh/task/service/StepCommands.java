@@ -3,11 +3,13 @@ package dev.mesh.task.service;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -42,7 +44,7 @@ public record StepCommands(Function<Task, Optional<TasksException>> refusal, Int
 
   private StepCommand of(String parent, StepRequest.Child child) {
     try {
-      Task task = child.task().id(EntryNames.childId(parent, child.name()));
+      Task task = withOwnKeyWait(child.task()).id(EntryNames.childId(parent, child.name()));
       Optional<TasksException> why = refusal.apply(task);
       if (why.isPresent()) {
         throw why.get();
@@ -54,5 +56,15 @@ public record StepCommands(Function<Task, Optional<TasksException>> refusal, Int
     } catch (TasksException e) {
       return new StepCommand.RefuseChild(child.name(), child.check(), e.getMessage());
     }
+  }
+
+  /**
+   * The ledger takes the default for a wait without a bound, so the same wish must differ from it.
+   */
+  private static Task withOwnKeyWait(Task child) {
+    Duration usual = Duration.ofMillis(Serial.DEFAULT_WAIT_MILLIS);
+    return child.metadata().turns().keyWait().equals(Optional.of(usual))
+        ? child.keyWait(usual.plusMillis(1))
+        : child;
   }
 }
