@@ -148,6 +148,43 @@ test("children with a wait between them keep their order, whichever of a few hos
   assert.equal((await inRuns(atLevel3(), xy, xy, yx, yx, yx))?.result, '["x","x"]');
 });
 
+/** Returns a handler that starts a child for each host at once, and then does the rest. */
+const spread = (hosts: string, rest: (task: TaskContext) => unknown): ContextHandler => async (_, task) =>
+  [await task.all([...hosts].map((it) => task.child("send", "mirror", it))), await rest(task)][0];
+
+test("a sign of a swap among children stops only a strict kind, or a run that goes on to repeat a name", async () => {
+  const end = (hosts: string, rest: (task: TaskContext) => unknown) => inRuns(atLevel3(), spread("ab", rest), spread(hosts, rest));
+  const twice = (task: TaskContext) => task.all([1, 2].map((it) => task.step("log", () => it)));
+  assert.equal((await end("ca", (task) => task.step("log", () => 1)))?.result, '["a","b"]');
+  for (const report of [await end("cab", () => 1), await end("ca", twice)]) assert.match(report?.error ?? "", /'child:send' come in another order/);
+  for (const wait of [(task: TaskContext) => task.sleep(1), (task: TaskContext) => task.signal("go")]) {
+    assert.equal((await end("ca", (task) => (void wait(task), twice(task))))?.result, '["a","b"]');
+  }
+  const timed = (hosts: string): ContextHandler => async (_, task) => {
+    void task.timer("pause", 1);
+    return spread(hosts, () => task.timer("pause", 1))(_, task);
+  };
+  assert.deepEqual((await inRuns(atLevel3(), timed("ab"), timed("ca")))?.waitFor, ["timer:pause.2"]);
+  const [strict, ledger] = [kind("job", { strict: true }), atLevel3()];
+  await ledger.run(strict, spread("ab", () => 1));
+  assert.ok((await ledger.run(strict, spread("ca", () => 1)))?.wrongVersion);
+});
+
+test("branches that overtake each other without I/O get a warning only if an earlier run had another order", async () => {
+  const warningsOf = async (call: (task: TaskContext) => unknown, ...misses: string[]): Promise<string> => {
+    const ledger = atLevel3();
+    await replayed((task, isReplay) => Promise.all(["a", "b", "c"].map(async (user) => {
+      if (misses[Number(isReplay)]!.includes(user)) await Promise.resolve();
+      return call(task);
+    })), ledger);
+    return ledger.notes.get("note:warnings") ?? "";
+  };
+  for (const call of [(task: TaskContext) => task.step("token", () => 1), (task: TaskContext) => task.uuid()]) {
+    for (const misses of [["a", ""], ["", "b"], ["a", "ab"]]) assert.match(await warningsOf(call, ...misses), /^several branches reach '(token|mesh.uuid)'/);
+    for (const misses of [["a", "a"], ["abc", ""], ["bc", "c"]]) assert.equal(await warningsOf(call, ...misses), "");
+  }
+});
+
 test("a call that displaces a fingerprint after a later use was taken is a wrong version", async () => {
   assert.ok((await inRuns(atLevel3(), atOnce("x", "y"), atOnce("y", "w")))?.wrongVersion);
 });
@@ -234,6 +271,29 @@ test("a run that has ended gives its permit back when another one stalls, and fr
   await third.run(limited, handler);
   await tick();
   assert.deepEqual([limit.activeCount, ledger.warnings.length, third.warnings], [0, 1, []]);
+});
+
+test("a permit of an ended run goes to the handlers and steps of other kinds, and other ended runs stay as they are", async () => {
+  const [forHandler, forStep] = [pLimit(1), pLimit(1)];
+  let hasSeenEnd = false;
+  const bystander = kind("bystander");
+  await atLevel3().run(bystander, async (_, task) => {
+    await tick();
+    await task.step("a", () => 1);
+    await task.sleep(1).finally(() => (hasSeenEnd = true));
+  });
+  const waiters: [typeof forStep, ContextHandler][] = [
+    [forHandler, (_, task) => forHandler(() => task.step("call", () => 1))],
+    [forStep, (_, task) => task.step("call", () => forStep(() => 1))],
+  ];
+  for (const [limit, waiter] of waiters) {
+    const ledger = atLevel3();
+    await atLevel3().run(kind("holder"), (_, task) => limit(() => task.signal("go", { timeout: 1 })));
+    const [report] = await Promise.all([ledger.run(kind("waiter"), waiter), until(() => ledger.warnings.length > 0)]);
+    assert.equal(report?.result, "1");
+    assert.match(ledger.notes.get("note:warnings") ?? "", /use a limiter or a mutex only inside a step/);
+  }
+  assert.ok(!hasSeenEnd);
 });
 
 test("a step that is given up starts only when the handler waits for it, and keeps its place in a replay", async () => {

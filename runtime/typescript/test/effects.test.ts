@@ -2,6 +2,7 @@
  * Draws handlers as people write them, varies all timing outside steps, and kills their runs. SEED=N repeats one, SEEDS=N draws more.
  *
  * The oracle knows only the program and its effects: each user gets the own values, or the task fails with a reason.
+ * Only branches that overtake each other without I/O may get a mere warning.
  */
 
 import assert from "node:assert/strict";
@@ -9,11 +10,11 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
 import pLimit from "p-limit";
-import { type ContextHandler, kind, OutcomeUnknown, type TaskContext } from "../src/index.js";
+import { type Checkpoint, type ContextHandler, kind, OutcomeUnknown, type ResumableStep, type TaskContext } from "../src/index.js";
 import { Ledger } from "./ledger.js";
 import { random } from "./peer.js";
 
-const OPS = ["lookup", "token", "token", "limited", "child", "sleep", "pay", "declined", "final"] as const;
+const OPS = ["lookup", "token", "token", "limited", "child", "sleep", "pay", "declined", "final", "resumed"] as const;
 /** The parts of a step's arguments. The host differs between runs, but not within one. */
 const ARGS = ["", "", "id", "id", "host", "host id"] as const;
 const REASONS = /several branches call|not its task's|come in another order|has left out|no longer waits for it|at a later point/;
@@ -25,6 +26,10 @@ interface Program {
   readonly users: readonly string[];
   readonly ops: readonly Op[];
   readonly isConcurrent: boolean;
+  /** So many of three lookups end without a turn of the event loop. */
+  readonly cacheHits: number;
+  /** The number of children at the end, each of which gets the next of three hosts, whichever run starts it. */
+  readonly spread: number;
   readonly args: (typeof ARGS)[number];
 }
 
@@ -34,23 +39,40 @@ async function dawdle(ticks: number): Promise<void> {
   for (let left = ticks; left > 0; left--) await tick();
 }
 
-function handlerOf({ users, ops, isConcurrent, args }: Program, chance: Chance, effects: string[]): ContextHandler {
-  let host = "";
+async function hitCache(microtasks: number): Promise<void> {
+  for (let left = microtasks; left > 0; left--) await Promise.resolve();
+}
+
+/** Works through three pages, and checks that no try goes back behind a confirmed checkpoint. */
+async function resume({ load, save }: Checkpoint, id: string, confirmed: Map<string, number>, effects: string[]): Promise<void> {
+  const first = (await load<number>()) ?? 0;
+  if (first < (confirmed.get(id) ?? 0)) effects.push(`${id} has lost its checkpoint`);
+  for (let page = first + 1; page <= 3; page++) {
+    await save(page);
+    confirmed.set(id, page);
+  }
+}
+
+function handlerOf({ users, ops, isConcurrent, cacheHits, spread, args }: Program, chance: Chance, effects: string[]): ContextHandler {
+  const confirmed = new Map<string, number>();
+  let [host, rotations] = ["", 0];
   const perform = async (task: TaskContext, limit: ReturnType<typeof pLimit>, op: Op, id: string): Promise<unknown> => {
-    const work = async (): Promise<string> => {
+    const work = async ({ name, checkpoint }: ResumableStep): Promise<string> => {
       effects.push(context.getStore() === id ? id : `${id} in the context of ${context.getStore()}`);
       await dawdle(chance(4));
+      if (op === "resumed") await resume(checkpoint, name, confirmed, effects);
       if (op === "declined" || op === "final") throw new Error(id);
       return id;
     };
     const step = (options = {}) => task.step(op, work, { ...options, ...(args && { args: args.replace("host", host).replace("id", id) }) });
     const caught = (error: Error): string => (error instanceof OutcomeUnknown ? "unknown" : error.message);
-    // A cache answers without a turn of the event loop, which only stable arguments make safe for concurrent calls.
-    if (op === "lookup") return dawdle((args === "id" || !isConcurrent) && chance(3) === 0 ? 0 : 1 + 25 * chance(6)).then(() => id);
+    // Arguments that differ between runs leave only the order to tell concurrent calls apart, and hide it from the library.
+    const isCached = (!args.includes("host") || !isConcurrent) && chance(3) < cacheHits;
+    if (op === "lookup") return (isCached ? hitCache(chance(9)) : dawdle(1 + 25 * chance(6))).then(() => id);
     if (op === "sleep") return task.sleep(1).then(() => id);
     if (op === "child") return task.child("child", "mirror", id);
     if (op === "limited") return limit(step);
-    if (op === "token") return step();
+    if (op === "token" || op === "resumed") return step();
     return step(op === "final" ? { finalFailure: true } : { atMostOnce: true }).catch(caught);
   };
   return async (_, task) => {
@@ -62,6 +84,7 @@ function handlerOf({ users, ops, isConcurrent, args }: Program, chance: Chance, 
     };
     if (isConcurrent) await Promise.all(users.map(serve));
     else for (const [index, user] of users.entries()) await serve(user, index);
+    await task.all(Array.from({ length: spread }, () => task.child("spread", "mirror", `node-${rotations++ % 3}`)));
     await task.sleep(1);
     return results.flat();
   };
@@ -72,7 +95,8 @@ async function check(seed: number): Promise<boolean> {
   const chance = random(`effects ${seed}`);
   const ops = Array.from({ length: 1 + chance(3) }, () => OPS[chance(OPS.length)]!);
   if (chance(2) === 0) ops.unshift("lookup");
-  const program = { users: ["ada", "bob", "eve"].slice(chance(2)), ops, isConcurrent: chance(3) > 0, args: ARGS[chance(ARGS.length)]! };
+  const users = ["ada", "bob", "eve"].slice(chance(2));
+  const program = { users, ops, isConcurrent: chance(3) > 0, cacheHits: chance(4), spread: chance(3), args: ARGS[chance(ARGS.length)]! };
   const effects: string[] = [];
   const ledger = Object.assign(new Ledger(), { level: 3 });
   let [crashes, crashed] = [chance(4), 0];
@@ -90,6 +114,10 @@ async function check(seed: number): Promise<boolean> {
   const expected = program.users.flatMap((user) => ops.map((op, at) => `${user} ${op} ${at}`));
   const countOf = (id: string): number => effects.filter((it) => it === id).length;
   assert.deepEqual(effects.filter((it) => !expected.includes(it)), []);
+  if (/several branches reach/.test(ledger.notes.get("note:warnings") ?? "")) {
+    assert.ok(program.isConcurrent && ops.includes("lookup"), "a program with a certain order has got a warning");
+    return false;
+  }
   for (const id of expected) assert.ok(countOf(id) <= (/pay|declined/.test(id) ? 1 : 1 + crashed), `${id} has run ${countOf(id)} times`);
   if (report.error !== undefined) {
     assert.ok(program.isConcurrent && ops.includes("lookup"), `a program with a certain order has failed: ${report.error}`);

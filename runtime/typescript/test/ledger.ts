@@ -63,7 +63,7 @@ export class Ledger {
     for (const { name, value = "", timerMillis, task, check } of requests) {
       const entry = task || timerMillis !== undefined ? `start:${name}` : name;
       if (name === "note:") this.note = value;
-      if (/^note:(calls|stack|warnings)$/.test(name)) this.notes.set(name, value);
+      if (/^note:(calls|checkpoints|stack|warnings)$/.test(name)) this.notes.set(name, value);
       if (name.startsWith("note:") || this.has(entry)) continue;
       this.entries.push({ name: entry, value: task ? `t:${name} ${check} attached` : value });
       if (check === "fail") this.coming.push({ name: `ended:${name}`, value: JSON.parse(task?.["payload"] as string) as string });

@@ -18,7 +18,7 @@ import { awaitResult, type SignalOptions, TaskHandle } from "./handle.js";
 import { acquire, type Lock, type LockOptions } from "./lock.js";
 import { Memory } from "./memory.js";
 import { Schedules } from "./schedules.js";
-import type { DecisionView, KeyView, TaskStatus, TaskView, TenantView } from "./views.js";
+import type { BlockedKeys, DecisionView, KeyView, TaskStatus, TaskView, TenantView } from "./views.js";
 
 /** An abort ends only the call. The task goes on. */
 export interface StartOptions extends TaskOptions, Abortable {}
@@ -160,6 +160,11 @@ export class Client {
     const found = await this.#api.get<KeyView<string>>(route`/v1/serial-keys/${key}`);
     const data = dataOf(found, "state");
     return { ...found, state: data.length > 0 ? await decode(`the state of key '${key}'`, data, schema) : undefined };
+  }
+
+  /** Returns the keys whose head has failed. */
+  blockedKeys(): Promise<BlockedKeys> {
+    return this.#api.get("/v1/blocked-keys");
   }
 
   /** Returns the tenants with the most open tasks. */

@@ -57,6 +57,12 @@ export interface KeyView<T> {
   readonly expires?: string;
 }
 
+export interface BlockedKeys {
+  readonly count: number;
+  /** The first 100, each with the id of the task that has failed. */
+  readonly keys: readonly { readonly key: string; readonly head: string }[];
+}
+
 export interface TenantView {
   readonly tenant: string;
   readonly kind: string;

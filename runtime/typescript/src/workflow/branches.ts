@@ -7,6 +7,7 @@
  */
 
 import { promiseHooks } from "node:v8";
+import { type Place, placeIn } from "./places.js";
 import { joined, nextCall, type Point, START } from "./points.js";
 import { scopes } from "./scope.js";
 
@@ -16,6 +17,9 @@ const nextTick = process.nextTick.bind(process);
 interface Link {
   readonly branches: Branches;
   readonly createdAt: Point;
+  /** The code that has created the promise. */
+  readonly origin: Place | undefined;
+  readonly serial: number;
   /** Where the promise was settled, joined with the ends of the members that came before. */
   settledAt: Point;
   /** The promise to which this one reacts. */
@@ -49,7 +53,18 @@ const HOOKS = {
 
 /** The branches of one run: which calls the present code follows, and which signals went to the loser of a race. */
 export class Branches {
+  /** The number of turns that the library has caused. */
+  turn = 0;
+  /** Whether the present code has awaited a promise that needed neither its task nor I/O, as that of a free limiter. */
+  isAfterInstantAwait = false;
+  /** Whether the handler has started something after such a promise, or another run has woken it. */
+  mayHoldPermit = false;
   private latest = START;
+  /** The code at hand. Undefined in a callback that no promise of the handler has called. */
+  private code: Place | undefined;
+  private serials = 0;
+  /** The last serial before the present turn. */
+  private formerSerials = 0;
   /** Undefined between turns. A turn lasts until its microtasks are done. */
   private present: Point | undefined;
   private head: Link | undefined;
@@ -76,8 +91,16 @@ export class Branches {
     return this.latest;
   }
 
+  /** A new place in the code at hand. */
+  get place(): Place {
+    return placeIn(this.code, ++this.serials);
+  }
+
   /** Begins a turn that the library has caused. */
   beginTurn(signals: readonly string[] = []): void {
+    this.turn++;
+    this.code = placeIn(undefined, 0);
+    this.formerSerials = this.serials;
     this.resume(this.latest);
     this.delivered = signals;
     for (const it of signals) this.losers.delete(it);
@@ -85,7 +108,8 @@ export class Branches {
 
   addCall(): void {
     this.latest = nextCall(this.latest, this.present ?? this.latest);
-    this.beginTurn(this.delivered); // a signal that leads to a call is not swallowed
+    this.resume(this.latest);
+    for (const it of this.delivered) this.losers.delete(it); // a signal that leads to a call is not swallowed
     this.delivered = [];
   }
 
@@ -105,8 +129,17 @@ export class Branches {
   }
 
   link(parent: object | undefined): Link {
-    const createdAt = this.present ?? this.latest;
-    const link = { branches: this, createdAt, settledAt: START, parent, head: parent && this.head, isSettled: false, isDecided: false };
+    const link: Link = {
+      branches: this,
+      createdAt: this.present ?? this.latest,
+      origin: this.code,
+      serial: ++this.serials,
+      settledAt: START,
+      parent,
+      head: parent && this.head,
+      isSettled: false,
+      isDecided: false,
+    };
     if (!parent) [this.formerHead, this.head] = [this.head, link];
     else if (this.losers.size > 0) for (const [signal, loser] of this.losers) if (loser === parent) this.losers.delete(signal);
     if (link.head) this.members.add(link);
@@ -114,13 +147,16 @@ export class Branches {
   }
 
   settle(link: Link): void {
-    this.members.delete(link);
+    if (link.head) this.members.delete(link);
+    if (reacting?.branches !== this) this.mayHoldPermit ||= (scopes.getStore()?.owner.branches ?? this) !== this;
     link.isSettled = true;
     link.isDecided = reacting?.head === link;
     link.settledAt = joined(link.isDecided ? link.settledAt : START, this.present ?? START);
   }
 
-  react({ createdAt, parent, head }: Link): void {
+  react({ createdAt, origin, serial, parent, head }: Link): void {
+    this.code = placeIn(origin, serial);
+    this.isAfterInstantAwait = serial > this.formerSerials;
     const cause = parent && links.get(parent);
     const point = cause?.branches === this ? joined(createdAt, cause.settledAt) : createdAt;
     this.resume(point);
@@ -135,7 +171,9 @@ export class Branches {
   }
 
   private readonly endTurn = (): void => {
-    this.present = undefined;
+    this.present = this.code = undefined;
+    this.formerSerials = this.serials;
+    this.isAfterInstantAwait = false;
     this.delivered = [];
   };
 }

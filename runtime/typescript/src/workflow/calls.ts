@@ -15,7 +15,7 @@ import { planOf } from "./plan.js";
 import { checkPolicy } from "./policies.js";
 import { scopes } from "./scope.js";
 import { NextSignal, signalEntry, Source, Step } from "./sources.js";
-import type { Child, ChildOptions, Pending, Request, StepContext, StepOptions, TaskContext, Verdict, Vote } from "./task.js";
+import type { Child, ChildOptions, Pending, Request, ResumableStep, StepOptions, TaskContext, Verdict, Vote } from "./task.js";
 import { AllWait, FirstWait, MAX_AWAITED } from "./waits.js";
 
 const MAX_STATE_BYTES = 32 * 1024;
@@ -66,7 +66,7 @@ export class Calls implements TaskContext {
     return this.#loss.signal;
   }
 
-  step<T>(name: string, work: (step: StepContext) => T | PromiseLike<T>, options: StepOptions<T> = {}): Pending<T> {
+  step<T>(name: string, work: (step: ResumableStep) => T | PromiseLike<T>, options: StepOptions<T> = {}): Pending<T> {
     return this.#door.start(() => {
       const { cancels, names, steps } = this.#flow;
       const plan = planOf(this.#flow, `step '${checkName(name)}'`, work, options);
@@ -130,7 +130,11 @@ export class Calls implements TaskContext {
   }
 
   timer(name: string, span: Duration): Pending<void> {
-    return this.#door.start(() => this.#flow.startTimer(this.#flow.names.named("timer:", name), millis(span)));
+    return this.#door.start(() => {
+      const { names } = this.#flow;
+      names.countWait();
+      return this.#flow.startTimer(names.named("timer:", name), millis(span));
+    });
   }
 
   signal<T>(signal: Signal<T> | string): Pending<T>;
@@ -159,6 +163,7 @@ export class Calls implements TaskContext {
     const [door, flow] = [this.#door, this.#flow];
     if (options === undefined) return door.start(create);
     return door.promise(() => {
+      door.noteStart();
       const next = create();
       checkOptions(`the wait for '${next.signal}'`, options, ["timeout"]);
       const call = flow.names.next(`first:${next.signal}:`);

@@ -114,7 +114,8 @@ class HandlerRun implements Execution {
     this.wasAwaited = this.turns.isAwaited;
     if (!this.isInHandler && !this.wasAwaited && !this.turns.hasParked) return;
     const values = [dataOf(this.host.run.claimed, "payload"), ...Array.from(this.flow.history.entries.values(), (it) => it.value)];
-    Leftovers.of(this.kind).add(this.turns.unwind, values.reduce((sum, it) => sum + it.length + ENTRY_BYTES, this.host.transferredBytes));
+    const bytes = values.reduce((sum, it) => sum + it.length + ENTRY_BYTES, this.host.transferredBytes);
+    Leftovers.of(this.kind).add(this.turns.unwind, bytes, this.host.branches.mayHoldPermit);
   }
 
   private warnOfLevel1(): void {

@@ -47,12 +47,12 @@ export class Flow {
   }
 
   startTimer(name: string, timerMillis: number): Source {
-    this.names.countWait();
     if (this.isNew(name)) this.history.add(unsent(`start:${name}`, { name, timerMillis }));
     return new Source(name);
   }
 
   startUnnamedTimer(prefix: string, timerMillis: number): Source {
+    this.names.countWait();
     const name = this.names.unnamed(prefix);
     const isAfterNewSignal = [...this.marks.keys()].some((it) => it.startsWith("taken:"));
     const isLate = this.history.isLateTimer(name, isAfterNewSignal);

@@ -13,18 +13,50 @@ export class RunEnded extends Error {
   override name = "RunEnded";
 }
 
+interface EndedRun {
+  readonly owner: Leftovers;
+  readonly bytes: number;
+  /** Returns whether the run had pending promises. */
+  readonly unwind: () => boolean;
+}
+
+/** The latest ended runs, up to MAX_BYTES. */
+class EndedRuns {
+  private readonly runs = new Set<EndedRun>();
+  private bytes = 0;
+
+  add(run: EndedRun): void {
+    this.runs.add(run);
+    this.bytes += run.bytes;
+    for (const oldest of this.runs) {
+      if (this.bytes <= MAX_BYTES) break;
+      this.runs.delete(oldest);
+      this.bytes -= oldest.bytes;
+    }
+  }
+
+  /** Returns the owners of the runs that had pending promises. */
+  unwind(): Leftovers[] {
+    const runs = [...this.runs];
+    this.runs.clear();
+    this.bytes = 0;
+    return runs.filter((it) => it.unwind()).map((it) => it.owner);
+  }
+}
+
 const byKind = new WeakMap<Kind, Leftovers>();
+/** The runs of all kinds that seem to have passed a limiter; see `Branches.mayHoldPermit`. */
+const likelyHolders = new EndedRuns();
 
 /**
  * The latest runs of a kind that have ended in the middle of their handler, which may hold the permit of a limiter.
  *
  * Their promises stay pending, so that no `catch` takes a wait for a failure. They are rejected only when another
- * run of the kind has stalled. If that frees a run, all later runs of the kind are unwound as soon as they end.
+ * handler of the kind has stalled; those of likely holders also when any handler or step has. If that frees a handler,
+ * all later runs of their kind are unwound as soon as they end.
  */
 export class Leftovers {
-  /** The size of each run, by the function that unwinds it. */
-  private readonly runs = new Map<() => boolean, number>();
-  private bytes = 0;
+  private readonly runs = new EndedRuns();
   private resumptions = 0;
   private holdsPermits = false;
 
@@ -34,15 +66,23 @@ export class Leftovers {
     return leftovers;
   }
 
-  add(unwind: () => boolean, valueBytes: number): void {
+  /** Watches the tries of a run's steps, until the returned function is called. */
+  static watchSteps<T>(working: () => Iterable<T>, onUnwound: (stalled: T) => void): () => void {
+    let [young, old]: [T[], T[]] = [[], []];
+    const timer = startInterval(() => {
+      const all = new Set(working());
+      const stalled = old.find((it) => all.has(it));
+      [young, old] = [[...all], young];
+      if (stalled !== undefined && likelyHolders.unwind().length > 0) onUnwound(stalled);
+    }, STALL_MILLIS / 2).unref();
+    return () => stopInterval(timer);
+  }
+
+  add(unwind: () => boolean, valueBytes: number, isLikelyHolder: boolean): void {
     if (this.holdsPermits) return void unwind();
-    this.runs.set(unwind, valueBytes + RUN_BYTES);
-    this.bytes += valueBytes + RUN_BYTES;
-    for (const [oldest, bytes] of this.runs) {
-      if (this.bytes <= MAX_BYTES) break;
-      this.runs.delete(oldest);
-      this.bytes -= bytes;
-    }
+    const run = { owner: this, bytes: valueBytes + RUN_BYTES, unwind };
+    this.runs.add(run);
+    if (isLikelyHolder) likelyHolders.add(run);
   }
 
   /** Watches a handler that waits for a promise which is not its task's. */
@@ -57,13 +97,15 @@ export class Leftovers {
   }
 
   private unwindAll(): boolean {
-    const [runs, { resumptions }] = [[...this.runs.keys()], this];
-    this.runs.clear();
-    this.bytes = 0;
-    if (runs.filter((unwind) => unwind()).length === 0) return false;
+    const { resumptions } = this;
+    const owners = new Set([...this.runs.unwind(), ...likelyHolders.unwind()]);
+    if (owners.size === 0) return false;
     nextLoop(() => {
-      this.holdsPermits ||= this.resumptions > resumptions;
-      if (this.holdsPermits) this.unwindAll();
+      if (this.resumptions === resumptions) return;
+      for (const owner of owners) {
+        owner.holdsPermits = true;
+        owner.runs.unwind();
+      }
     });
     return true;
   }

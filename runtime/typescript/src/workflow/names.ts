@@ -5,10 +5,14 @@ import type { History } from "./history.js";
 import type { Host } from "./host.js";
 import { checkName } from "./kinds.js";
 import { storing } from "./outbox.js";
+import { insert, type Place } from "./places.js";
 import { follows, type Point } from "./points.js";
 import type { Warnings } from "./warnings.js";
 
-/** Has a line `NAME FP *FP,FP FP` with a word for each use, and a line `?SERIES` for each series in an uncertain order. */
+/**
+ * Has a line `NAME FP *FP,FP FP` with a word for each use, and a line `?SERIES` for each series in an uncertain order.
+ * A line `<NAME N N` says for each use how many calls of its turn have overtaken it; an empty word is 0.
+ */
 const NOTE = "note:calls";
 /** Marks a use that a call with another fingerprint has taken, so that only its place counts. */
 const LOOSE = "*";
@@ -20,6 +24,13 @@ const MAX_FINGERPRINT_BYTES = 3_500;
 interface Series {
   last: Point;
   /** Whether one of the calls has taken what an earlier run has left. */
+  hasReplayed: boolean;
+}
+
+/** The calls of one name and without arguments that one turn has made. */
+interface Burst {
+  readonly turn: number;
+  readonly places: Place[];
   hasReplayed: boolean;
 }
 
@@ -46,6 +57,7 @@ export class Names {
   private readonly uses = new Map<string, Uses>();
   private readonly counts = new Map<string, number>();
   private readonly series = new Map<string, Series>();
+  private readonly bursts = new Map<string, Burst>();
   private readonly noted = new Map<string, string[]>();
   private readonly uncertain = new Set<string>();
   /** The lines of `noted` at the last border. */
@@ -53,6 +65,8 @@ export class Names {
   private isChanged = false;
   private noteBytes = 0;
   private waits = 0;
+  /** The name whose calls have shown a sign of a swap since the latest wait. */
+  private suspect: string | undefined;
 
   constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings) {}
 
@@ -78,11 +92,13 @@ export class Names {
   /** Notes that the handler has asked for a timer or a signal. */
   countWait(): void {
     this.waits++;
+    this.suspect = undefined;
   }
 
   /**
    * Returns the entry of a call with a name: the use that an earlier run has made with these arguments, or else the next one.
    * Unless `isExact`, calls with a wait between them keep their order, as those of a loop must that polls one of a few hosts.
+   * Such a loop can also pass for a swap, so its run stops only if it goes on to repeat a name where no earlier run has been.
    */
   named(prefix: string, name: string, args?: unknown, isExact = true): string {
     const base = prefix + checkName(name);
@@ -99,13 +115,13 @@ export class Names {
     const others = owners.filter((it) => it !== fingerprint);
     const isMatch = owners.length > 0 && others.length === 0;
     if ((!isMatch && uses.displaced.has(fingerprint)) || (others.length > 0 && uses.highestTaken > number)) {
-      throw this.host.wrongVersion(
-        `the calls named '${base}' come in another order than in an earlier run, and one has got the outcome of another;` +
-          " give each call its own name, or read what decides their order inside a step",
-      );
+      if (isExact) throw this.stopForSwap(base);
+      this.suspect ??= base;
     }
+    if (this.suspect !== undefined && !isTraced && number > 1) throw this.stopForSwap(this.suspect);
     this.follow(base, isTraced && !isMatch);
     if (fingerprint) this.follow(`${base} ${fingerprint}`, isMatch);
+    else this.checkOvertaking(base, number, isTraced);
     for (const other of others) if (other) uses.displaced.add(other);
     if (others.length > 0) {
       this.loosen(base, number, this.isOpen(entry) ? [...owners, fingerprint] : owners);
@@ -130,7 +146,9 @@ export class Names {
   /** Returns the entry of a call without a name. */
   unnamed(prefix: string): string {
     const entry = this.next(prefix);
-    this.follow(prefix, this.isTraced(entry));
+    const isTraced = this.isTraced(entry);
+    this.follow(prefix, isTraced);
+    this.checkOvertaking(prefix, Number(entry.slice(prefix.length)), isTraced);
     return entry;
   }
 
@@ -157,6 +175,33 @@ export class Names {
     throw this.host.refuse(
       `several branches call '${name.replace(/[:.]$| .*/, "")}' after promises that are not their task's, so a replay cannot tell the calls apart;` +
         " await those promises inside steps, or give each call its own name or 'args'",
+    );
+  }
+
+  private stopForSwap(base: string): Error {
+    return this.host.wrongVersion(
+      `the calls named '${base}' come in another order than in an earlier run, and one has got the outcome of another;` +
+        " give each call its own name, or read what decides their order inside a step",
+    );
+  }
+
+  /**
+   * Warns if the branches of one turn reach their calls in another order than in an earlier run, as after lookups in a cache.
+   * That is no proof of a swap, because branches may share their work, as those of a pool do.
+   */
+  private checkOvertaking(base: string, number: number, isTraced: boolean): void {
+    if (!this.host.isAtLevel3) return;
+    const { place, turn } = this.host.branches;
+    const known = this.bursts.get(base);
+    const burst = known?.turn === turn ? known : { turn, places: [], hasReplayed: false };
+    this.bursts.set(base, burst);
+    burst.hasReplayed ||= isTraced;
+    const overtakers = String(insert(burst.places, place) || "");
+    if (!burst.hasReplayed) return void this.note(`<${base}`, number, overtakers);
+    if (overtakers === (this.noted.get(`<${base}`)?.[number - 1] ?? "")) return;
+    this.warnings.add(
+      `several branches reach '${base.replace(/[:.]$/, "")}' in another order than in an earlier run, so one may have got the outcome of another;` +
+        " give each call its own name or 'args'",
     );
   }
 

@@ -96,6 +96,12 @@ export class Outbox {
     this.linger(lingerMillis);
   }
 
+  /** Sends a request at once, behind the results and chunks. */
+  sendAhead(request: Unsent): Promise<void> {
+    this.addAhead(request);
+    return this.send(false);
+  }
+
   /** Adds a chunk to the stream. Resolves when less than a batch of chunks is unsent. */
   async addChunk(step: string, data: Data): Promise<void> {
     const request = storing(`note:chunk:${++this.chunks}:${step}`, data);

@@ -56,12 +56,19 @@ export class Door {
   }
 
   start<T>(body: () => Source): Started<T> {
+    this.noteStart();
     try {
       return new Started(this, this.call(body) ?? LEFT);
     } catch (error) {
       if (error instanceof Cancelled) return new Started(this, error);
       throw error;
     }
+  }
+
+  /** Notes that the handler starts something for which its run may end. */
+  noteStart(): void {
+    const { branches, scope } = this.flow.host;
+    branches.mayHoldPermit ||= branches.isAfterInstantAwait || !scope; // a shared queue calls in the context of another task
   }
 
   /** Returns what a Pending stands for, or throws the cancel that has kept it from starting. */

@@ -3,7 +3,7 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { Data } from "../values/data.js";
 import type { Schema } from "../values/schema.js";
-import type { StepContext } from "./task.js";
+import type { ResumableStep } from "./task.js";
 
 /** A timer, a child or a predecessor, and the base of steps and signals. */
 export class Source {
@@ -50,7 +50,7 @@ export interface Failure {
 }
 
 export interface StepPlan {
-  readonly work: (step: StepContext) => unknown;
+  readonly work: (step: ResumableStep) => unknown;
   readonly retries: number;
   readonly firstPauseMillis: number;
   readonly longestPauseMillis: number;

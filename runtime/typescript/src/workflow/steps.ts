@@ -1,17 +1,19 @@
 import { type Data, sizeOf, textOf } from "../values/data.js";
 import { messageOf } from "../values/errors.js";
 import { hasTags } from "../values/tags.js";
+import { Checkpoints } from "./checkpoints.js";
 import { describe, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
 import { freeze, thaw, unknownOutcome } from "./failures.js";
 import type { HandlerValues } from "./handler-values.js";
 import type { Entry, History } from "./history.js";
 import { type Host, ignore, LEFT } from "./host.js";
 import type { Kind } from "./kinds.js";
+import { Leftovers } from "./leftovers.js";
 import { storing, unsent } from "./outbox.js";
 import { scopes } from "./scope.js";
 import type { Failure, Step } from "./sources.js";
 import { stackOf } from "./stacks.js";
-import type { StepContext } from "./task.js";
+import type { Checkpoint, ResumableStep, StepContext } from "./task.js";
 
 const MAX_PARALLEL = 32;
 const MAX_CHUNK_BYTES = 64 * 1024;
@@ -19,7 +21,7 @@ const MAX_CHUNK_BYTES = 64 * 1024;
 type Outcome = { readonly result: Data } | { readonly error: unknown };
 
 /** One call of a step's work. */
-class Try implements StepContext {
+class Try implements ResumableStep {
   readonly controller = new AbortController();
   isOver = false;
 
@@ -29,11 +31,18 @@ class Try implements StepContext {
     return this.controller.signal;
   }
 
-  readonly emit = (chunk: Data): Promise<void> => {
-    if (!this.isOver) return this.steps.emit(this.name, chunk);
-    const why = `step '${this.name}' has ended; emit before its work returns`;
-    return this.steps.rejection(this, (this.signal.reason as Error | undefined) ?? new Error(why));
-  };
+  get checkpoint(): Checkpoint {
+    return this.steps.checkpoints.of(this.name, () => {
+      if (this.isOver) throw this.whyOver("save");
+    });
+  }
+
+  readonly emit = (chunk: Data): Promise<void> =>
+    this.isOver ? this.steps.rejection(this, this.whyOver("emit")) : this.steps.emit(this.name, chunk);
+
+  private whyOver(action: string): Error {
+    return (this.signal.reason as Error | undefined) ?? new Error(`step '${this.name}' has ended; ${action} before its work returns`);
+  }
 
   abort(reason: Error): void {
     this.isOver = true;
@@ -44,6 +53,7 @@ class Try implements StepContext {
 /** Runs and retries the steps of one run. */
 export class Steps {
   readonly all: Step[] = [];
+  readonly checkpoints: Checkpoints;
   readonly running = new Set<Step>();
   /** Until the timer of a retry is over. */
   readonly paused = new Set<Step>();
@@ -53,13 +63,16 @@ export class Steps {
   private readonly done: [Step, Outcome][] = [];
   /** The work that has not returned, also after a time-out. */
   private readonly tries = new Map<Try, Promise<void>>();
+  private stopWatching: (() => void) | undefined;
 
   constructor(
     private readonly host: Host,
     private readonly history: History,
     private readonly kind: Kind,
     private readonly values: HandlerValues,
-  ) {}
+  ) {
+    this.checkpoints = new Checkpoints(host, history, values);
+  }
 
   add(step: Step): void {
     const { history } = this;
@@ -177,6 +190,7 @@ export class Steps {
     for (const step of due) {
       this.host.checkGoesOn();
       this.host.hasRunStep = true;
+      this.stopWatching ??= Leftovers.watchSteps(() => this.tries.keys(), this.warnOfStall);
       const ended = this.work(step).then(
         (result) => this.keep(step, result),
         (error: unknown) => this.finish(step, { error }),
@@ -184,6 +198,13 @@ export class Steps {
       if (this.host.run.isSerial) await ended;
     }
   }
+
+  private readonly warnOfStall = ({ name }: Try): void => {
+    this.values.warnings.add(
+      `step '${name}' takes long, so the promises of ended runs that may hold a permit are rejected;` +
+        " a wait ends a run without freeing its permits, so use a limiter or a mutex only inside a step",
+    );
+  };
 
   private work({ name, plan: { work, timeoutMillis, context } }: Step): Promise<unknown> {
     const { run } = this.host;
@@ -291,6 +312,7 @@ export class Steps {
   }
 
   abort(reason: () => Error): void {
+    this.stopWatching?.();
     for (const step of this.tries.keys()) scopes.run({ owner: this.host, step }, () => step.abort(reason()));
   }
 

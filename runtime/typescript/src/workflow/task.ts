@@ -30,6 +30,19 @@ export interface StepContext {
   readonly emit: (chunk: string | Uint8Array) => Promise<void>;
 }
 
+/** How far a long step has come, for its next try. */
+export interface Checkpoint {
+  /** Returns the value that this step has saved last, in any try. Rejects with WrongVersion if that does not fit the schema. */
+  readonly load: <T>(schema?: Schema<T>) => Promise<T | undefined>;
+  /** Stores a value, and resolves when a majority has it. Rejects with PermanentFailure if those of the task's open steps exceed 32 KiB. */
+  readonly save: <T>(value: T, schema?: Schema<T>) => Promise<void>;
+}
+
+/** One try of a step of a `TaskContext`. */
+export interface ResumableStep extends StepContext {
+  readonly checkpoint: Checkpoint;
+}
+
 export interface StepOptions<T> {
   /** Those of the kind by default. */
   readonly retries?: number;
@@ -143,8 +156,11 @@ export interface Task {
   progress(note: string): void;
 }
 
-/** A handler's task, with time and chance as steps, and `giveUp`. `Task` lacks these, so that a test's own `Task` stays valid. */
+/** A handler's task, with time and chance as steps, checkpoints and `giveUp`. `Task` lacks these, so that a test's own `Task` stays valid. */
 export interface TaskContext extends Task {
+  /** Starts a step as `Task.step` does. Its work also gets a `checkpoint`. */
+  step<T>(name: string, work: (step: ResumableStep) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
+  step<T>(name: string, work: (step: StepContext) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
   /** Returns the time of the first run that has come here, as the step `mesh.now.N`. */
   now(): Pending<Date>;
   /** Returns a random UUID, as the step `mesh.uuid.N`. */

@@ -159,7 +159,7 @@ export class Turns {
 
   private readonly warnOfStall = (hasUnwound: boolean): void => {
     if (!hasUnwound && this.flow.history.isAtEnd) return;
-    const outcome = hasUnwound ? "the promises of its kind's ended runs are rejected" : "its replay does not go on";
+    const outcome = hasUnwound ? "the promises of ended runs are rejected" : "its replay does not go on";
     this.flow.values.warnings.add(
       `the handler has long waited for a promise that is not its task's, so ${outcome};` +
         " a wait ends a run without freeing its permits, so use a limiter or a mutex only inside a step",
