@@ -31,7 +31,25 @@ interface Link {
   isDecided: boolean;
 }
 
-const links = new WeakMap<object, Link>();
+/** Returns its argument from `new`, so that a subclass adds its private fields to that object. */
+const Carrier = function (target: object) {
+  return target;
+} as unknown as new (target: object) => object;
+
+/** Keeps a link in a private field of its promise. A WeakMap costs far more, above all in the garbage collector. */
+class Linked extends Carrier {
+  readonly #link: Link;
+
+  constructor(promise: object, link: Link) {
+    super(promise);
+    this.#link = link;
+  }
+
+  static linkOf(promise: object): Link | undefined {
+    return #link in promise ? promise.#link : undefined;
+  }
+}
+
 let reacting: Link | undefined;
 let watchers = 0;
 let stopHooks: () => void;
@@ -39,14 +57,14 @@ let stopHooks: () => void;
 const HOOKS = {
   init(promise: object, parent: object | undefined): void {
     const scope = scopes.getStore();
-    if (scope && !scope.step) links.set(promise, scope.owner.branches.link(parent));
+    if (scope && !scope.step) new Linked(promise, scope.owner.branches.link(parent));
   },
   before(promise: object): void {
-    reacting = links.get(promise);
+    reacting = Linked.linkOf(promise);
     reacting?.branches.react(reacting);
   },
   settled(promise: object): void {
-    const link = links.get(promise);
+    const link = Linked.linkOf(promise);
     link?.branches.settle(link);
   },
 };
@@ -157,7 +175,7 @@ export class Branches {
   react({ createdAt, origin, serial, parent, head }: Link): void {
     this.code = placeIn(origin, serial);
     this.isAfterInstantAwait = serial > this.formerSerials;
-    const cause = parent && links.get(parent);
+    const cause = parent && Linked.linkOf(parent);
     const point = cause?.branches === this ? joined(createdAt, cause.settledAt) : createdAt;
     this.resume(point);
     if (head && !head.isSettled) head.settledAt = joined(head.settledAt, point);
