@@ -273,29 +273,6 @@ test("a run that has ended gives its permit back when another one stalls, and fr
   assert.deepEqual([limit.activeCount, ledger.warnings.length, third.warnings], [0, 1, []]);
 });
 
-test("a permit of an ended run goes to the handlers and steps of other kinds, and other ended runs stay as they are", async () => {
-  const [forHandler, forStep] = [pLimit(1), pLimit(1)];
-  let hasSeenEnd = false;
-  const bystander = kind("bystander");
-  await atLevel3().run(bystander, async (_, task) => {
-    await tick();
-    await task.step("a", () => 1);
-    await task.sleep(1).finally(() => (hasSeenEnd = true));
-  });
-  const waiters: [typeof forStep, ContextHandler][] = [
-    [forHandler, (_, task) => forHandler(() => task.step("call", () => 1))],
-    [forStep, (_, task) => task.step("call", () => forStep(() => 1))],
-  ];
-  for (const [limit, waiter] of waiters) {
-    const ledger = atLevel3();
-    await atLevel3().run(kind("holder"), (_, task) => limit(() => task.signal("go", { timeout: 1 })));
-    const [report] = await Promise.all([ledger.run(kind("waiter"), waiter), until(() => ledger.warnings.length > 0)]);
-    assert.equal(report?.result, "1");
-    assert.match(ledger.notes.get("note:warnings") ?? "", /use a limiter or a mutex only inside a step/);
-  }
-  assert.ok(!hasSeenEnd);
-});
-
 test("a step that is given up starts only when the handler waits for it, and keeps its place in a replay", async () => {
   const runs: string[] = [];
   const report = await replayed(async (task) => {

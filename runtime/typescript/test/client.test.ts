@@ -110,6 +110,7 @@ describe("a client", atPeer, () => {
     await assert.rejects(head.result(), NotCompleted);
     const next = await client.start(deposit, 12, { key, tenant: key });
     assert((await client.tenants()).some((it) => it.tenant === key));
+    assert.deepEqual((await client.blockedKeys()).keys.find((it) => it.key === key), { key, head: head.id });
     await head.skip();
     await next.result();
     assert.equal((await client.key(key)).state, 42);

@@ -24,6 +24,10 @@ interface Link {
   settledAt: Point;
   /** The promise to which this one reacts. */
   readonly parent: object | undefined;
+  /** The link of the parent, until this promise has reacted. */
+  watched: Link | undefined;
+  /** The number of reactions that wait for this promise. */
+  watchers: number;
   /** The last promise without a parent before this one. For a member of Promise.all or Promise.race, that is their promise. */
   readonly head: Link | undefined;
   isSettled: boolean;
@@ -51,7 +55,7 @@ class Linked extends Carrier {
 }
 
 let reacting: Link | undefined;
-let watchers = 0;
+let runs = 0;
 let stopHooks: () => void;
 
 const HOOKS = {
@@ -74,9 +78,11 @@ export class Branches {
   /** The number of turns that the library has caused. */
   turn = 0;
   /** Whether the present code has awaited a promise that needed neither its task nor I/O, as that of a free limiter. */
-  isAfterInstantAwait = false;
+  private isAfterInstantAwait = false;
   /** Whether the handler has started something after such a promise, or another run has woken it. */
-  mayHoldPermit = false;
+  private hasPassedGate = false;
+  /** The number of promises for which several reactions wait. */
+  private sharedPromises = 0;
   private latest = START;
   /** The code at hand. Undefined in a callback that no promise of the handler has called. */
   private code: Place | undefined;
@@ -96,9 +102,9 @@ export class Branches {
 
   /** Turns the hooks on, and returns what turns them off. They cost time, so they are on only while a handler runs. */
   static watch(): () => void {
-    if (watchers++ === 0) stopHooks = promiseHooks.createHook(HOOKS) as () => void;
+    if (runs++ === 0) stopHooks = promiseHooks.createHook(HOOKS) as () => void;
     return () => {
-      if (--watchers > 0) return;
+      if (--runs > 0) return;
       stopHooks();
       reacting = undefined;
     };
@@ -112,6 +118,21 @@ export class Branches {
   /** A new place in the code at hand. */
   get place(): Place {
     return placeIn(this.code, ++this.serials);
+  }
+
+  /** Whether the handler waits as a job of `p-limit` does: it was let in by a promise, and both its caller and the limiter wait for it. */
+  get mayHoldPermit(): boolean {
+    return this.hasPassedGate && this.sharedPromises > 0;
+  }
+
+  /** Notes that the handler starts something for which its run may end. */
+  noteStart(): void {
+    this.hasPassedGate ||= this.isAfterInstantAwait;
+  }
+
+  /** Skips a reaction that the library has just added to a promise. */
+  skipWatcher(promise: object): void {
+    this.countWatcher(this.ownLink(promise), -1);
   }
 
   /** Begins a turn that the library has caused. */
@@ -154,6 +175,8 @@ export class Branches {
       serial: ++this.serials,
       settledAt: START,
       parent,
+      watched: parent && this.ownLink(parent),
+      watchers: 0,
       head: parent && this.head,
       isSettled: false,
       isDecided: false,
@@ -161,26 +184,46 @@ export class Branches {
     if (!parent) [this.formerHead, this.head] = [this.head, link];
     else if (this.losers.size > 0) for (const [signal, loser] of this.losers) if (loser === parent) this.losers.delete(signal);
     if (link.head) this.members.add(link);
+    this.countWatcher(link.watched, 1);
     return link;
   }
 
   settle(link: Link): void {
     if (link.head) this.members.delete(link);
-    if (reacting?.branches !== this) this.mayHoldPermit ||= (scopes.getStore()?.owner.branches ?? this) !== this;
+    this.stopWatching(link);
+    if (reacting?.branches !== this) this.hasPassedGate ||= (scopes.getStore()?.owner.branches ?? this) !== this;
     link.isSettled = true;
     link.isDecided = reacting?.head === link;
     link.settledAt = joined(link.isDecided ? link.settledAt : START, this.present ?? START);
   }
 
-  react({ createdAt, origin, serial, parent, head }: Link): void {
+  react(link: Link): void {
+    const { createdAt, origin, serial, parent, head } = link;
+    this.stopWatching(link);
     this.code = placeIn(origin, serial);
     this.isAfterInstantAwait = serial > this.formerSerials;
-    const cause = parent && Linked.linkOf(parent);
-    const point = cause?.branches === this ? joined(createdAt, cause.settledAt) : createdAt;
+    const cause = parent && this.ownLink(parent);
+    const point = cause ? joined(createdAt, cause.settledAt) : createdAt;
     this.resume(point);
     if (head && !head.isSettled) head.settledAt = joined(head.settledAt, point);
     this.head = this.formerHead = undefined;
     if (head?.isDecided) for (const it of this.delivered) this.losers.set(it, parent);
+  }
+
+  private ownLink(promise: object): Link | undefined {
+    const link = Linked.linkOf(promise);
+    return link?.branches === this ? link : undefined;
+  }
+
+  private stopWatching(link: Link): void {
+    this.countWatcher(link.watched, -1);
+    link.watched = undefined;
+  }
+
+  private countWatcher(link: Link | undefined, change: 1 | -1): void {
+    if (!link) return;
+    if (Math.max(link.watchers, link.watchers + change) === 2) this.sharedPromises += change;
+    link.watchers += change;
   }
 
   private resume(point: Point): void {

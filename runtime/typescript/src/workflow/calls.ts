@@ -163,7 +163,7 @@ export class Calls implements TaskContext {
     const [door, flow] = [this.#door, this.#flow];
     if (options === undefined) return door.start(create);
     return door.promise(() => {
-      door.noteStart();
+      flow.host.branches.noteStart();
       const next = create();
       checkOptions(`the wait for '${next.signal}'`, options, ["timeout"]);
       const call = flow.names.next(`first:${next.signal}:`);

@@ -47,13 +47,14 @@ class EndedRuns {
 const byKind = new WeakMap<Kind, Leftovers>();
 /** The runs of all kinds that seem to have passed a limiter; see `Branches.mayHoldPermit`. */
 const likelyHolders = new EndedRuns();
+let hasFreedHandler = false;
 
 /**
  * The latest runs of a kind that have ended in the middle of their handler, which may hold the permit of a limiter.
  *
  * Their promises stay pending, so that no `catch` takes a wait for a failure. They are rejected only when another
  * handler of the kind has stalled; those of likely holders also when any handler or step has. If that frees a handler,
- * all later runs of their kind are unwound as soon as they end.
+ * all later runs of their kind, and all likely holders, are unwound as soon as they end.
  */
 export class Leftovers {
   private readonly runs = new EndedRuns();
@@ -79,7 +80,7 @@ export class Leftovers {
   }
 
   add(unwind: () => boolean, valueBytes: number, isLikelyHolder: boolean): void {
-    if (this.holdsPermits) return void unwind();
+    if (this.holdsPermits || (isLikelyHolder && hasFreedHandler)) return void unwind();
     const run = { owner: this, bytes: valueBytes + RUN_BYTES, unwind };
     this.runs.add(run);
     if (isLikelyHolder) likelyHolders.add(run);
@@ -102,6 +103,8 @@ export class Leftovers {
     if (owners.size === 0) return false;
     nextLoop(() => {
       if (this.resumptions === resumptions) return;
+      hasFreedHandler = true;
+      likelyHolders.unwind();
       for (const owner of owners) {
         owner.holdsPermits = true;
         owner.runs.unwind();

@@ -56,19 +56,13 @@ export class Door {
   }
 
   start<T>(body: () => Source): Started<T> {
-    this.noteStart();
+    this.flow.host.branches.noteStart();
     try {
       return new Started(this, this.call(body) ?? LEFT);
     } catch (error) {
       if (error instanceof Cancelled) return new Started(this, error);
       throw error;
     }
-  }
-
-  /** Notes that the handler starts something for which its run may end. */
-  noteStart(): void {
-    const { branches, scope } = this.flow.host;
-    branches.mayHoldPermit ||= branches.isAfterInstantAwait || !scope; // a shared queue calls in the context of another task
   }
 
   /** Returns what a Pending stands for, or throws the cancel that has kept it from starting. */
@@ -121,6 +115,7 @@ export class Started<T> implements Pending<T> {
       () => ([this.#outcome, this.#hasResult] = [outcome, true]),
       () => (this.#outcome = undefined),
     );
+    door.flow.host.branches.skipWatcher(outcome);
     this.#isShielded = isShielded;
     return (this.#outcome = outcome);
   }
