@@ -66,8 +66,8 @@ function handlerOf({ users, ops, isConcurrent, cacheHits, spread, args }: Progra
     };
     const step = (options = {}) => task.step(op, work, { ...options, ...(args && { args: args.replace("host", host).replace("id", id) }) });
     const caught = (error: Error): string => (error instanceof OutcomeUnknown ? "unknown" : error.message);
-    // Arguments that differ between runs leave only the order to tell concurrent calls apart, and hide it from the library.
-    const isCached = (!args.includes("host") || !isConcurrent) && chance(3) < cacheHits;
+    // Only stable arguments make a cache safe for concurrent calls that queue at a limiter, or that have other arguments.
+    const isCached = (args === "id" || !isConcurrent || (!args && !ops.includes("limited"))) && chance(3) < cacheHits;
     if (op === "lookup") return (isCached ? hitCache(chance(9)) : dawdle(1 + 25 * chance(6))).then(() => id);
     if (op === "sleep") return task.sleep(1).then(() => id);
     if (op === "child") return task.child("child", "mirror", id);

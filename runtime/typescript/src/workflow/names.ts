@@ -19,6 +19,8 @@ const LOOSE = "*";
 const MAX_NOTE_BYTES = 4 * 1024;
 /** Leaves room for the uncertain series. */
 const MAX_FINGERPRINT_BYTES = 3_500;
+/** Only so many uses of a name are checked for overtaking, which leaves room for the fingerprints. */
+const MAX_RANKED_USES = 100;
 
 /** The calls that only their order tells apart: those of one name, or of one name and fingerprint. */
 interface Series {
@@ -190,7 +192,7 @@ export class Names {
    * That is no proof of a swap, because branches may share their work, as those of a pool do.
    */
   private checkOvertaking(base: string, number: number, isTraced: boolean): void {
-    if (!this.host.isAtLevel3) return;
+    if (!this.host.isAtLevel3 || number > MAX_RANKED_USES) return;
     const { place, turn } = this.host.branches;
     const known = this.bursts.get(base);
     const burst = known?.turn === turn ? known : { turn, places: [], hasReplayed: false };
@@ -198,7 +200,8 @@ export class Names {
     burst.hasReplayed ||= isTraced;
     const overtakers = String(insert(burst.places, place) || "");
     if (!burst.hasReplayed) return void this.note(`<${base}`, number, overtakers);
-    if (overtakers === (this.noted.get(`<${base}`)?.[number - 1] ?? "")) return;
+    const earlier = this.noted.get(`<${base}`)?.[number - 1] ?? "";
+    if (overtakers === earlier || (!earlier && this.growthOf(`<${base}`, number, overtakers) > this.room)) return;
     this.warnings.add(
       `several branches reach '${base.replace(/[:.]$/, "")}' in another order than in an earlier run, so one may have got the outcome of another;` +
         " give each call its own name or 'args'",
@@ -250,14 +253,22 @@ export class Names {
   /** Sets the word of a use. Returns false if the note has no room. */
   private note(base: string, number: number, word: string): boolean {
     const line = this.noted.get(base) ?? [];
-    const old = line[number - 1] ?? "";
-    if (word === old) return true;
-    const growth = (line.length > 0 ? 0 : base.length + 1) + Math.max(0, number - line.length) + word.length - old.length;
-    if (growth > 0 && this.noteBytes + growth > MAX_FINGERPRINT_BYTES) return false;
+    if (word === (line[number - 1] ?? "")) return true;
+    const growth = this.growthOf(base, number, word);
+    if (growth > this.room) return false;
     line[number - 1] = word;
     this.noted.set(base, line);
     this.noteBytes += growth;
     return (this.isChanged = true);
+  }
+
+  private growthOf(base: string, number: number, word: string): number {
+    const line = this.noted.get(base) ?? [];
+    return (line.length > 0 ? 0 : base.length + 1) + Math.max(0, number - line.length) + word.length - (line[number - 1] ?? "").length;
+  }
+
+  private get room(): number {
+    return Math.max(0, MAX_FINGERPRINT_BYTES - this.noteBytes);
   }
 
   private lines(): string[] {
