@@ -185,6 +185,26 @@ test("branches that overtake each other without I/O get a warning only if an ear
   }
 });
 
+test("a replay from a warm cache gets a warning if the first run has ended during a lookup", async () => {
+  const warningsOf = async (handler: (isCold: boolean) => ContextHandler): Promise<string> => {
+    const ledger = atLevel3();
+    await inRuns(ledger, handler(true), handler(false));
+    return ledger.notes.get("note:warnings") ?? "";
+  };
+  const serve = (task: TaskContext, user: string) => task.step("token", () => user).then(() => task.timer(user, 1));
+  const inBranches = (isCold: boolean): ContextHandler => (_, task) =>
+    Promise.all(["ada", "bob"].map(async (user) => {
+      if (isCold) await (user === "ada" ? new Promise(() => {}) : tick());
+      return serve(task, user);
+    }));
+  const afterOneLookup = (isCold: boolean): ContextHandler => async (_, task) => {
+    if (isCold) await tick();
+    return Promise.all(["ada", "bob"].map((user) => serve(task, user)));
+  };
+  assert.match(await warningsOf(inBranches), /^several branches reach 'token'/);
+  assert.equal(await warningsOf(afterOneLookup), "");
+});
+
 test("a call that displaces a fingerprint after a later use was taken is a wrong version", async () => {
   assert.ok((await inRuns(atLevel3(), atOnce("x", "y"), atOnce("y", "w")))?.wrongVersion);
 });

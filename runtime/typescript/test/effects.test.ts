@@ -55,7 +55,7 @@ async function resume({ load, save }: Checkpoint, id: string, confirmed: Map<str
 
 function handlerOf({ users, ops, isConcurrent, cacheHits, spread, args }: Program, chance: Chance, effects: string[]): ContextHandler {
   const confirmed = new Map<string, number>();
-  let [host, rotations] = ["", 0];
+  let [host, rotations, isWarm] = ["", 0, false];
   const perform = async (task: TaskContext, limit: ReturnType<typeof pLimit>, op: Op, id: string): Promise<unknown> => {
     const work = async ({ name, checkpoint }: ResumableStep): Promise<string> => {
       effects.push(context.getStore() === id ? id : `${id} in the context of ${context.getStore()}`);
@@ -66,8 +66,8 @@ function handlerOf({ users, ops, isConcurrent, cacheHits, spread, args }: Progra
     };
     const step = (options = {}) => task.step(op, work, { ...options, ...(args && { args: args.replace("host", host).replace("id", id) }) });
     const caught = (error: Error): string => (error instanceof OutcomeUnknown ? "unknown" : error.message);
-    // Only stable arguments make a cache safe for concurrent calls that queue at a limiter, or that have other arguments.
-    const isCached = (args === "id" || !isConcurrent || (!args && !ops.includes("limited"))) && chance(3) < cacheHits;
+    // Concurrent calls need stable arguments if only some lookups of a run hit the cache, or if the calls queue at a limiter.
+    const isCached = args === "id" || !isConcurrent ? chance(3) < cacheHits : isWarm && !args && !ops.includes("limited");
     if (op === "lookup") return (isCached ? hitCache(chance(9)) : dawdle(1 + 25 * chance(6))).then(() => id);
     if (op === "sleep") return task.sleep(1).then(() => id);
     if (op === "child") return task.child("child", "mirror", id);
@@ -76,7 +76,7 @@ function handlerOf({ users, ops, isConcurrent, cacheHits, spread, args }: Progra
     return step(op === "final" ? { finalFailure: true } : { atMostOnce: true }).catch(caught);
   };
   return async (_, task) => {
-    host = `node-${chance(2)}`;
+    [host, isWarm] = [`node-${chance(2)}`, chance(3) < cacheHits];
     const [limit, results] = [pLimit(2), [] as unknown[][]];
     const serve = async (user: string, index: number): Promise<void> => {
       const own: unknown[] = (results[index] = []);

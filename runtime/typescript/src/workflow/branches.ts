@@ -77,6 +77,8 @@ const HOOKS = {
 export class Branches {
   /** The number of turns that the library has caused. */
   turn = 0;
+  /** Whether the event loop has run since the library's latest turn. */
+  isAfterIo = false;
   /** Whether the present code has awaited a promise that needed neither its task nor I/O, as that of a free limiter. */
   private isAfterInstantAwait = false;
   /** Whether the handler has started something after such a promise, or another run has woken it. */
@@ -138,6 +140,7 @@ export class Branches {
   /** Begins a turn that the library has caused. */
   beginTurn(signals: readonly string[] = []): void {
     this.turn++;
+    this.isAfterIo = false;
     this.code = placeIn(undefined, 0);
     this.formerSerials = this.serials;
     this.resume(this.latest);
@@ -235,6 +238,7 @@ export class Branches {
     this.present = this.code = undefined;
     this.formerSerials = this.serials;
     this.isAfterInstantAwait = false;
+    this.isAfterIo = true;
     this.delivered = [];
   };
 }

@@ -35,7 +35,7 @@ export class HandlerValues {
   /** Encodes a value, or fails the task for good. The handler must not take that for the failure of a call. */
   write(what: string, value: unknown, schema: Schema<unknown> | undefined, rules: Partial<Rules> = {}): Soon<Data> {
     try {
-      const data = encode(what, value, schema, { ...this.rules, ...rules });
+      const data = encode(what, value, schema, Object.assign({}, this.rules, rules)); // a spread is slower here
       return data instanceof Promise ? data.catch(this.refuse) : data;
     } catch (error) {
       return this.refuse(error);

@@ -16,6 +16,8 @@ import type { Warnings } from "./warnings.js";
 const NOTE = "note:calls";
 /** Marks a use that a call with another fingerprint has taken, so that only its place counts. */
 const LOOSE = "*";
+/** Follows the number of a call that the handler has made after I/O of its own. */
+const AFTER_IO = "!";
 const MAX_NOTE_BYTES = 4 * 1024;
 /** Leaves room for the uncertain series. */
 const MAX_FINGERPRINT_BYTES = 3_500;
@@ -34,6 +36,8 @@ interface Burst {
   readonly turn: number;
   readonly places: Place[];
   hasReplayed: boolean;
+  /** Whether an earlier run has made the latest call after I/O. */
+  wasAfterIo: boolean;
 }
 
 /** The uses of one name: NAME, NAME.2 and so on. */
@@ -193,17 +197,20 @@ export class Names {
    */
   private checkOvertaking(base: string, number: number, isTraced: boolean): void {
     if (!this.host.isAtLevel3 || number > MAX_RANKED_USES) return;
-    const { place, turn } = this.host.branches;
-    const known = this.bursts.get(base);
-    const burst = known?.turn === turn ? known : { turn, places: [], hasReplayed: false };
+    const { isAfterIo, place, turn } = this.host.branches;
+    const [line, known] = [`<${base}`, this.bursts.get(base)];
+    const burst = known?.turn === turn ? known : { turn, places: [], hasReplayed: false, wasAfterIo: false };
     this.bursts.set(base, burst);
     burst.hasReplayed ||= isTraced;
     const overtakers = String(insert(burst.places, place) || "");
-    if (!burst.hasReplayed) return void this.note(`<${base}`, number, overtakers);
-    const earlier = this.noted.get(`<${base}`)?.[number - 1] ?? "";
-    if (overtakers === earlier || (!earlier && this.growthOf(`<${base}`, number, overtakers) > this.room)) return;
+    if (!burst.hasReplayed) return void this.note(line, number, overtakers + (isAfterIo && this.room > MAX_FINGERPRINT_BYTES / 2 ? AFTER_IO : ""));
+    const earlier = this.noted.get(line)?.[number - 1] ?? "";
+    // The earlier run has ended before the lookup of this call, so any branch may have made the calls before it.
+    const wasCutOff = burst.wasAfterIo && !earlier && !isTraced;
+    burst.wasAfterIo = earlier.endsWith(AFTER_IO);
+    if (!wasCutOff && (overtakers === earlier.replace(AFTER_IO, "") || (!earlier && this.growthOf(line, number, overtakers) > this.room))) return;
     this.warnings.add(
-      `several branches reach '${base.replace(/[:.]$/, "")}' in another order than in an earlier run, so one may have got the outcome of another;` +
+      `several branches reach '${base.replace(/[:.]$/, "")}' in another way than in an earlier run, so one may have got the outcome of another;` +
         " give each call its own name or 'args'",
     );
   }

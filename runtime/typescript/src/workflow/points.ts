@@ -15,13 +15,16 @@ export function nextCall(latest: Point, present: Point): Point {
   return present === latest ? { since: latest.since, last, parents: latest.parents } : { since: last, last, parents: [present] };
 }
 
+function includes(point: Point, other: Point): boolean {
+  const isCall = other.since <= other.last;
+  return point === other || (isCall && point.since <= other.last && other.last <= point.last);
+}
+
 export function follows(point: Point, earlier: Point): boolean {
-  const isCall = earlier.since <= earlier.last;
-  const hasIt = (it: Point): boolean => it === earlier || (isCall && it.since <= earlier.last && earlier.last <= it.last);
-  if (earlier === START || hasIt(point)) return true;
+  if (earlier === START || includes(point, earlier)) return true;
   const found = new Set([point]);
   for (const it of found) {
-    if (hasIt(it)) return true;
+    if (includes(it, earlier)) return true;
     for (const parent of it.parents) if (parent.last >= earlier.last) found.add(parent);
   }
   return false;
