@@ -7,6 +7,7 @@
  */
 
 import { promiseHooks } from "node:v8";
+import { type Place, placeIn } from "./places.js";
 import { joined, nextCall, type Point, START } from "./points.js";
 import { scopes } from "./scope.js";
 
@@ -16,10 +17,17 @@ const nextTick = process.nextTick.bind(process);
 interface Link {
   readonly branches: Branches;
   readonly createdAt: Point;
+  /** The code that has created the promise. */
+  readonly origin: Place | undefined;
+  readonly serial: number;
   /** Where the promise was settled, joined with the ends of the members that came before. */
   settledAt: Point;
   /** The promise to which this one reacts. */
   readonly parent: object | undefined;
+  /** The link of the parent, until this promise has reacted. */
+  watched: Link | undefined;
+  /** The number of reactions that wait for this promise. */
+  watchers: number;
   /** The last promise without a parent before this one. For a member of Promise.all or Promise.race, that is their promise. */
   readonly head: Link | undefined;
   isSettled: boolean;
@@ -27,29 +35,62 @@ interface Link {
   isDecided: boolean;
 }
 
-const links = new WeakMap<object, Link>();
+/** Returns its argument from `new`, so that a subclass adds its private fields to that object. */
+const Carrier = function (target: object) {
+  return target;
+} as unknown as new (target: object) => object;
+
+/** Keeps a link in a private field of its promise. A WeakMap costs far more, above all in the garbage collector. */
+class Linked extends Carrier {
+  readonly #link: Link;
+
+  constructor(promise: object, link: Link) {
+    super(promise);
+    this.#link = link;
+  }
+
+  static linkOf(promise: object): Link | undefined {
+    return #link in promise ? promise.#link : undefined;
+  }
+}
+
 let reacting: Link | undefined;
-let watchers = 0;
+let runs = 0;
 let stopHooks: () => void;
 
 const HOOKS = {
   init(promise: object, parent: object | undefined): void {
     const scope = scopes.getStore();
-    if (scope && !scope.step) links.set(promise, scope.owner.branches.link(parent));
+    if (scope && !scope.step) new Linked(promise, scope.owner.branches.link(parent));
   },
   before(promise: object): void {
-    reacting = links.get(promise);
+    reacting = Linked.linkOf(promise);
     reacting?.branches.react(reacting);
   },
   settled(promise: object): void {
-    const link = links.get(promise);
+    const link = Linked.linkOf(promise);
     link?.branches.settle(link);
   },
 };
 
 /** The branches of one run: which calls the present code follows, and which signals went to the loser of a race. */
 export class Branches {
+  /** The number of turns that the library has caused. */
+  turn = 0;
+  /** Whether the event loop has run since the library's latest turn. */
+  isAfterIo = false;
+  /** Whether the present code has awaited a promise that needed neither its task nor I/O, as that of a free limiter. */
+  private isAfterInstantAwait = false;
+  /** Whether the handler has started something after such a promise, or another run has woken it. */
+  private hasPassedGate = false;
+  /** The number of promises for which several reactions wait. */
+  private sharedPromises = 0;
   private latest = START;
+  /** The code at hand. Undefined in a callback that no promise of the handler has called. */
+  private code: Place | undefined;
+  private serials = 0;
+  /** The last serial before the present turn. */
+  private formerSerials = 0;
   /** Undefined between turns. A turn lasts until its microtasks are done. */
   private present: Point | undefined;
   private head: Link | undefined;
@@ -63,9 +104,9 @@ export class Branches {
 
   /** Turns the hooks on, and returns what turns them off. They cost time, so they are on only while a handler runs. */
   static watch(): () => void {
-    if (watchers++ === 0) stopHooks = promiseHooks.createHook(HOOKS) as () => void;
+    if (runs++ === 0) stopHooks = promiseHooks.createHook(HOOKS) as () => void;
     return () => {
-      if (--watchers > 0) return;
+      if (--runs > 0) return;
       stopHooks();
       reacting = undefined;
     };
@@ -76,8 +117,32 @@ export class Branches {
     return this.latest;
   }
 
+  /** A new place in the code at hand. */
+  get place(): Place {
+    return placeIn(this.code, ++this.serials);
+  }
+
+  /** Whether the handler waits as a job of `p-limit` does: it was let in by a promise, and both its caller and the limiter wait for it. */
+  get mayHoldPermit(): boolean {
+    return this.hasPassedGate && this.sharedPromises > 0;
+  }
+
+  /** Notes that the handler starts something for which its run may end. */
+  noteStart(): void {
+    this.hasPassedGate ||= this.isAfterInstantAwait;
+  }
+
+  /** Skips a reaction that the library has just added to a promise. */
+  skipWatcher(promise: object): void {
+    this.countWatcher(this.ownLink(promise), -1);
+  }
+
   /** Begins a turn that the library has caused. */
   beginTurn(signals: readonly string[] = []): void {
+    this.turn++;
+    this.isAfterIo = false;
+    this.code = placeIn(undefined, 0);
+    this.formerSerials = this.serials;
     this.resume(this.latest);
     this.delivered = signals;
     for (const it of signals) this.losers.delete(it);
@@ -85,7 +150,8 @@ export class Branches {
 
   addCall(): void {
     this.latest = nextCall(this.latest, this.present ?? this.latest);
-    this.beginTurn(this.delivered); // a signal that leads to a call is not swallowed
+    this.resume(this.latest);
+    for (const it of this.delivered) this.losers.delete(it); // a signal that leads to a call is not swallowed
     this.delivered = [];
   }
 
@@ -105,28 +171,62 @@ export class Branches {
   }
 
   link(parent: object | undefined): Link {
-    const createdAt = this.present ?? this.latest;
-    const link = { branches: this, createdAt, settledAt: START, parent, head: parent && this.head, isSettled: false, isDecided: false };
+    const link: Link = {
+      branches: this,
+      createdAt: this.present ?? this.latest,
+      origin: this.code,
+      serial: ++this.serials,
+      settledAt: START,
+      parent,
+      watched: parent && this.ownLink(parent),
+      watchers: 0,
+      head: parent && this.head,
+      isSettled: false,
+      isDecided: false,
+    };
     if (!parent) [this.formerHead, this.head] = [this.head, link];
     else if (this.losers.size > 0) for (const [signal, loser] of this.losers) if (loser === parent) this.losers.delete(signal);
     if (link.head) this.members.add(link);
+    this.countWatcher(link.watched, 1);
     return link;
   }
 
   settle(link: Link): void {
-    this.members.delete(link);
+    if (link.head) this.members.delete(link);
+    this.stopWatching(link);
+    if (reacting?.branches !== this) this.hasPassedGate ||= (scopes.getStore()?.owner.branches ?? this) !== this;
     link.isSettled = true;
     link.isDecided = reacting?.head === link;
     link.settledAt = joined(link.isDecided ? link.settledAt : START, this.present ?? START);
   }
 
-  react({ createdAt, parent, head }: Link): void {
-    const cause = parent && links.get(parent);
-    const point = cause?.branches === this ? joined(createdAt, cause.settledAt) : createdAt;
+  react(link: Link): void {
+    const { createdAt, origin, serial, parent, head } = link;
+    this.stopWatching(link);
+    this.code = placeIn(origin, serial);
+    this.isAfterInstantAwait = serial > this.formerSerials;
+    const cause = parent && this.ownLink(parent);
+    const point = cause ? joined(createdAt, cause.settledAt) : createdAt;
     this.resume(point);
     if (head && !head.isSettled) head.settledAt = joined(head.settledAt, point);
     this.head = this.formerHead = undefined;
     if (head?.isDecided) for (const it of this.delivered) this.losers.set(it, parent);
+  }
+
+  private ownLink(promise: object): Link | undefined {
+    const link = Linked.linkOf(promise);
+    return link?.branches === this ? link : undefined;
+  }
+
+  private stopWatching(link: Link): void {
+    this.countWatcher(link.watched, -1);
+    link.watched = undefined;
+  }
+
+  private countWatcher(link: Link | undefined, change: 1 | -1): void {
+    if (!link) return;
+    if (Math.max(link.watchers, link.watchers + change) === 2) this.sharedPromises += change;
+    link.watchers += change;
   }
 
   private resume(point: Point): void {
@@ -135,7 +235,10 @@ export class Branches {
   }
 
   private readonly endTurn = (): void => {
-    this.present = undefined;
+    this.present = this.code = undefined;
+    this.formerSerials = this.serials;
+    this.isAfterInstantAwait = false;
+    this.isAfterIo = true;
     this.delivered = [];
   };
 }

@@ -56,6 +56,7 @@ export class Door {
   }
 
   start<T>(body: () => Source): Started<T> {
+    this.flow.host.branches.noteStart();
     try {
       return new Started(this, this.call(body) ?? LEFT);
     } catch (error) {
@@ -114,6 +115,7 @@ export class Started<T> implements Pending<T> {
       () => ([this.#outcome, this.#hasResult] = [outcome, true]),
       () => (this.#outcome = undefined),
     );
+    door.flow.host.branches.skipWatcher(outcome);
     this.#isShielded = isShielded;
     return (this.#outcome = outcome);
   }
