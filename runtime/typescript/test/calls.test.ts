@@ -8,7 +8,7 @@ import pLimit from "p-limit";
 import { type ContextHandler, kind, type TaskContext } from "../src/index.js";
 import type { Report } from "../src/workflow/run.js";
 import { Ledger } from "./ledger.js";
-import { until } from "./peer.js";
+import { random, until } from "./peer.js";
 
 const job = kind("job", { retries: 0 });
 const atLevel3 = (): Ledger => Object.assign(new Ledger(), { level: 3 });
@@ -368,4 +368,29 @@ test("a call after the end of its handler is logged", async () => {
   hasEnded = true;
   await until(() => ledger.warnings.length > 0);
   assert.match(ledger.warnings.join(), /^a branch calls its task after the handler has ended/);
+});
+
+test("a shuffled loop that awaits its children one by one never gives a call the result of another", async () => {
+  const draw = random("shuffles");
+  const shuffled = (items: string[]): string[] => items.map((it) => [draw(1000), it] as const).sort((a, b) => a[0] - b[0]).map(([, it]) => it);
+  let completed = 0;
+  for (let round = 0; round < 400; round++) {
+    const [ledger, items, hasSteps] = [atLevel3(), [..."abcde"].slice(0, 2 + draw(4)), draw(2) === 0];
+    const order = shuffled(items);
+    const handler: ContextHandler = async (_, task) => {
+      const got: Record<string, unknown> = {};
+      for (const item of draw(3) === 0 ? order : shuffled(items)) {
+        got[item] = await task.child("ship", "mirror", item);
+        if (hasSteps && (await task.step("log", () => item, { args: item })) !== item) got[item] = "another log";
+      }
+      return items.map((it) => got[it]);
+    };
+    for (let runs = 0, report; runs < 30 && report?.result === undefined; runs++) {
+      report = await inRuns(ledger, handler);
+      assert.ok(report?.error === undefined || report.wrongVersion, `round ${round}: ${report?.error}`);
+      if (report?.result !== undefined) assert.equal(report.result, JSON.stringify(items), `round ${round}`);
+      completed += Number(report?.result !== undefined);
+    }
+  }
+  assert.ok(completed > 100, `${completed} loops have completed`);
 });

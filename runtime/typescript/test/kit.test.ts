@@ -139,8 +139,8 @@ test("refuses what it does not model", async () => {
   await assert.rejects(kit.worker.run(), /NotModelled.*worker/);
   await assert.rejects(kit.client.start("t", null, { retries: 101 }), /MeshError.*101/);
   await assert.rejects(kit.runFor(-1), /-1/);
-  await start("parent", (_, task) => task.child("c", "t", null, { key: "k", keyMode: "debounce" }).catch(String));
-  await assert.rejects(kit.runUntilIdle(), /NotModelled.*'serialMode'/);
+  await start("parent", (_, task) => task.child("c", "t", null, { key: "k", keyTtl: "1h" }).catch(String));
+  await assert.rejects(kit.runUntilIdle(), /NotModelled.*'serialTtl'/);
   await start("blocker", (_, task) => task.step("wait", () => kit.client.task(task.id).result()));
   await assert.rejects(kit.runUntilIdle(), /NotModelled.*while a handler runs/);
 });

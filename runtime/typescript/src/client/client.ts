@@ -8,6 +8,7 @@ import { decode, encode, isSameValue } from "../values/encoding.js";
 import { InvalidValue } from "../values/errors.js";
 import { bytes, type Schema } from "../values/schema.js";
 import { withoutTags } from "../values/tags.js";
+import { ignore } from "../workflow/host.js";
 import { checkName, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../workflow/options.js";
 import { checkPolicy } from "../workflow/policies.js";
@@ -15,6 +16,7 @@ import { type Abortable, checked } from "./arguments.js";
 import { blocking } from "./blocking.js";
 import { type ClientOptions, connect } from "./connect.js";
 import { awaitResult, type SignalOptions, TaskHandle } from "./handle.js";
+import { KeyOrder, type Submission } from "./key-order.js";
 import { acquire, type Lock, type LockOptions } from "./lock.js";
 import { Memory } from "./memory.js";
 import { Schedules } from "./schedules.js";
@@ -38,6 +40,15 @@ export interface TaskFilter extends Abortable {
   readonly pageSize?: number;
 }
 
+type NewTask = [task: { id: string; kind: string }, payload: Data];
+
+/** Returns a task's whole id, so that a repeated request adds no second task, and a peer of 0.3 cannot ignore the key. */
+function idOf({ id = randomUUID(), key }: TaskOptions): string {
+  if (typeof id !== "string") throw new InvalidValue(`the id ${String(id)} is no text; convert it with String()`);
+  taskFields({ key });
+  return key === undefined || id.startsWith(`${key}~`) ? id : `${checkName(key)}~${id}`;
+}
+
 /** Internal: gives a worker the routes of its client. */
 export let apiOf: (client: Client) => Api;
 
@@ -56,6 +67,7 @@ export let apiOf: (client: Client) => Api;
 export class Client {
   readonly schedules: Schedules;
   readonly #api: Api;
+  readonly #order: KeyOrder;
 
   static {
     apiOf = (client) => client.#api;
@@ -64,18 +76,21 @@ export class Client {
   constructor(options: ClientOptions | URL | string | readonly string[] = {}) {
     if (arguments.length > 1) throw new InvalidValue("a client takes one argument; write new Client({ urls, token })");
     this.#api = connect(options);
+    this.#order = new KeyOrder(this.#api);
     this.schedules = new Schedules(this.#api);
   }
 
-  /** Returns once a majority has stored the task. A task that is started again under its id does not run again. */
+  /** Returns once a majority has stored the task. A task that is started again under its id does not run again. Tasks of a key keep the order of the calls. */
   async start<P, R>(kind: Kind<P, R> | string, payload: NoInfer<P>, options: StartOptions = {}): Promise<TaskHandle<R>> {
     return this.task((await this.#submit(this.#kindToSubmit(kind), payload, options)).id, kind);
   }
 
-  /** Starts a task and waits for its result, in one request if the task is quick. Throws NotCompleted. */
+  /** Starts a task and waits for its result, in one request if the task is quick and has no key. Throws NotCompleted. */
   async run<P, R>(kind: Kind<P, R> | string, payload: NoInfer<P>, options: StartOptions = {}): Promise<R> {
     const declared = this.#kindToSubmit(kind);
-    const wait = async (): Promise<R> => awaitResult(this.#api, await this.#submit(declared, payload, options, POLL), declared.result, options.signal);
+    const submitted = this.#submit(declared, payload, options, POLL);
+    const wait = async (): Promise<R> => awaitResult(this.#api, await submitted, declared.result, options.signal);
+    submitted.catch(ignore); // the wait gets that failure
     return blocking(() => declared.name, wait);
   }
 
@@ -91,12 +106,19 @@ export class Client {
     const { id = randomUUID(), signal } = checked("signalOrStart()", options, "id");
     if (!taskOptions.id) throw new InvalidValue("signalOrStart() has no id of a task; name the task that gets the signal, like { id: 'cart-ada' }");
     const declared = signalOf(name);
-    const data = await encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(kindOf(kind).strict));
-    const [task, own] = await this.#newTask(this.#kindToSubmit(kind), payload, taskOptions);
-    const packed = field("payload", await this.#api.pack(task.id, task.kind, own, signal));
-    const body = JSON.stringify({ task: { ...task, ...packed }, ...field("value", await this.#api.pack(task.id, task.kind, data, signal)) });
-    await this.#api.json({ method: "POST", path: route`/v1/tasks/${task.id}/signals/${declared.name}/start` + query({ id }), body, signal });
-    return this.task(task.id, kind);
+    const taskId = idOf(taskOptions);
+    const prepare = async (): Promise<Submission> => {
+      const data = await encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(kindOf(kind).strict));
+      const [task, own] = await this.#newTask(this.#kindToSubmit(kind), payload, taskId, taskOptions);
+      const send = async (): Promise<unknown> => {
+        const packed = field("payload", await this.#api.pack(task.id, task.kind, own, signal));
+        const body = JSON.stringify({ task: { ...task, ...packed }, ...field("value", await this.#api.pack(task.id, task.kind, data, signal)) });
+        return this.#api.json({ method: "POST", path: route`/v1/tasks/${task.id}/signals/${declared.name}/start` + query({ id }), body, signal });
+      };
+      return { send };
+    };
+    await (taskOptions.key === undefined ? (await prepare()).send() : this.#order.add(taskOptions.key, prepare, signal));
+    return this.task(taskId, kind);
   }
 
   #kindToSubmit<P, R>(given: Kind<P, R> | string): Kind<P, R> {
@@ -105,11 +127,23 @@ export class Client {
     return declared;
   }
 
-  async #submit(kind: Kind, payload: unknown, { signal, ...options }: StartOptions, poll?: typeof POLL): Promise<TaskView> {
+  /** A task with a key is submitted without a wait for its end, which would hold up the later ones. */
+  async #submit(kind: Kind, payload: unknown, { signal, ...options }: StartOptions, poll?: typeof POLL): Promise<Pick<TaskView, "id">> {
     checked("a task", { signal });
+    const id = idOf(options);
+    if (options.key === undefined) return this.#post(kind, await this.#newTask(kind, payload, id, options), signal, poll);
+    const prepare = async (): Promise<Submission> => {
+      const [task, data] = await this.#newTask(kind, payload, id, options);
+      const line = needsReference(data) ? undefined : JSON.stringify({ ...task, ...field("payload", data) });
+      return { line, hasTags: "tags" in task, send: () => this.#post(kind, [task, data], signal) };
+    };
+    await this.#order.add(options.key, prepare, signal);
+    return { id };
+  }
+
+  async #post(kind: Kind, [task, data]: NewTask, signal: AbortSignal | undefined, poll?: typeof POLL): Promise<TaskView> {
     const api = this.#api;
-    const [task, data] = await this.#newTask(kind, payload, options);
-    const path = "/v1/tasks" + query({ wait: poll?.wait, tagged: options.tags && true });
+    const path = "/v1/tasks" + query({ wait: poll?.wait, tagged: "tags" in task || undefined });
     const post = (packed: Data): Promise<TaskView> =>
       api.json({ method: "POST", path, body: JSON.stringify({ ...task, ...field("payload", packed) }), signal, timeoutMillis: poll?.timeoutMillis });
     try {
@@ -131,12 +165,8 @@ export class Client {
     return withoutTags(textOf(data)) === data || needsReference(data) ? undefined : withoutTags(textOf(data));
   }
 
-  /** Gives the task its whole id, so that a repeated request adds no second task, and a peer of 0.3 cannot ignore the key. */
-  async #newTask(kind: Kind, payload: unknown, options: TaskOptions): Promise<[task: { id: string; kind: string }, payload: Data]> {
+  async #newTask(kind: Kind, payload: unknown, id: string, options: TaskOptions): Promise<NewTask> {
     const fields = taskFields(options);
-    const { id: given = randomUUID(), key } = options;
-    if (typeof given !== "string") throw new InvalidValue(`the id ${String(given)} is no text; convert it with String()`);
-    const id = key === undefined || given.startsWith(`${key}~`) ? given : `${checkName(key)}~${given}`;
     return [{ ...fields, id, kind: kind.name }, await encode(`the payload of '${kind.name}'`, payload, kind.payload, this.#api.rules(kind.strict))];
   }
 

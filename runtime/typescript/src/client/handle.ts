@@ -144,6 +144,7 @@ export async function awaitResult<R>(api: Api, task: Partial<TaskView> & { id: s
   while (task.status !== "completed") {
     if (task.status === "failed" || task.status === "cancelled" || task.status === "expired") {
       const error = new NotCompleted(`task '${task.id}' has ended as ${task.status}${task.error ? `: ${task.error}` : ""}`);
+      if (task.supersededBy) Object.assign(error, { supersededBy: task.supersededBy });
       if (!task.stack) throw error;
       error.stack += `\nThe handler's last error: ${task.stack}`;
       throw Object.defineProperty(error, "taskStack", { value: task.stack });

@@ -52,7 +52,16 @@ export class Door implements Transport {
     }
   }
 
-  #route({ method, path: target, body = "", signal }: Call): unknown {
+  /** Answers each line of a batch as a request of its own. */
+  async #submitLines(call: Call): Promise<Uint8Array> {
+    const lines = textOf(call.body ?? "").trimEnd().split("\n");
+    const answers = await Promise.all(lines.map((body) => this.send({ method: call.method, path: call.path, body })));
+    return Buffer.from(answers.map((it) => it.body.toString()).join("\n"));
+  }
+
+  #route(call: Call): unknown {
+    if (call.headers?.["content-type"] === "application/x-ndjson") return this.#submitLines(call);
+    const { method, path: target, body = "", signal } = call;
     const [path, search] = target.split("?");
     const query = new URLSearchParams(search);
     for (const [pattern, [route, parameters = ""]] of Object.entries(this.#routes)) {
@@ -134,6 +143,7 @@ export class Door implements Transport {
     const { id, name, query } = asked;
     const body = JSON.parse(textOf(asked.body)) as { task: Fields };
     const [old, fresh] = [this.ledger.tasks.get(id), new TaskRecord({ ...body.task, id }, this.ledger.now)];
+    check(fresh.fields.serialMode === undefined, "keyMode", fresh.fields.serialMode, "none to a task that a signal starts");
     if (!old) this.ledger.accept(fresh);
     else if (!old.signals.has(`${name}:${query.get("id")}`)) {
       if (old.end === "failed" || old.kind !== fresh.kind || (old.cleanup && !old.cleanup.end)) {
@@ -173,6 +183,7 @@ function view(task: TaskRecord, withState = true): object {
     warnings: task.text("note:warnings") ? task.text("note:warnings").split("\n") : undefined,
     stack: (task.end !== "completed" && task.text("note:stack")) || undefined,
     error: task.end === "completed" ? undefined : task.error,
+    supersededBy: task.supersededBy,
     progress: task.token ? task.progress : undefined,
   };
 }

@@ -2,12 +2,13 @@
 
 import { createHash } from "node:crypto";
 import { type Data, dataOf, sizeOf, textOf } from "../values/data.js";
+import { millis } from "../values/durations.js";
 import type { End, StepRequest } from "../workflow/run.js";
+import { awaitedChildren, findDeadlock, keysHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
 import { BY_HANDLER, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
 
 const VOTE_KIND = "mesh.vote";
-const KEY_WAIT_MILLIS = 60_000;
 const CLEANUP_WAIT_MILLIS = 600_000;
 const MAX_ENTRIES = 25_000;
 const MAX_HISTORY_BYTES = 4 << 20;
@@ -23,6 +24,10 @@ export class Ledger {
   readonly states = new Map<string, Data>();
   readonly #values = new Map<string, Uint8Array>();
   readonly #queues = new Map<string, TaskRecord[]>();
+  /** The latest debounced task or singleton of each key, kind and mode. */
+  readonly #rivals = new Map<string, TaskRecord>();
+  /** The open tasks that wait for a winner. */
+  readonly #followers = new Set<TaskRecord>();
   #numbers = 0;
 
   find(id: string): TaskRecord {
@@ -37,9 +42,31 @@ export class Ledger {
     return needless;
   }
 
+  /** Adds a new task, which may replace its rival or give way to it. */
   accept(task: TaskRecord): TaskRecord {
+    const { serialMode: mode } = task.fields;
+    const place = `${task.key} ${task.kind} ${mode}`;
+    const rival = this.#rivals.get(place);
+    this.tasks.set(task.id, task);
+    if (mode === "singleton" && rival && (!rival.end || this.queueOf(task.key!).includes(rival))) {
+      this.#supersede(task, rival);
+      return task;
+    }
+    if (mode) this.#rivals.set(place, task);
+    this.#open(task);
+    if (mode === "debounce" && rival && !rival.end && rival.attempt === 0) this.#supersede(rival, task);
+    return task;
+  }
+
+  #supersede(loser: TaskRecord, winner: TaskRecord): void {
+    loser.supersededBy = winner.id;
+    this.stop(loser, "cancelled");
+  }
+
+  #open(task: TaskRecord): TaskRecord {
     this.tasks.set(task.id, task);
     this.open.add(task);
+    if (task.kind === WINNER_KIND) this.#follow(task);
     this.#update(task);
     return task;
   }
@@ -82,10 +109,44 @@ export class Ledger {
       const queue = this.queueOf(task.key);
       if (!queue.includes(task)) {
         queue.push(task);
-        if (keysAbove(task).some(Boolean)) task.givesUpAt = this.now + KEY_WAIT_MILLIS;
-      } else if (task !== queue[0] && task.givesUpAt <= this.now) {
-        this.fail(task, { error: `it has waited too long for the key '${task.key}'`, permanent: true });
+        if (task.parent && task.fields.serialWait !== undefined) task.givesUpAt = this.now + millis(task.fields.serialWait);
+        this.#endDeadlocks(task);
+      } else if (task !== queue[0] && task.parent && task.givesUpAt <= this.now) {
+        this.#checkKeyWait(task, task.parent, queue[0]!);
       }
+    }
+  }
+
+  /** The bound holds while the parent is open, and keeps a key from others for this child. */
+  #checkKeyWait(task: TaskRecord, parent: TaskRecord, head: TaskRecord): void {
+    const held = keysHeldFor(parent);
+    task.givesUpAt = Infinity;
+    if (held.length === 0 || !(task.isAttached || awaitedChildren(this, parent).includes(task))) return;
+    const error =
+      `it did not run: it has waited ${millis(task.fields.serialWait ?? 0)} ms for the key '${task.key}', which task '${head.id}' has,` +
+      ` while its ancestors hold '${held.join("', '")}', which may be a deadlock; call both keys from a task without a key, or allow a longer wait`;
+    this.fail(task, { error, permanent: true });
+  }
+
+  #endDeadlocks(task: TaskRecord): void {
+    const [victim, error] = findDeadlock(this, task) ?? [];
+    if (victim) this.fail(victim, { error, permanent: true });
+  }
+
+  /** Ends a task of the winners' kind as its winner has ended, or lets it wait. */
+  #follow(task: TaskRecord): void {
+    const winner = winnerFor(this, task);
+    if (winner && !winner.end) {
+      task.awaited = [winner.id];
+      this.#followers.add(task);
+      this.#endDeadlocks(task);
+    } else if (winner?.end === "completed") {
+      this.#end(task, "completed", winner.result);
+    } else {
+      const detail = winner?.end === "failed" ? `: ${winner.error}` : "";
+      const error = winner ? `task '${winner.id}' has ended as ${winner.end}${detail}` : `the winner cannot be read: there is no task ${textOf(task.payload)}`;
+      task.store("note:failure", detail && winner?.text("note:failure"));
+      this.fail(task, { error, permanent: true });
     }
   }
 
@@ -107,7 +168,7 @@ export class Ledger {
     [task.token, task.awaited, task.cleansAfter, task.givesUpAt] = [++this.#numbers, [], [], Infinity];
     task.attempt++;
     task.isLastAttempt = false;
-    for (const note of ["note:key", "note:failure"]) task.history.delete(note);
+    for (const note of ["note:key", "note:counts", "note:failure"]) task.history.delete(note);
     if (task.key && !task.history.has("key:")) task.append("key:", this.states.get(task.key));
   }
 
@@ -144,6 +205,7 @@ export class Ledger {
       this.fail(task, { error, permanent: true });
     } else if (end.waitFor) {
       task.waitFor(end.waitFor);
+      this.#endDeadlocks(task);
     } else if (end.continueAsNew) {
       this.#commit(task);
       task.startAfresh(dataOf(end.continueAsNew, "payload"), end.continueAsNew.taken);
@@ -153,17 +215,26 @@ export class Ledger {
     } else if (end.error !== undefined) {
       this.fail(task, end);
     } else {
-      this.#commit(task);
-      this.#end(task, "completed", dataOf(end, "result"));
+      const hasOutrunCancel = this.#commit(task) && !task.history.has("cancelled:");
+      this.#end(task, "completed", dataOf(end, "result"), hasOutrunCancel);
     }
     task.token = 0;
   }
 
-  #commit(task: TaskRecord): void {
-    const state = task.history.get("note:key");
-    if (task.key && state !== undefined && !task.history.has("cancel:")) this.states.set(task.key, state);
+  /** Returns whether the key has got a new state. */
+  #commit(task: TaskRecord): boolean {
+    const [{ key = "" }, state] = [task, task.history.get("note:key")];
+    const counts = state !== undefined && stateCounts(task, this.states.get(key));
+    if (counts) this.states.set(key, state);
+    else if (state !== undefined) {
+      const warning =
+        `the state that the handler has set for the key '${key}' is not stored, because the cancelled task had passed its key on;` +
+        " compare that state with the effects of the task";
+      task.store("note:warnings", `${task.text("note:warnings")}\n${warning}`.trim());
+    }
     task.stream.finish(task.token, "");
     this.releaseKey(task);
+    return counts;
   }
 
   fail(task: TaskRecord, end: End): void {
@@ -177,14 +248,17 @@ export class Ledger {
     this.#end(task, "failed");
   }
 
-  #end(task: TaskRecord, status: TaskRecord["end"], result: Data = ""): void {
+  /** The parent of a stopped child with a key hears of it after its clean-up, which may do all of the child's work. */
+  #end(task: TaskRecord, status: TaskRecord["end"], result: Data = "", hasOutrunCancel = false): void {
+    const { stopped } = task;
     [task.end, task.result, task.token] = [status, result, 0];
     this.open.delete(task);
-    if (status === "completed") return tellParent(task, "", result);
-    const cause = task.text("note:failure").replace(/^\d+ /, "");
-    if (status === "failed" && cause) tellParent(task, "cause:", cause);
-    const detail = status === "failed" ? ` (${task.error}); retry that task first` : "";
-    tellParent(task, "ended:", `task '${task.id}' has ended as ${status}${detail}`);
+    this.#followers.delete(task);
+    if (stopped?.key && hasOutrunCancel) tellResult(stopped, result);
+    else if (stopped?.key) tellEnd(stopped);
+    else if (status === "completed") tellResult(task, result);
+    else if (!task.key || !task.cleanup) tellEnd(task);
+    for (const follower of [...this.#followers]) if (follower.awaited[0] === task.id && !follower.end) this.#follow(follower);
   }
 
   retry(task: TaskRecord): void {
@@ -196,7 +270,7 @@ export class Ledger {
     [task.end, task.error, task.failures] = [undefined, undefined, 0];
     task.append("retried:");
     tellParent(task, "ended:", "");
-    this.accept(task);
+    this.#open(task);
   }
 
   // -- children and keys
@@ -208,10 +282,6 @@ export class Ledger {
     const child = new TaskRecord({ fairTenant: parent.fields.fairTenant, ...fields, id, tags }, this.now);
     [child.parent, child.entry, child.isAttached] = [parent, request.name, !request.detached];
     parent.store(`start:${child.entry}`, `${id} ${request.check} ${child.isAttached ? "attached" : "detached"}`);
-    if (child.key && keysAbove(child).includes(child.key)) {
-      const why = `it needs the key '${child.key}', which one of its ancestors holds; start it detached, or leave the key out`;
-      return tellParent(child, "ended:", `task '${id}' was not accepted: ${why}`);
-    }
     if (child.kind === VOTE_KIND) this.#openVote(child);
     parent.children.push(this.accept(child));
   }
@@ -235,20 +305,18 @@ export class Ledger {
     const needsCleanup = task.hasBegun && !task.history.has("cancel:");
     if (task.end && !(task.end === "failed" && needsCleanup)) return task.cleanup ? [task.cleanup] : [];
     const own = needsCleanup ? [this.#cleanupOf(task)] : [];
-    this.#end(task, status);
+    task.cleanup = own[0];
     this.releaseKey(task, ...own);
+    this.#end(task, status);
     const below = task.children.flatMap((it) => (it.isAttached && it.end !== "failed" ? this.stop(it, "cancelled") : []));
     for (const cleanup of own) {
       [cleanup.cleansAfter, cleanup.givesUpAt] = [below, this.now + CLEANUP_WAIT_MILLIS];
-      task.cleanup = this.accept(cleanup);
+      this.#open(cleanup);
     }
     return [...own, ...below];
   }
 
   #cleanupOf(task: TaskRecord): TaskRecord {
-    if (task.children.some((it) => it.key && task.awaited.includes(it.entry) && task.history.has(it.entry))) {
-      throw new NotModelled("a cancel between the result of a child with a key and its parent's next run");
-    }
     const [id, tags] = [this.#freeId(`${task.id}:cleanup`), Object.fromEntries(task.tags)];
     const cleanup = new TaskRecord({ ...task.fields, id, tags, notBefore: undefined, deadline: undefined }, this.now);
     // The handler has not seen the event that it waits for, so the cancel comes before that event.
@@ -256,6 +324,9 @@ export class Ledger {
     const unseen = entries.findIndex(([name]) => task.awaited.includes(name));
     cleanup.history = new Map(entries.toSpliced(unseen < 0 ? entries.length : unseen, 0, ["cancel:", task.id]));
     [cleanup.payload, cleanup.timers, cleanup.signals] = [task.payload, task.timers, new Map(task.signals)];
+    [cleanup.stopped, cleanup.keyedResults] = [task, new Set(task.keyedResults)];
+    cleanup.hasInheritedKey = !!task.key && this.queueOf(task.key)[0] === task;
+    cleanup.putResultsBeforeCancel();
     for (const child of task.children) child.parent = cleanup;
     return cleanup;
   }
@@ -304,6 +375,19 @@ function tellParent({ id, parent, entry }: TaskRecord, prefix: string, value: Da
   }
 }
 
-function keysAbove({ isAttached, parent }: TaskRecord): (string | undefined)[] {
-  return isAttached && parent && !parent.end ? [parent.key, ...keysAbove(parent)] : [];
+function tellResult(task: TaskRecord, result: Data): void {
+  const { key, parent, entry } = task;
+  tellParent(task, "", result);
+  if (!key || !parent?.history.has(entry)) return;
+  parent.keyedResults.add(entry);
+  if (parent.attempt === 0) parent.putResultsBeforeCancel();
+}
+
+function tellEnd(task: TaskRecord): void {
+  const { id, end, error, supersededBy } = task;
+  const cause = task.text("note:failure").replace(/^\d+ /, "");
+  if (end === "failed" && cause) tellParent(task, "cause:", cause);
+  if (supersededBy) tellParent(task, "winner:", supersededBy);
+  const detail = end === "failed" ? ` (${error}); retry that task first` : supersededBy ? `, because task '${supersededBy}' runs in its place` : "";
+  tellParent(task, "ended:", `task '${id}' has ended as ${end}${detail}`);
 }

@@ -8,7 +8,7 @@ import { check, checkModelled, checkName } from "./refusals.js";
 export const MONTH_MILLIS = millis("30d");
 export const BY_HANDLER = /^[^:]+$|^(failed|unseen|taken|first|version|reply|cancelled|start):/;
 const OF_A_CALL = /^(taken|first|version|reply|cancelled):|^start:(?!retry:)/;
-const FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey fairTenant tags";
+const FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait fairTenant tags";
 
 export interface Fields {
   readonly id: string;
@@ -19,6 +19,8 @@ export interface Fields {
   readonly notBefore?: string;
   readonly deadline?: string;
   readonly serialKey?: string;
+  readonly serialMode?: string;
+  readonly serialWait?: Duration;
   readonly fairTenant?: string;
   readonly tags?: Readonly<Record<string, string>>;
 }
@@ -96,7 +98,13 @@ export class TaskRecord {
   isAttached = false;
   readonly children: TaskRecord[] = [];
   cleanup?: TaskRecord;
+  /** In a clean-up: the stopped task, and whether the key has come straight from that task. */
+  stopped?: TaskRecord;
+  hasInheritedKey = false;
   cleansAfter: TaskRecord[] = [];
+  /** The entries that have the results of children with keys. */
+  keyedResults = new Set<string>();
+  supersededBy?: string;
   /** Ends the wait for those clean-ups, or for a key. */
   givesUpAt = Infinity;
   readonly votes = new Map<string, boolean>();
@@ -109,6 +117,10 @@ export class TaskRecord {
       if (fields[name] !== undefined) checkName(name, fields[name]);
     }
     check(Number.isInteger(retries) && retries >= 0 && retries <= 100, "retries", retries, "0 to 100");
+    const { serialKey, serialMode, serialWait } = fields;
+    check([undefined, "debounce", "singleton"].includes(serialMode), "keyMode", serialMode, "debounce or singleton");
+    check(serialKey !== undefined || (serialMode ?? serialWait) === undefined, "the key", serialKey, "one to a task with keyMode or keyWait");
+    checkDuration("keyWait", serialWait, 1);
     checkDuration("timeout", fields.timeout, 100);
     checkDuration("backoff.first", backoff?.first, 1);
     checkDuration("backoff.longest", backoff?.longest, millis(backoff?.first ?? 1));
@@ -216,12 +228,20 @@ export class TaskRecord {
     this.senders.set(entry, sender);
   }
 
+  /** Moves the results of keyed children before the cancel. Such a child has changed a state, so it must not pass for cancelled. */
+  putResultsBeforeCancel(): void {
+    const entries = [...this.history];
+    const cancel = entries.findIndex(([name]) => name === "cancel:");
+    for (const [name, value] of cancel < 0 ? [] : entries.slice(cancel)) if (!this.keyedResults.has(name)) this.append(name, value);
+  }
+
   startAfresh(payload: Data, lastTaken: readonly string[]): void {
     const { history, senders } = this;
     const taking = new Set(lastTaken.map((it) => partOf(it)));
     this.history = new Map([["note:", ""]]);
     this.senders = new Map();
     this.timers.clear();
+    this.keyedResults.clear();
     this.stream.unfinished.clear();
     [this.payload, this.error, this.failures, this.hasBegun] = [payload, undefined, 0, true];
     for (const [entry, value] of history) {

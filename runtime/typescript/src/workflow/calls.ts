@@ -19,6 +19,8 @@ import type { Child, ChildOptions, Pending, Request, ResumableStep, StepOptions,
 import { AllWait, FirstWait, MAX_AWAITED } from "./waits.js";
 
 const MAX_STATE_BYTES = 32 * 1024;
+/** The built-in kind that waits for another task, and ends as that task does. */
+const WINNER = "mesh.winner";
 
 /** Reads the result of `now`, which is plain JSON at every feature level. */
 const INSTANT: Schema<Date> = {
@@ -123,6 +125,17 @@ export class Calls implements TaskContext {
       return { question, voters, needed, withinMillis: checkRange(`the time of ${what} in ms`, millis(within), 1, Infinity) };
     });
     return this.child<unknown, Verdict>(name, "mesh.vote", payload);
+  }
+
+  winner<P, R>(kind: Kind<P, R> | string, id: string): Child<R> {
+    const follower = this.#door.call((): Kind<unknown, R> => {
+      if (typeof id !== "string" || !id) throw new InvalidValue(`the winner '${String(id)}' is no id of a task; pass the error's supersededBy`);
+      if (!this.#flow.host.isAtLevel3) {
+        throw new InvalidValue(`the handler waits for the winner '${id}', for which all peers need release 0.5; finish the upgrade, and retry this task`);
+      }
+      return { ...kindOf<unknown, R>(WINNER), result: kindOf(kind).result };
+    });
+    return this.child(WINNER, follower ?? WINNER, id);
   }
 
   sleep(span: Duration): Pending<void> {
@@ -265,7 +278,7 @@ export class Calls implements TaskContext {
       this.#flow.beginNew("continueAsNew:");
       if (history.has("cancel:")) throw cancels.cancel();
       return door.turns.chore(async () => {
-        await values.finishKeyState();
+        await values.finishKeyState(cancels);
         const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));
         throw host.leave({ continueAsNew: { ...field("payload", await host.upload("the new payload", data)), taken } });
       });
@@ -299,7 +312,7 @@ export class Calls implements TaskContext {
   }
 
   setKeyState<T>(state: T | undefined, schema?: Schema<T>): void {
-    this.#door.call(() => this.#flow.values.setKeyState(state, schema));
+    this.#door.call(() => this.#flow.values.setKeyState(state, schema, this.#flow.cancels));
   }
 
   emit(chunk: string | Uint8Array): Promise<void> {

@@ -12,7 +12,10 @@ const MAX_REPEATS = 100_000;
 export class Cancellation {
   /** Whether the call at hand was made inside `uncancellable`. */
   isShielded = false;
-  private isSeen = false;
+  /** Whether the handler has got the cancel. */
+  isSeen = false;
+  /** Whether the handler has started anything since, as a compensation does. */
+  hasStartedSince = false;
   private repeats = 0;
 
   constructor(private readonly host: Host, private readonly history: History, private readonly steps: Steps) {}
@@ -63,7 +66,7 @@ export class Cancellation {
   }
 
   checkMayStart(): void {
-    if (this.isShielded || !this.isSticking) return;
+    if (this.isShielded || !this.isSticking) return void (this.hasStartedSince = this.isSeen);
     if (++this.repeats <= MAX_REPEATS) throw new Cancelled(MESSAGE);
     throw this.host.refuse(`the handler has caught its cancel ${MAX_REPEATS} times, and goes on; let Cancelled leave the loop`);
   }

@@ -28,6 +28,8 @@ export class NotCompleted extends Error {
   override name = "NotCompleted";
   /** The stack and the causes of the handler's last error, if a client has waited for the task. */
   declare readonly taskStack?: string;
+  /** The id of the task that runs in place of a debounced or a singleton task. See `TaskContext.winner`. */
+  declare readonly supersededBy?: string;
 }
 
 /** A request gets no reply. `status` is that of its task, if that has ended. */

@@ -140,7 +140,7 @@ class HandlerRun implements Execution {
     for (const error of host.unhandled.values()) if (!this.isCancel(error)) throw error;
     host.checkGoesOn();
     flow.checkReplayed("has ended");
-    await flow.values.finishKeyState();
+    await flow.values.finishKeyState(flow.cancels);
     const stored = await host.upload("the result", result);
     if (!flow.history.has("cancel:")) turns.warnOfOpenWaits();
     return field("result", stored);
@@ -237,8 +237,9 @@ class HandlerRun implements Execution {
     if (isError) history.noteStack(isOwnEnd ? stackOf(this.thrown) : "");
     history.addTags();
     history.addState();
-    if (nextKeyState !== undefined && nextKeyState !== history.value("key:") && !isError && !end.waitFor) {
+    if (nextKeyState !== undefined && !isError && !end.waitFor) {
       history.outbox.add(storing("note:key", nextKeyState));
+      if (host.isAtLevel3 && this.flow.cancels.isSeen) history.outbox.add(storing("note:counts"));
     }
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
     if (isWithdrawn) history.outbox.add(storing("note:", lapsed.join(" ")));

@@ -223,7 +223,8 @@ export class Flow {
     } catch {
       // The child's error has a class that only its own program knows.
     }
-    return this.steps.failure(name, position, new NotCompleted(this.history.text(`ended:${name}`)));
+    const supersededBy = this.history.text(`winner:${name}`);
+    return this.steps.failure(name, position, Object.assign(new NotCompleted(this.history.text(`ended:${name}`)), supersededBy && { supersededBy }));
   }
 
   async resultOf(source: Source): Promise<unknown> {

@@ -1,9 +1,11 @@
-import { type Data, MAX_VALUE_BYTES } from "../values/data.js";
+import { Buffer } from "node:buffer";
+import { bytesOf, type Data, MAX_VALUE_BYTES } from "../values/data.js";
 import { decode, encode, type Rules, type Soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { Origins, type Trace } from "../values/origins.js";
 import { bytes, type Schema } from "../values/schema.js";
 import { keepUnknownFields, UncertainField } from "../values/unknown-fields.js";
+import type { Cancellation } from "./cancellation.js";
 import { Defaults } from "./defaults.js";
 import type { History } from "./history.js";
 import { type Host, ignore } from "./host.js";
@@ -12,19 +14,28 @@ import { Warnings } from "./warnings.js";
 
 const KEY_STATE = "the state of the key";
 
+/** A state of the key, as the handler has set it. */
+interface Written {
+  readonly data: Soon<Data>;
+  readonly trace: Trace | undefined;
+  /** Whether this or an earlier call has removed the state, with its unknown fields. */
+  readonly isAfterRemoval: boolean;
+  readonly isAfterCancel: boolean;
+}
+
 /** The values that one run writes and reads, by the rules of its kind and of the mesh's feature level. */
 export class HandlerValues {
   readonly warnings: Warnings;
   readonly defaults: Defaults;
   readonly rules: Rules;
-  /** The key's state after the run, once `finishKeyState` has returned. */
+  /** The key's state after the run, once `finishKeyState` has returned; undefined if it stays as it is. */
   nextKeyState: Data | undefined;
-  private writtenKeyState: Soon<Data> | undefined;
+  private written: Written | undefined;
+  /** The latest state from inside `uncancellable`, or from after the cancel. */
+  private writtenDespiteCancel: Written | undefined;
   private keySchema: Schema<unknown> | undefined;
   private readonly origins = new Origins();
-  private writtenTrace: Trace | undefined;
   private keyWrites = 0;
-  private wasKeyStateRemoved = false;
 
   constructor(private readonly host: Host, private readonly history: History, kind: Kind) {
     this.warnings = new Warnings(host, history, kind);
@@ -65,8 +76,8 @@ export class HandlerValues {
   keyState<T>(schema: Schema<T> | undefined): () => Promise<T | undefined> {
     this.requireKey();
     this.keySchema = schema ?? this.keySchema;
-    const [state, of] = [this.writtenKeyState ?? this.history.value("key:"), `key:${this.keyWrites}`];
-    const [isStored, trace] = [this.keyWrites === 0, this.writtenTrace];
+    const [state, of] = [this.written?.data ?? this.history.value("key:"), `key:${this.keyWrites}`];
+    const [isStored, trace] = [this.keyWrites === 0, this.written?.trace];
     return async () => {
       const value = (await state).length > 0 ? await this.read(KEY_STATE, of, await state, schema) : undefined;
       if (isStored) this.origins.addStored(value);
@@ -75,25 +86,41 @@ export class HandlerValues {
     };
   }
 
-  setKeyState(state: unknown, schema: Schema<unknown> | undefined): void {
+  setKeyState(state: unknown, schema: Schema<unknown> | undefined, cancels: Cancellation): void {
     this.requireKey();
     this.keySchema = schema ?? this.keySchema;
     this.keyWrites++;
-    this.wasKeyStateRemoved ||= state === undefined;
-    this.writtenKeyState = state === undefined ? "" : this.write(KEY_STATE, state, schema, { admitsMisfit: true, maxBytes: MAX_VALUE_BYTES });
-    if (this.writtenKeyState instanceof Promise) this.writtenKeyState.catch(ignore); // the refusal has ended the run
-    this.writtenTrace = this.origins.trace(state);
+    const data = state === undefined ? "" : this.write(KEY_STATE, state, schema, { admitsMisfit: true, maxBytes: MAX_VALUE_BYTES });
+    if (data instanceof Promise) data.catch(ignore); // the refusal has ended the run
+    const isAfterRemoval = state === undefined || this.written?.isAfterRemoval === true;
+    this.written = { data, trace: this.origins.trace(state), isAfterRemoval, isAfterCancel: cancels.isSeen };
+    if (cancels.isSeen || cancels.isShielded) this.writtenDespiteCancel = this.written;
   }
 
-  async finishKeyState(): Promise<void> {
-    if (this.writtenKeyState === undefined) return;
-    const next = { data: await this.writtenKeyState, trace: this.writtenTrace, schema: this.keySchema };
-    const stored = this.wasKeyStateRemoved ? "" : this.history.value("key:");
+  /** Chooses the state that goes with the end of the run. See "Cancels" in docs/histories.md. */
+  async finishKeyState(cancels: Cancellation): Promise<void> {
+    const isAfterCancel = cancels.isSeen && this.host.isAtLevel3;
+    const written = isAfterCancel ? this.writtenDespiteCancel : this.written;
+    if (!written) return;
+    const state = await this.withUnknownFields(written);
+    if (Buffer.compare(bytesOf(state), bytesOf(this.history.value("key:"))) === 0) return;
+    if (isAfterCancel && !written.isAfterCancel && cancels.hasStartedSince) {
+      return this.warnings.add(
+        "the state that the handler has set inside uncancellable is not stored, because its clean-up may have undone that work;" +
+          " set the state again after the cancel",
+      );
+    }
+    this.nextKeyState = state;
+  }
+
+  private async withUnknownFields({ data, trace, isAfterRemoval }: Written): Promise<Data> {
+    const next = { data: await data, trace, schema: this.keySchema };
+    const stored = isAfterRemoval ? "" : this.history.value("key:");
     try {
-      this.nextKeyState = await keepUnknownFields(KEY_STATE, stored, next, { ...this.rules, maxBytes: MAX_VALUE_BYTES });
+      return await keepUnknownFields(KEY_STATE, stored, next, { ...this.rules, maxBytes: MAX_VALUE_BYTES });
     } catch (error) {
       if (error instanceof UncertainField) throw this.host.wrongVersion(error.message);
-      this.refuse(error);
+      return this.refuse(error);
     }
   }
 

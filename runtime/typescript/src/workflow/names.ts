@@ -47,6 +47,8 @@ interface Uses {
   readonly taken: Set<number>;
   /** The fingerprints whose outcomes calls with other fingerprints have got. */
   readonly displaced: Set<string>;
+  /** The owners of the uses that become loose if the name gets another outcome. Those of a finished loop stay firm. */
+  readonly doubtful: Map<number, string[]>;
   /** The number of the run's waits at the latest call. */
   waits: number;
   /** So many uses are loose because of waits. */
@@ -104,7 +106,7 @@ export class Names {
   /**
    * Returns the entry of a call with a name: the use that an earlier run has made with these arguments, or else the next one.
    * Unless `isExact`, calls with a wait between them keep their order, as those of a loop must that polls one of a few hosts.
-   * Such a loop can also pass for a swap, so its run stops only if it goes on to repeat a name where no earlier run has been.
+   * Such a loop can also pass for a swap, so its run stops only if a name has a loose use, or at a repeated name that has work to do.
    */
   named(prefix: string, name: string, args?: unknown, isExact = true): string {
     const base = prefix + checkName(name);
@@ -120,17 +122,18 @@ export class Names {
     const owners = isTraced ? ownersOf(this.noted.get(base)?.[number - 1] ?? "") : [];
     const others = owners.filter((it) => it !== fingerprint);
     const isMatch = owners.length > 0 && others.length === 0;
+    const isOpen = this.isOpen(entry);
     if ((!isMatch && uses.displaced.has(fingerprint)) || (others.length > 0 && uses.highestTaken > number)) {
-      if (isExact) throw this.stopForSwap(base);
+      if (isExact || isOpen || this.noted.get(base)?.some((it) => it.startsWith(LOOSE))) throw this.stopForSwap(base);
       this.suspect ??= base;
     }
-    if (this.suspect !== undefined && !isTraced && number > 1) throw this.stopForSwap(this.suspect);
+    if (this.suspect !== undefined && isOpen && number > 1) throw this.stopForSwap(this.suspect);
     this.follow(base, isTraced && !isMatch);
     if (fingerprint) this.follow(`${base} ${fingerprint}`, isMatch);
     else this.checkOvertaking(base, number, isTraced);
     for (const other of others) if (other) uses.displaced.add(other);
     if (others.length > 0) {
-      this.loosen(base, number, this.isOpen(entry) ? [...owners, fingerprint] : owners);
+      uses.doubtful.set(number, isOpen ? [...owners, fingerprint] : owners);
       this.warnings.add(
         `a call named '${base}' has other arguments than in an earlier run, and gets the outcome of that earlier call;` +
           " let a step return each value or list that can differ between runs",
@@ -140,6 +143,10 @@ export class Names {
         `the task has too many calls to note their arguments, so only their order tells the later ones named '${base}' apart;` +
           " keep that order the same in each run, or continue the task as new",
       );
+    }
+    if (isOpen && (others.length > 0 ? !owners.includes(fingerprint) : !isTraced)) {
+      for (const [use, itsOwners] of uses.doubtful) this.loosen(base, use, itsOwners);
+      uses.doubtful.clear();
     }
     while (isInSequence && uses.loosened < number) {
       const earlier = ownersOf(this.noted.get(base)?.[uses.loosened] ?? "");
@@ -226,7 +233,7 @@ export class Names {
   }
 
   private usesOf(base: string): Uses {
-    const uses = this.uses.get(base) ?? { lowestFree: 1, highestTaken: 0, taken: new Set(), displaced: new Set(), waits: 0, loosened: 0 };
+    const uses = this.uses.get(base) ?? { lowestFree: 1, highestTaken: 0, taken: new Set(), displaced: new Set(), doubtful: new Map(), waits: 0, loosened: 0 };
     this.uses.set(base, uses);
     return uses;
   }

@@ -156,7 +156,7 @@ export interface Task {
   progress(note: string): void;
 }
 
-/** A handler's task, with time and chance as steps, checkpoints and `giveUp`. `Task` lacks these, so that a test's own `Task` stays valid. */
+/** A handler's task, with time and chance as steps, checkpoints, `giveUp` and `winner`. `Task` lacks these, so that a test's own `Task` stays valid. */
 export interface TaskContext extends Task {
   /** Starts a step as `Task.step` does. Its work also gets a `checkpoint`. */
   step<T>(name: string, work: (step: ResumableStep) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
@@ -172,4 +172,10 @@ export interface TaskContext extends Task {
    * A try that works now goes on, but the task does not wait for it.
    */
   giveUp(step: Pending<unknown>): void;
+  /**
+   * Waits for the task that has superseded a child, or for whichever task runs in its place in the end. Fails as that task does.
+   *
+   * @param id the `supersededBy` of the child's NotCompleted
+   */
+  winner<P, R>(kind: Kind<P, R> | string, id: string): Child<R>;
 }

@@ -29,6 +29,7 @@ import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.Stages;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.usercode.WorkerThreads;
+import dev.mesh.task.values.BatchOrder;
 import dev.mesh.task.values.Budget;
 import dev.mesh.task.values.SendOrder;
 import java.util.Map;
@@ -229,7 +230,11 @@ class LayersTest {
           .haveSimpleNameNotStartingWith("OrderedWrites")
           .and()
           .doNotBelongToAnyOf(
-              OpenRequests.class, Budget.class, SendOrder.class, WorkerThreads.class)
+              OpenRequests.class,
+              BatchOrder.class,
+              Budget.class,
+              SendOrder.class,
+              WorkerThreads.class)
           .should()
           .callConstructor(CompletableFuture.class)
           .orShould()

@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
@@ -14,6 +15,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.builtin.WinnerKind;
 import dev.mesh.task.calls.TaskViews;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.TaskContents;
@@ -25,6 +27,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
@@ -68,6 +71,11 @@ public final class WorkflowKit implements HandlerRegistry {
     this.ledger = ledger;
     this.worker = new KitWorker(ledger, replaysEveryStep);
     this.maxEffort = maxEffort;
+    worker.handle(
+        BuiltInKinds.WINNER,
+        WinnerKind.handler(
+            id -> CompletableFuture.supplyAsync(() -> view(id), Runnable::run),
+            new KitDoor(this, ledger)::history));
   }
 
   /** Returns a kit without tasks, whose clock starts at the present time. */

@@ -11,15 +11,19 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.node.TestNode;
 import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
+import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.mcp.TestAgent;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
+import dev.mesh.task.Tasks;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.wire.Wire;
 import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +31,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -78,6 +84,56 @@ abstract class KeyCases extends RemoteFixture {
 
     mesh.result(tasks.get(29).id(), LONG);
     assertEquals(Optional.of(String.join("", parts)), mesh.key("batch").stateAs(String.class));
+  }
+
+  /** Handles a kind that appends the first letter of its payload to the state of its key. */
+  private static Kind<String, String> spelling(String name) {
+    Kind<String, String> kind = Kind.of(name, String.class, String.class);
+    workflows()
+        .handle(
+            kind,
+            (text, steps) -> {
+              String all = steps.keyState(String.class).orElse("") + text.charAt(0);
+              steps.setKeyState(all);
+              return all;
+            });
+    return kind;
+  }
+
+  @Test
+  void callsThatDoNotWaitKeepTheOrderOfAKeyBehindLargePayloads() {
+    Kind<String, String> kind = spelling("spelled");
+    Signal<String> note = Signal.of("note", String.class);
+    try (Workflows remote = RemoteWorkflows.of(mesh)) {
+      for (Workflows door : List.of(workflows(), remote)) {
+        String key = door.equals(remote) ? "spelled-over-http" : "spelled-embedded";
+        List<CompletionStage<TaskHandle<String>>> calls =
+            List.of(
+                door.startAsync(kind.task("a".repeat(3 << 20)).key(key)),
+                door.signalOrStartAsync(kind.task("b").key(key), note, "small", "1"),
+                door.signalOrStartAsync(kind.task("c").key(key), note, "x".repeat(3 << 20), "2"),
+                door.startAsync(kind.task("d").key(key)));
+
+        assertEquals(
+            List.of("a", "ab", "abc", "abcd"),
+            calls.stream().map(it -> it.toCompletableFuture().join().result()).toList());
+      }
+    }
+  }
+
+  @Test
+  void laterCallsStayBehindAnEmbeddedBatchWithALargePayload() {
+    Kind<String, String> kind = spelling("chunked");
+    Function<String, Task> task = text -> kind.task(text).key("chunks").untyped();
+    Tasks tasks = node.mesh().tasks();
+
+    tasks.enqueueAll(List.of(task.apply("a".repeat(3 << 20)), task.apply("b")));
+    tasks.enqueue(task.apply("c"));
+    tasks.enqueueAll(List.of(task.apply("d".repeat(3 << 20)), task.apply("e")));
+    workflows()
+        .signalOrStartAsync(kind.task("f").key("chunks"), Signal.of("note", String.class), "", "1");
+
+    assertEquals("abcdefg", workflows().start(kind.task("g").key("chunks")).result());
   }
 
   @Test

@@ -175,6 +175,16 @@ public interface DurableSteps {
     throw unsupported();
   }
 
+  /**
+   * Returns the outcome of the task that has superseded a child, or of whichever task runs in its
+   * place in the end. This starts a child that waits for that task. A cancel stops only that wait.
+   *
+   * @param id see {@link TasksException.Superseded#supersededBy}
+   */
+  default Pending<byte[]> winner(String name, String id) {
+    throw unsupported();
+  }
+
   /** Starts a timer, for example as a time-out in {@link #first}. */
   default Pending<Void> timer(String name, Duration duration) {
     throw unsupported();

@@ -106,6 +106,26 @@ public class TasksException extends MeshException {
     return code.isTemporary();
   }
 
+  /**
+   * A debounced or a singleton child has given way to another task, for which {@link
+   * DurableSteps#winner} waits. The code is {@code NOT_COMPLETED}.
+   */
+  public static final class Superseded extends TasksException {
+    private static final long serialVersionUID = 1L;
+
+    private final String supersededBy;
+
+    public Superseded(String message, String supersededBy) {
+      super(Code.NOT_COMPLETED, message);
+      this.supersededBy = supersededBy;
+    }
+
+    /** Returns the id of the task that runs in the child's place. */
+    public String supersededBy() {
+      return supersededBy;
+    }
+  }
+
   /** A task has ended without a reply to a request. The code is {@code NOT_COMPLETED}. */
   public static final class NoReply extends TasksException {
     private static final long serialVersionUID = 1L;

@@ -29,6 +29,7 @@ import dev.mesh.protocols.reputation.ReputationRecorder;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.desk.WorkerLiveness;
 import dev.mesh.protocols.tasks.spec.WorkerId;
+import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.actor.LedgerClient;
@@ -36,6 +37,7 @@ import dev.mesh.task.actor.TaskActors;
 import dev.mesh.task.builtin.AgreeKind;
 import dev.mesh.task.builtin.Builtins;
 import dev.mesh.task.builtin.NotifyKind;
+import dev.mesh.task.builtin.WinnerKind;
 import dev.mesh.task.calls.MeshTasks;
 import dev.mesh.task.service.AttemptCounts;
 import dev.mesh.task.service.Deadlock;
@@ -220,6 +222,7 @@ final class TaskService {
             ledgers.orElseThrow(), this::askNearestReplica, sessions, handlers, settings.tasks());
     shards.keepAlive(EntityType.HASH).onHostedChange(actors::updateShards);
     schedules.start(tasks);
+    tasks.handle(BuiltInKinds.WINNER, WinnerKind.handler(tasks::get, tasks::history));
     tasks.handleBuiltIn(VerifiedTask.KIND, new AgreeKind(tasks, evidence::record));
     if (!settings.tasks().notifications().hosts().isEmpty()) {
       tasks.handleBuiltIn(

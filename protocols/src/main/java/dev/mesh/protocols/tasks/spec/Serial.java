@@ -49,6 +49,11 @@ public record Serial(
     return mark < 0 ? Optional.empty() : Optional.of(id.substring(0, mark));
   }
 
+  /** Returns the name that the calls about a task share with those whose order they must keep. */
+  public static String laneOf(String id) {
+    return keyOf(id).map(key -> key + MARK).orElse(id);
+  }
+
   public Serial calledBy(Caller other) {
     return new Serial(key, mode, ttlMillis, waitMillis, Optional.of(other));
   }

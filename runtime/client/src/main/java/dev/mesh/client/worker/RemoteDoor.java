@@ -6,6 +6,7 @@ import dev.mesh.client.TaskWaits;
 import dev.mesh.client.ValueCalls;
 import dev.mesh.client.WorkflowCalls;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
@@ -143,7 +144,7 @@ record RemoteDoor(
 
   @Override
   public CompletionStage<?> enqueue(Task task) {
-    return inOrder(task.metadata().turns().key().map("key "::concat), () -> mesh.submit(task));
+    return inOrder(task.metadata().turns().key().map(any -> task.id()), () -> mesh.submit(task));
   }
 
   @Override
@@ -268,8 +269,9 @@ record RemoteDoor(
     return call(calls, () -> mesh.search(search));
   }
 
-  /** Makes a call after the earlier ones of the same task or key. */
-  private CompletionStage<?> inOrder(Optional<String> subject, Supplier<?> request) {
+  /** Makes a call after the earlier ones of the same task, or of any task with its key. */
+  private CompletionStage<?> inOrder(Optional<String> id, Supplier<?> request) {
+    Optional<String> subject = id.map(Serial::laneOf);
     if (subject.isPresent() && !isBlocking) {
       return order.add(subject.get(), () -> call(calls, request));
     }

@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.transfer.ValueTransfers;
 
 /** Fails a task whose handler asks for more than the mesh can take. Thread-safe. */
@@ -27,6 +28,18 @@ final class CallChecks {
       throw end.refuse(
           "%s has %d bytes, more than %d; store it elsewhere and pass its name%s"
               .formatted(what, value.length(), maxBytes, hint));
+    }
+  }
+
+  /** Refuses the wait for a winner if it has no id, or if some peers cannot run its kind. */
+  void requireWinners(String id) {
+    if (id == null || id.isEmpty()) {
+      throw end.refuse(
+          "the winner '%s' is no id of a task; pass the exception's supersededBy()".formatted(id));
+    } else if (!Behaviour.WINNER_OF_CHILD.isAt(host.level())) {
+      throw end.refuse(
+          "the handler waits for the winner '%s', for which all peers need release 0.5; finish the upgrade, and retry this task"
+              .formatted(id));
     }
   }
 

@@ -6,6 +6,7 @@ import dev.mesh.json.WrittenValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Vote;
@@ -58,6 +59,11 @@ final class ChildCalls {
         .of(
             startNamed(name, false, child),
             json -> Wire.read(JsonValues.read(json, JsonNode.class), Vote.Result.class));
+  }
+
+  Pending<byte[]> winner(String name, String id) {
+    calls.checks().requireWinners(id);
+    return start(name, false, Task.of(BuiltInKinds.WINNER).payload(JsonValues.write(id)));
   }
 
   private Awaitable startNamed(String name, boolean isDetached, Task child) {

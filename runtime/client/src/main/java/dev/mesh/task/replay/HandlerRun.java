@@ -498,6 +498,11 @@ public final class HandlerRun implements KindHandler.Run {
   }
 
   @Override
+  public Pending<byte[]> winner(String name, String other) {
+    return childCalls.winner(name, other);
+  }
+
+  @Override
   public String childId(String name) {
     return childCalls.childId(name);
   }

@@ -5,6 +5,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.task.failure.FailureEntries;
+import dev.mesh.task.failure.RelayedFailure;
 import dev.mesh.task.failure.UnreadableFailure;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
@@ -61,17 +62,19 @@ record KindPolicy(Kind<?, ?> kind) {
                 it ->
                     it instanceof Exception
                         && (task.id().contains(":") || task.metadata().turns().key().isPresent()))
-            .map(
-                it ->
-                    Bytes.utf8(
-                        task.token()
-                            + " "
-                            + FailureEntries.write(it, RunTexts::shortenError).asUtf8()))
+            .flatMap(it -> entryOf(it).stream())
+            .map(it -> Bytes.utf8(task.token() + " " + it))
             .filter(it -> it.length() <= EntryKind.FAILURE.maxNoteBytes())
             .map(it -> UnsentRequests.store(EntryKind.FAILURE.entry(), it));
     return Stream.concat(
             Stream.of(UnsentRequests.store(EntryKind.POLICY.entry(), policy())), failure)
         .toList();
+  }
+
+  private static Optional<String> entryOf(Throwable thrown) {
+    return thrown.getCause() instanceof RelayedFailure other
+        ? other.entry()
+        : Optional.of(FailureEntries.write(thrown, RunTexts::shortenError).asUtf8());
   }
 
   /** Returns the exception of a failed child, if the history has it and this code knows it. */

@@ -50,7 +50,10 @@ final class StoredFailures {
 
   /** Returns what the handler gets from a task that has ended without a result. */
   Throwable ofTask(String name, String why, RunHistory history) {
-
+    Optional<RunHistory.Entry> winner = history.find(EntryKind.WINNER.entry(name));
+    if (winner.isPresent()) {
+      return new TasksException.Superseded(why, winner.get().value().asUtf8());
+    }
     Optional<Throwable> cause =
         rules.get().passesExceptions()
             ? KindPolicy.causeOf(name, history, loader)

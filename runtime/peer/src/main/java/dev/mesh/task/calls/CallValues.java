@@ -10,6 +10,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.values.BatchOrder;
 import dev.mesh.task.values.Budget;
 import dev.mesh.task.values.SendOrder;
 import java.util.List;
@@ -29,6 +30,7 @@ record CallValues(
     LedgerClient ledgers,
     Transfers transfers,
     SendOrder order,
+    BatchOrder batches,
     Budget doors,
     boolean keepsReferences) {
   static CallValues of(LedgerClient ledgers) {
@@ -37,12 +39,13 @@ record CallValues(
         ledgers,
         new Transfers(ledgers),
         new SendOrder(heap / 4, Transfers.THREADS),
+        new BatchOrder(Transfers.THREADS),
         new Budget(heap / 8, Transfers.THREADS),
         false);
   }
 
   CallValues withReferences() {
-    return new CallValues(ledgers, transfers, order, doors, true);
+    return new CallValues(ledgers, transfers, order, batches, doors, true);
   }
 
   private Optional<LargeValue> referredBy(Bytes value) {

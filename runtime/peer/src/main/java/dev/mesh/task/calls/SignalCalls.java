@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Sends signals: plain ones, requests that get a reply, and those that start their task. */
 public final class SignalCalls {
@@ -118,16 +119,24 @@ public final class SignalCalls {
                         TaskContents.of(task.payload(stored.get(0)), trace)),
                 Duration.ZERO);
     List<Bytes> both = List.of(task.payload(), value);
-    return both.stream().noneMatch(it -> values.delays(id, List.of(), it))
-        ? call.apply(both)
-        : values
-            .order()
-            .send(
-                id,
-                List.of(),
-                (long) task.payload().length() + value.length(),
-                () -> Stages.each(both, it -> values.stored(id, task.kind(), it)),
-                call);
+    return inTurn(
+        id,
+        () ->
+            both.stream().noneMatch(it -> values.delays(id, List.of(), it))
+                ? call.apply(both)
+                : values
+                    .order()
+                    .send(
+                        id,
+                        List.of(),
+                        (long) task.payload().length() + value.length(),
+                        () -> Stages.each(both, it -> values.stored(id, task.kind(), it)),
+                        call));
+  }
+
+  /** Makes a call after the batches that have yet to send tasks of its key. */
+  private CompletionStage<Answer> inTurn(String id, Supplier<CompletionStage<Answer>> call) {
+    return values.batches().isBusy() ? values.batches().send(List.of(id), false, call) : call.get();
   }
 
   private CompletionStage<Answer> deliver(
@@ -139,16 +148,19 @@ public final class SignalCalls {
         : RepeatedPayloads.sendSignal(
             Bytes.wrap(value.clone()),
             form ->
-                values.send(
+                inTurn(
                     id,
-                    "",
-                    List.of(),
-                    form,
-                    stored ->
-                        ledgers.call(
-                            ledger,
-                            number -> new Call.Signal(number, id, name, signalId, stored),
-                            Duration.ZERO)));
+                    () ->
+                        values.send(
+                            id,
+                            "",
+                            List.of(),
+                            form,
+                            stored ->
+                                ledgers.call(
+                                    ledger,
+                                    number -> new Call.Signal(number, id, name, signalId, stored),
+                                    Duration.ZERO))));
   }
 
   private Optional<TasksException> refusal(String name, byte[] value) {

@@ -28,6 +28,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Submits tasks, alone and in batches, with their notifications and large payloads. */
 final class SubmitCalls {
@@ -54,6 +57,31 @@ final class SubmitCalls {
   }
 
   CompletionStage<TaskResult> submit(Task task) {
+    return AwaitedTasks.awaiting(task.id(), inTurn(task, this::submitNow));
+  }
+
+  /** Makes a call after the batches that have yet to send tasks of its key. */
+  private <T> CompletionStage<T> inTurn(Task task, Function<Task, CompletionStage<T>> call) {
+    if (!values.batches().isBusy()) {
+      return call.apply(task);
+    }
+    TransactionWarning.check(task.kind());
+    Task traced = withCallersTrace(task);
+    return values.batches().send(idsOf(task).toList(), false, () -> call.apply(traced));
+  }
+
+  private static Stream<String> idsOf(Task task) {
+    return Stream.concat(Stream.of(task.id()), task.relations().after().stream());
+  }
+
+  private static Task withCallersTrace(Task task) {
+    return TraceHeaders.traceOf(task)
+        .map(it -> task.metadata().withTrace(Optional.of(it.traceparent()), it.tracestate()))
+        .map(task::metadata)
+        .orElse(task);
+  }
+
+  private CompletionStage<TaskResult> submitNow(Task task) {
     Optional<TasksException> refusal = refusal(task);
     if (refusal.isPresent()) {
       return CompletableFuture.failedStage(refusal.get());
@@ -62,11 +90,9 @@ final class SubmitCalls {
     CompletionStage<Answer> end =
         notification(task).isEmpty()
             ? open(task, true, Optional.empty())
-            : enqueue(task).thenCompose(submitted -> awaitEnd(id));
-    return AwaitedTasks.awaiting(
-        id,
-        end.thenCompose(answer -> values.shown(TaskViews.found(answer)))
-            .thenApply(TaskViews::result));
+            : enqueueNow(task).thenCompose(submitted -> awaitEnd(id));
+    return end.thenCompose(answer -> values.shown(TaskViews.found(answer)))
+        .thenApply(TaskViews::result);
   }
 
   private CompletionStage<Answer> awaitEnd(String id) {
@@ -85,6 +111,10 @@ final class SubmitCalls {
   }
 
   CompletionStage<Submitted> enqueue(Task task) {
+    return inTurn(task, this::enqueueNow);
+  }
+
+  private CompletionStage<Submitted> enqueueNow(Task task) {
     return enqueueOne(task)
         .thenApply(
             outcome -> outcome.submitted().orElseThrow(() -> outcome.refusal().orElseThrow()));
@@ -92,7 +122,14 @@ final class SubmitCalls {
 
   CompletionStage<List<Outcome>> enqueueAll(List<Task> tasks) {
     List<Outcome> outcomes = new ArrayList<>(tasks.size());
-    return enqueueFrom(0, tasks, outcomes, new RefusedKeys()).thenApply(done -> outcomes);
+    Supplier<CompletionStage<List<Outcome>>> call =
+        () -> enqueueFrom(0, tasks, outcomes, new RefusedKeys()).thenApply(done -> outcomes);
+    boolean isInChunks = endOfChunk(0, tasks) < tasks.size();
+    return isInChunks || values.batches().isBusy()
+        ? values
+            .batches()
+            .send(tasks.stream().flatMap(SubmitCalls::idsOf).toList(), isInChunks, call)
+        : call.get();
   }
 
   /**

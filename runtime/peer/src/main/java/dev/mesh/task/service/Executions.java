@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.messages.Orders.StepId;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.steps.Vote;
@@ -173,7 +174,9 @@ public final class Executions implements AutoCloseable {
     SlotUse shown = shared;
     for (Map.Entry<String, Slots> pool : ownSlots.entrySet()) {
       SlotUse use = tick(pool.getValue(), nowMillis);
-      shown = pool.getKey().equals(Vote.KIND) ? shown : shown.plus(use); // not the application's
+      boolean isBuiltIn =
+          pool.getKey().equals(Vote.KIND) || pool.getKey().equals(BuiltInKinds.WINNER);
+      shown = isBuiltIn ? shown : shown.plus(use);
     }
     counts.update(shown);
     return shared;

@@ -41,10 +41,6 @@ public final class SendOrder {
     this.executor = executor;
   }
 
-  private static String laneOf(String id) {
-    return Serial.keyOf(id).map(key -> key + Serial.MARK).orElse(id);
-  }
-
   /** Returns whether a call would overtake another if it were sent now. */
   public boolean holdsBack(String id, List<String> predecessors) {
     return !latest.isEmpty() && !unsent(id, predecessors).isEmpty();
@@ -52,7 +48,7 @@ public final class SendOrder {
 
   private List<CompletableFuture<Boolean>> unsent(String id, List<String> predecessors) {
     return Stream.concat(Stream.of(id), predecessors.stream())
-        .map(it -> latest.get(laneOf(it)))
+        .map(it -> latest.get(Serial.laneOf(it)))
         .filter(Objects::nonNull)
         .toList();
   }
@@ -79,7 +75,7 @@ public final class SendOrder {
     }
     CompletionStage<List<Boolean>> earlier = Stages.each(unsent(id, predecessors), it -> it);
     CompletableFuture<Boolean> own = new CompletableFuture<>();
-    latest.put(laneOf(id), own);
+    latest.put(Serial.laneOf(id), own);
     unsentBytes += weight;
     return earlier
         .thenComposeAsync(
@@ -96,7 +92,7 @@ public final class SendOrder {
   }
 
   private synchronized void leave(String id, CompletableFuture<Boolean> call, long weight) {
-    latest.remove(laneOf(id), call);
+    latest.remove(Serial.laneOf(id), call);
     unsentBytes -= weight;
   }
 
