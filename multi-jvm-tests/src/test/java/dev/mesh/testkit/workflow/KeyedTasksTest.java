@@ -272,8 +272,12 @@ class KeyedTasksTest extends KitFixture {
     workflows.start(TEXT.task("a").key("b").id("1"));
     workflows.start(TEXT.task("c").key("c").id("1"));
     kit.runUntilIdle();
-    assertContains(
-        "for the key 'b', which task 'b~1' has, while its ancestors hold 'a'", error("a~1"));
+    List<String> failed =
+        Stream.of("a~1", "b~1").filter(it -> kit.view(it).status().terminal()).toList();
+    assertEquals(1, failed.size());
+    assertContains("the tasks that hold 'a', 'b' wait for each other", error(failed.get(0)));
+    kit.skip(failed.get(0));
+    assertEquals("done", workflows.task(TEXT, failed.contains("a~1") ? "b~1" : "a~1").result());
     assertContains("needs the key 'c', which one of its ancestors holds", error("c~1"));
   }
 

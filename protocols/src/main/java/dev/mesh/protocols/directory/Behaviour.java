@@ -127,7 +127,7 @@ public enum Behaviour {
   DEBOUNCE_KEEPS_RANK(LEVEL_3),
   /** A parent learns which task has superseded its child. Before, it sees only a cancel. */
   WINNER_OF_CHILD(LEVEL_3),
-  /** Tasks that have run wait in a line of their own. Before, younger ones may block them. */
+  /** Tasks that an event has woken wait by their ranks. Before, younger ones may block them. */
   WOKEN_LINES(LEVEL_3),
   /**
    * Tasks with a tenant or several limits wait in lanes, and all tasks take part in the rounds.

@@ -44,8 +44,8 @@ final class Turns {
   private Optional<Place> winner = Optional.empty();
 
   private static Line partyOf(Place place) {
-    Line fair = place.line().forTenants();
-    return place.line().hasRounds() ? fair : fair.with(Line.Timing.STEADY);
+    Line line = place.line();
+    return line.hasRounds() ? line.with(Line.Timing.FAIR) : line.market().with(Line.Timing.STEADY);
   }
 
   private Turn turnOf(Place place) {

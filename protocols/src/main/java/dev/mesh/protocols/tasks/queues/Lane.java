@@ -6,11 +6,13 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.spec.Tenant;
 import dev.mesh.protocols.tasks.table.PositionRows;
 import dev.mesh.protocols.tasks.table.Rounds;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -58,6 +61,9 @@ final class Lane {
   /** Whether tasks keep their slots, because they have asked other ledgers for permits. */
   private boolean isFirm;
 
+  /** The permits of the narrowest limit. */
+  private int permits;
+
   /** The number of rows. None of them is before {@link #floor}. */
   private long waiting;
 
@@ -65,6 +71,9 @@ final class Lane {
 
   /** The number of slots that the lane wants; 0 if it is new. */
   private int window;
+
+  /** How often the first task has found another limit full since the lane's latest start. */
+  private int setbacks;
 
   /** The starts in this entry. */
   private int starts;
@@ -84,10 +93,11 @@ final class Lane {
   // ---- tasks
 
   /** Adds a task, whose weight becomes that of the lane's next rounds. */
-  void enter(Position task, Line fairLine, Optional<Tenant> itsTenant, boolean asksOtherLedgers) {
+  void enter(Position task, Line fairLine, TaskRow row, boolean asksOtherLedgers) {
     line = fairLine;
-    tenant = itsTenant;
+    tenant = row.spec().tenant();
     isFirm = asksOtherLedgers;
+    permits = row.limits().stream().mapToInt(Limit::max).min().orElse(Integer.MAX_VALUE);
     arrived.add(task);
   }
 
@@ -105,24 +115,30 @@ final class Lane {
 
   /** Takes a task out. One that starts in its turn uses its slot up. */
   void leave(Position task, boolean startsInTurn) {
-    int index = tasksInSlots().indexOf(Optional.of(task.id()));
+    int index = slotOf(task.id());
     if (index < 0) {
       takeFromBehind(task);
     } else if (startsInTurn) {
       long round = slots.remove(index).round();
       tenant.ifPresent(it -> rounds.leave(line, it, round));
       starts++;
+      setbacks = 0;
     } else {
       slots.set(index, new Slot(slots.get(index).round(), Optional.empty()));
     }
   }
 
-  private List<Optional<String>> tasksInSlots() {
-    return slots.stream().map(it -> it.task().map(Position::id)).toList();
+  /** Returns the index of a task's slot; -1 if it has none. */
+  private int slotOf(String id) {
+    return IntStream.range(0, slots.size())
+        .filter(i -> slots.get(i).task().filter(it -> it.id().equals(id)).isPresent())
+        .findFirst()
+        .orElse(-1);
   }
 
-  boolean isFirst(String id) {
-    return tasksInSlots().indexOf(Optional.of(id)) == 0;
+  /** Notes that a task has waited at one limit and found another full. Returns its setbacks. */
+  int setBack(String id) {
+    return slotOf(id) == 0 ? ++setbacks : 0;
   }
 
   // ---- slots
@@ -136,7 +152,7 @@ final class Lane {
         window == 0
             ? bounds.shown() / 4
             : starts == 0 ? window : Math.max(4 * starts, 3 * window / 4);
-    window = Math.max(1, Math.min(wanted, 2 * bounds.shown()));
+    window = Math.max(1, Math.min(wanted, 2 * Math.min(bounds.shown(), permits)));
     starts = 0;
   }
 
@@ -238,7 +254,13 @@ final class Lane {
     rows.get(rowKey()).ifPresent(any -> rows.delete(rowKey()));
     if (waiting > 0 || !slots.isEmpty()) {
       BinaryWriter out = new BinaryWriter(128 + 96 * slots.size()).bytes(line.toBytes());
-      floor.writeTo(out.optional(tenant, Tenant::writeTo).flag(isFirm).i64(waiting).i32(window));
+      floor.writeTo(
+          out.optional(tenant, Tenant::writeTo)
+              .flag(isFirm)
+              .i64(waiting)
+              .i32(window)
+              .i32(setbacks)
+              .i32(permits));
       out.list(slots, (it, to) -> to.i64(it.round()).optional(it.task(), Position::writeTo));
       rows.add(rowKey(), out.done());
     }
@@ -250,6 +272,8 @@ final class Lane {
     isFirm = in.flag();
     waiting = in.i64();
     window = in.i32();
+    setbacks = in.i32();
+    permits = in.i32();
     floor = Position.readFrom(in);
     slots.addAll(in.list(it -> new Slot(it.i64(), it.optional(Position::readFrom))));
   }

@@ -126,8 +126,7 @@ public final class Lanes {
       return after.with(seat.inRound(0).with(seat.lane().at(LaneSeat.Stage.OUTSIDE)));
     }
     boolean asksOthers = limits.needsOtherLedger(after);
-    change(is.get().lane())
-        .enter(is.get().position(), is.get().line(), after.spec().tenant(), asksOthers);
+    change(is.get().lane()).enter(is.get().position(), is.get().line(), after, asksOthers);
     boolean takesAtOnce = !asksOthers && !after.firstLimits().isEmpty();
     return after.with(
         seat.inRound(0)
@@ -147,8 +146,9 @@ public final class Lanes {
                 .isEmpty());
   }
 
-  boolean isFirst(TaskRow task) {
-    return memberOf(task).filter(it -> use(it.lane()).isFirst(task.id())).isPresent();
+  /** See {@link Lane#setBack}. */
+  int setBack(TaskRow task) {
+    return use(memberOf(task).orElseThrow().lane()).setBack(task.id());
   }
 
   // ---- the end of an entry

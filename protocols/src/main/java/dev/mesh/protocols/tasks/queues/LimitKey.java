@@ -292,9 +292,7 @@ public final class LimitKey {
     // A time by the wall clock cannot be compared with a wait until it has come.
     boolean waitsForPermit =
         place.line().timing() == Line.Timing.WALL ? freeAt > 0 && due <= now.wall() : freeAt > due;
-    return waitsForPermit
-        ? new Place(place.line().with(Line.Timing.STEADY), place.position().dueAt(freeAt))
-        : place;
+    return waitsForPermit ? place.delayedUntil(freeAt) : place;
   }
 
   // ---- binary form

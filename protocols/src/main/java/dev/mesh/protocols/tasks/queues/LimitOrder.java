@@ -13,9 +13,10 @@ import java.util.Optional;
  * Keeps a task with several limits from holding permits while it cannot start.
  *
  * <p>If its own ledger counts all limits, the task waits at one that is full, and holds nothing.
- * Two busy limits may never be free at the same time, so after a few setbacks the first task of a
- * lane keeps each permit that it gets. A task that needs other ledgers always does. If it then has
- * to wait for a later limit, it soon gives all back, and asks for that limit first.
+ * Two busy limits may never be free at the same time, so after a few setbacks without any start,
+ * the first task of a lane keeps each permit that it gets. A task that needs other ledgers always
+ * does. If it then has to wait for a later limit, it soon gives all back, and asks for that limit
+ * first.
  */
 public final class LimitOrder {
   /** After so many setbacks, a task takes its permits one after the other. */
@@ -54,7 +55,7 @@ public final class LimitOrder {
   public void refused(TaskRow task, Limit full) {
     LaneSeat lane = task.seat().lane();
     if (lane.takesAtOnce() && task.seat().round() != 0 && !task.limit().equals(Optional.of(full))) {
-      int setbacks = lane.setbacks() + (lanes.isFirst(task) ? 1 : 0);
+      int setbacks = Math.min(lanes.setBack(task), SETBACKS_WITHOUT_PERMITS);
       boolean holdsNothing = setbacks < SETBACKS_WITHOUT_PERMITS;
       reorder(
           task,

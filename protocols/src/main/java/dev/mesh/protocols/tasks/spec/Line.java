@@ -49,8 +49,8 @@ public record Line(Purpose purpose, Bytes requirement, int priority, int shard, 
      */
     FAIR,
     /**
-     * Like {@link #STEADY}, for tasks that have run. These rank before most others, and so must not
-     * stand behind them. This timing and the next need level 3.
+     * Since an event, in the order of their ranks. A position has its two times the other way
+     * round. This timing and the next need level 3.
      */
     WOKEN,
     /** Like {@link #STEADY}, for tenants under a rate. A position has its round as its order. */

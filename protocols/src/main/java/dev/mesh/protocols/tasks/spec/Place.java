@@ -22,7 +22,18 @@ public record Place(Line line, Position position) {
   private static final int ORDER_BITS = 48;
 
   public long rank() {
-    return position.since() - line.priority() * MILLIS_PER_PRIORITY;
+    return rankedSince() - line.priority() * MILLIS_PER_PRIORITY;
+  }
+
+  private long rankedSince() {
+    return line.timing() == Line.Timing.WOKEN ? position.due() : position.since();
+  }
+
+  /** Returns this place with its rank, but due at a steady time. */
+  public Place delayedUntil(long time) {
+    return new Place(
+        line.with(Line.Timing.STEADY),
+        new Position(time, position.order(), position.id(), rankedSince(), position.bytes()));
   }
 
   /** Returns this place among those of all tenants. Within a round, the priority decides. */
@@ -44,7 +55,8 @@ public record Place(Line line, Position position) {
 
   /** Returns for how long the task has been due; in a fair line, since its round began. */
   public long waitMillis(Stamp now) {
-    return line.time(now) - (line.isFair() ? position.since() : position.due());
+    return line.time(now)
+        - (line.isFair() || line.timing() == Line.Timing.WOKEN ? position.since() : position.due());
   }
 
   public Place with(Line.Purpose purpose) {

@@ -247,12 +247,7 @@ final class LedgerRules {
     TaskRecord record = task.record();
     Note note = record.award().orElseThrow().note(entry.wall(), why);
     int failures = how == Award.State.FAILED ? 1 : 0;
-    return afterRun(task)
-        .with(record.waiting(how, record.tries().with(failures, losses, notBefore, note)));
-  }
-
-  private TaskRow afterRun(TaskRow task) {
-    return entry.has(Behaviour.WOKEN_LINES) ? task.with(task.waits().woken(true)) : task;
+    return task.with(record.waiting(how, record.tries().with(failures, losses, notBefore, note)));
   }
 
   private Verdict offerAgain(Change.OfferAgain change) {
@@ -281,7 +276,7 @@ final class LedgerRules {
     return tasks.change(
         tasks.accepting(change.id(), change.token()),
         task -> {
-          TaskRow next = afterRun(marked.apply(task));
+          TaskRow next = marked.apply(task);
           next = next.with(next.record().suspended(change.awaits(), change.until()));
           state.deadlocks.suspended(next);
           return state.dependencies.await(next, change.awaits().task().stream().toList());

@@ -150,7 +150,7 @@ public final class Redistribution {
     TaskRecord record = old.record().withWaitsMoved(offset);
     record = record.isHeld() ? record.waiting(Award.State.RETURNED, record.tries()) : record;
     TaskRow task = TaskRow.of(record, old.since() + offset);
-    task = task.with(Waits.NONE.forTasks(old.waits().tasks()).woken(old.waits().isWoken()));
+    task = task.with(Waits.NONE.forTasks(old.waits().tasks()));
     task = task.with(new TaskRow.Ties(false, old.ties().isContinued(), old.ties().owner()));
     task = task.requeued(old.requeuedAt() == 0 ? 0 : old.requeuedAt() + offset);
     task = old.spec().queueing().isEmpty() ? task : task.with(old.seat().restored(offset));

@@ -156,7 +156,12 @@ final class StoredTasks implements TaskStore {
     }
   }
 
-  private TaskRow completed(Optional<TaskRow> before, TaskRow after) {
+  private TaskRow completed(Optional<TaskRow> before, TaskRow given) {
+    boolean wakes =
+        given.waits().overAt() != 0
+            && entry.has(Behaviour.WOKEN_LINES)
+            && before.filter(it -> it.waits().overAt() == given.waits().overAt()).isEmpty();
+    TaskRow after = wakes ? given.with(given.waits().woken(true)) : given;
     return queued(before, entry.has(Behaviour.WATCHES) ? after : state.release02.completed(after));
   }
 

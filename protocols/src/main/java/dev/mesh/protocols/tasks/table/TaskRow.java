@@ -55,7 +55,7 @@ public record TaskRow(
    * @param failed a predecessor that has ended without completing
    * @param overAt when the latest wait for a task or a signal was over; 0 if there was none
    * @param unfit the workers that must not get the task for now
-   * @param isWoken whether the task has had a worker since it got its rank
+   * @param isWoken whether that wait was over at level 3, so that the task has kept its place
    */
   public record Waits(
       List<String> tasks, Optional<String> failed, long overAt, Unfit unfit, boolean isWoken) {
@@ -314,8 +314,7 @@ public record TaskRow(
 
   /** Returns the row of a task that has ended, or is open again. */
   public TaskRow moved(TaskRecord next, long now, int nextPage) {
-    return new TaskRow(
-        next, spec, kind, now, nextPage, waits.woken(false), ties, permit, seat, 0, unreadBytes);
+    return new TaskRow(next, spec, kind, now, nextPage, waits, ties, permit, seat, 0, unreadBytes);
   }
 
   /** Returns a copy that does not share its bytes with a larger array, such as a log entry. */
@@ -455,13 +454,17 @@ public record TaskRow(
     long due = Math.max(since, Math.max(waits.overAt(), record.tries().notBefore()));
     due = Math.max(due, sleepsUntil());
     boolean startsLater = spec.notBefore() > record.submittedAt() + (due - since);
-    if (isHead() && hasInheritedRank() && record.award().isEmpty()) { // its own waits are over
-      return Optional.of(place(line(Line.Timing.AT_ONCE), rank()));
-    } else if (startsLater) {
+    if (startsLater && !(isHead() && hasInheritedRank())) {
       return Optional.of(place(line(Line.Timing.WALL), spec.notBefore()));
+    } else if ((waits.isWoken() && due == waits.overAt())
+        || (isHead() && hasInheritedRank() && due == since)) {
+      long dueSince = startsLater ? since + spec.notBefore() - record.submittedAt() : due;
+      return Optional.of(
+          new Place(
+              line(Line.Timing.WOKEN),
+              new Position(rank(), record.order(), id(), dueSince, bytes())));
     }
-    Line.Timing later = waits.isWoken() ? Line.Timing.WOKEN : Line.Timing.STEADY;
-    return Optional.of(place(line(due == since ? Line.Timing.AT_ONCE : later), due));
+    return Optional.of(place(line(due == since ? Line.Timing.AT_ONCE : Line.Timing.STEADY), due));
   }
 
   private Line line(Line.Timing timing) {

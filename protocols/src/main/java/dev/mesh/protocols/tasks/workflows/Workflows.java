@@ -355,8 +355,7 @@ public final class Workflows {
         task.record()
             .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
             .withData(next.payload(), History.of(kept));
-    TaskRow continued =
-        task.with(fresh).with(task.waits().overAt(entry.steady()).woken(false)).continued();
+    TaskRow continued = task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
     // With its old rank, an endless workflow would come before every later task for ever.
     return entry.has(Behaviour.REQUEUE_ON_CONTINUE)
         ? continued.requeued(entry.steady())

@@ -105,6 +105,25 @@ class KeysTest {
   }
 
   @Test
+  void noTaskStartsOnceTheCancelOfItsGroupHasTakenAnEarlierOne() {
+    desk.level = Build.LEVEL_3;
+    desk.offer(A, 4);
+    for (int i = 0; i < 600; i++) { // the cancel goes by the ids, in lots
+      desk.submit(
+          i == 0 ? "k~0" : "k~" + (2_000 - i), DeskFixture.spec().key("k").group("g").build(), "");
+    }
+    AwardedTask first = desk.state.awardOf(desk.state.heldTasks().get(0));
+    desk.entriesPerTurn = 2;
+    desk.call(new Call.CancelGroup(desk.nextCall(), "g"));
+    desk.entriesPerTurn = 1;
+    desk.complete(A, first);
+    while (desk.state.kinds().openTasks() > 0) {
+      assertEquals(List.of(), desk.state.heldTasks());
+      desk.pass(30_000);
+    }
+  }
+
+  @Test
   void aRestoreDoesNotStartAForgottenChildAgainThatStillCleansUp() {
     desk.level = Build.LEVEL_3;
     desk.offer(A, 1);
