@@ -454,8 +454,8 @@ public record Task(
   }
 
   /**
-   * Sets how long this child waits for its key while one of its ancestors holds another key; 60 s
-   * by default. It then fails without running, which ends a deadlock. Call {@link #key} first.
+   * Sets how long this child waits for its key while one of its ancestors holds a key. It then
+   * fails without running. By default, it fails only in a deadlock. Call {@link #key} first.
    */
   public Task keyWait(Duration longest) {
     return turns(metadata.turns().withKeyWait(longest));

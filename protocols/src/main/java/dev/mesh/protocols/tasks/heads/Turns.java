@@ -64,8 +64,14 @@ final class Turns {
     private static final Comparator<Entrant> ORDER =
         Comparator.comparingLong(Entrant::waitsSince).thenComparing(Entrant::place, Place.BY_RANK);
 
+    /** Tenants with the same workers have two lines if some of them wait for a rate. */
+    private static final Comparator<Entrant> BY_ROUND =
+        Comparator.comparingLong(Entrant::waitsSince)
+            .thenComparingLong(it -> it.place().round())
+            .thenComparing(ORDER);
+
     private final PriorityQueue<Place> others = new PriorityQueue<>(Place.BY_RANK);
-    private final PriorityQueue<Entrant> tenants = new PriorityQueue<>(ORDER);
+    private final PriorityQueue<Entrant> tenants = new PriorityQueue<>(BY_ROUND);
     private final boolean isByTurns;
 
     /**
