@@ -44,8 +44,8 @@ final class Turns {
   private Optional<Place> winner = Optional.empty();
 
   private static Line partyOf(Place place) {
-    Line fair = place.line().forTenants();
-    return place.line().hasRounds() ? fair : fair.with(Line.Timing.STEADY);
+    Line line = place.line();
+    return line.hasRounds() ? line.with(Line.Timing.FAIR) : line.market().with(Line.Timing.STEADY);
   }
 
   private Turn turnOf(Place place) {
@@ -64,8 +64,14 @@ final class Turns {
     private static final Comparator<Entrant> ORDER =
         Comparator.comparingLong(Entrant::waitsSince).thenComparing(Entrant::place, Place.BY_RANK);
 
+    /** Tenants with the same workers have two lines if some of them wait for a rate. */
+    private static final Comparator<Entrant> BY_ROUND =
+        Comparator.comparingLong(Entrant::waitsSince)
+            .thenComparingLong(it -> it.place().round())
+            .thenComparing(ORDER);
+
     private final PriorityQueue<Place> others = new PriorityQueue<>(Place.BY_RANK);
-    private final PriorityQueue<Entrant> tenants = new PriorityQueue<>(ORDER);
+    private final PriorityQueue<Entrant> tenants = new PriorityQueue<>(BY_ROUND);
     private final boolean isByTurns;
 
     /**
