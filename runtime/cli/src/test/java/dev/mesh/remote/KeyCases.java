@@ -104,7 +104,7 @@ abstract class KeyCases extends RemoteFixture {
   void callsThatDoNotWaitKeepTheOrderOfAKeyBehindLargePayloads() {
     Kind<String, String> kind = spelling("spelled");
     Signal<String> note = Signal.of("note", String.class);
-    try (Workflows remote = RemoteWorkflows.of(mesh)) {
+    try (Workflows remote = RemoteWorkflows.at(url())) {
       for (Workflows door : List.of(workflows(), remote)) {
         String key = door.equals(remote) ? "spelled-over-http" : "spelled-embedded";
         List<CompletionStage<TaskHandle<String>>> calls =
