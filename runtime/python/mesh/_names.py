@@ -39,6 +39,8 @@ class _CallNames:
         self.wants_fingerprints = numbers_repeats and self._run.has(_Feature.FINGERPRINTS)
         self._uses: dict[str, _Namesakes] = {}
         self._uncertain: set[str] = set()  # the entries with the word 0=?
+        self._suspect: _Namesakes | None = None  # the name that has given a sign of a swap
+        self._suspect_pauses = 0  # at that sign; a later pause ends the suspicion
         self._counts: Counter[str] = Counter()
         self._words: dict[str, dict[int, str]] = {}
         self._room = self.MAX_NOTE_BYTES
@@ -93,7 +95,7 @@ class _CallNames:
                is_strict: bool = False) -> str:
         """Returns the entry of a call that the handler has named.
 
-        is_strict: whether the fingerprint chooses the use even after a pause
+        is_strict: whether the fingerprint chooses the use even after a pause, and a sign of a swap stops the run
         """
         entry = kind.entry(self.checked(name))
         if self._numbers_repeats:
@@ -104,6 +106,8 @@ class _CallNames:
             uses.pauses = self.pauses
             uses.latest, changes = uses.match(fingerprint, is_next_round) if fingerprint else (uses.lowest_free(), {})
             uses.taken.add(uses.latest)
+            if uses.shows_swap or self._suspect:
+                self._check_swap(uses, is_strict)
             for number, use in changes.items():
                 self._note(entry, number, use)
             if self.rivals_of:
@@ -114,6 +118,20 @@ class _CallNames:
             raise self._run.refuse(f"the handler uses the step '{entry}' twice; give each step a name of its own")
         self.used.add(entry)
         return entry
+
+    def _check_swap(self, uses: _Namesakes, is_strict: bool) -> None:
+        """Stops a suspect run when it extends a series. A finished series may only have other arguments."""
+        shows_swap, uses.shows_swap = uses.shows_swap, False
+        if self._suspect_pauses != self.pauses:
+            self._suspect = None
+        if shows_swap:
+            if is_strict:
+                raise uses.stop()
+            self._suspect, self._suspect_pauses = self._suspect or uses, self.pauses
+        if self._suspect and uses.latest > 1 and not self._history.has_trace(uses.entry_of(uses.latest)):
+            raise self._suspect.stop()
+        if shows_swap:
+            uses.warn_of_difference()
 
     def _check_rivals(self, name: str, call: str, rivals_of: Callable[[str, str, object], list[str]]) -> None:
         """Checks the latest call of a name against those that the trusted part of its fingerprint does not exclude."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Callable, NamedTuple
 
+from ._errors import _Left
 from ._fingerprints import _Fingerprint, _firm_part
 from ._history import _History
 
@@ -31,6 +32,7 @@ class _Namesakes:
         self.pauses: int | None = None  # those of the handler at its latest call of this name
         self.has_shifted = False  # whether this run has seen a soft part that cannot be trusted
         self.has_loosened = False  # whether a call of this run has taken a use with another firm part
+        self.shows_swap = False  # set by match(), and cleared by its caller
         self._entry = entry
         self._history = history
         self._warn = warn
@@ -69,8 +71,8 @@ class _Namesakes:
         return number, changes
 
     def _begin_round(self) -> int:
-        if self._displaced and not self._has_changing_container:  # no later call can prove a swap of soft parts
-            self._warn_of_difference()
+        if self._displaced and not self._has_changing_container:  # no later call can show a swap of soft parts
+            self.warn_of_difference()
         self._displaced.clear()
         self._skipped.clear()
         return self.lowest_free()
@@ -100,38 +102,38 @@ class _Namesakes:
         return number
 
     def _take_traced(self, number: int, call: str, is_next_round: bool) -> _Use | None:
-        """Returns the new form of a use that has begun, if it has one. Stops the run if the call proves a swap."""
+        """Returns the new form of a use that has begun, if it has one, and looks for the signs of a swap."""
         history, firm = self._history, _firm_part(call)
         mark, owners = self.noted.get(number, (_EXACT, []))
         others = [it for it in owners if it != call]
         strangers = {_firm_part(it) for it in others} - {firm}
         is_behind = not is_next_round and number < max(self.taken, default=0)
         if (strangers and is_behind) or (others and number in self._skipped):
-            self._stop()
+            self.shows_swap = True
         if others or not owners:
             self._check_not_displaced(call, is_alike=bool(owners) and not strangers)
         if not others:
             return None
         # A soft part differs whenever a replay skips a step that has changed it, so it warns only in a loose use.
         if strangers or ((is_next_round or mark == _LOOSE) and not self._has_changing_container):
-            self._warn_of_difference()
+            self.warn_of_difference()
         self._displaced.update(strangers, (it for it in others if it != firm))
         self.has_shifted, self.has_loosened = True, self.has_loosened or bool(strangers)
         joins = call not in owners and history.is_open_step(self.entry_of(number))  # the outcome may yet be this call's
         return _Use(_LOOSE if strangers or mark == _LOOSE else _SHIFTING, owners + [call] * joins)
 
     def _check_not_displaced(self, call: str, is_alike: bool = False) -> None:
-        """Stops the run if another call has got the outcome of this one, which has found no use of its own."""
+        """Notes a swap if another call has got the outcome of this one, which has found no use of its own."""
         firm = _firm_part(call)
         trusts_soft_part = call != firm and not (self._history.run.has_run_step or self._has_changing_container)
         if (firm in self._displaced and not is_alike) or (trusts_soft_part and call in self._displaced):
-            self._stop()
+            self.shows_swap = True
 
-    def _warn_of_difference(self) -> None:
+    def warn_of_difference(self) -> None:
         self._warn(f"a call named '{self._entry}' has other arguments than in an earlier run, and gets the outcome"
                    " of that earlier call; let a step return each value or list that can differ between runs")
 
-    def _stop(self) -> None:
-        raise self._history.run.wrong_version(
+    def stop(self) -> _Left:
+        return self._history.run.wrong_version(
             f"the calls named '{self._entry}' come in another order than in an earlier run, so one has got the outcome"
             " of another; give each a name of its own, or keep their order")

@@ -235,7 +235,10 @@ class _Steps:
     def _restore(self, step: _Step) -> None:
         """Gives a step the failure that the history has for it, or else lets it wait for its start."""
         if step.unseen and (unseen := self._unseen_failure(step)):
-            step.failure = _Failure(unseen.position, self.thaw(step.name, unseen.value), unseen.value)
+            error, position = self.thaw(step.name, unseen.value), unseen.position
+            if step.is_at_most_once and isinstance(error, OutcomeUnknown):  # that entry dates from the step's start
+                position = max(position, self.history.first_fresh)
+            step.failure = _Failure(position, error, unseen.value)
         self._enqueue(step)
 
     def thaw(self, name: str, frozen: bytes) -> Exception:

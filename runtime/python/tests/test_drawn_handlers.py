@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import itertools
 import json
 import logging
 import random
@@ -126,6 +127,40 @@ class Program:
                 seen[whom] = str(error) if isinstance(error, ValueError) else "unknown"
         task.signal("end")
         return [seen, []]
+
+
+class Loop:
+    """A loop without waits that gives its step the next host of a ring, which goes on turning between runs."""
+
+    def __init__(self, seed: int) -> None:
+        draw = random.Random(seed)
+        self.hosts, self.length = itertools.cycle("uvwxyz"[:draw.randint(2, 6)]), draw.randint(2, 5)
+        self.form, self.sleeps = draw.choice([str, list]), draw.randint(1, 3)
+        self.peer = Mesh(crashes=draw.choice([0, 0, 0.2]), seed=seed)
+        self.peer.kind = mesh.Kind("k", retries=0)
+        self.numbers = itertools.count()
+
+    def send(self, host: Any) -> int:
+        return next(self.numbers)
+
+    def handler(self, task: mesh.Task) -> list[int]:
+        sent = [task.step("send", self.send, self.form(next(self.hosts))) for _ in range(self.length)]
+        for _ in range(self.sleeps):
+            task.sleep(1)
+        return sent
+
+
+class DrawnLoops(unittest.TestCase):
+    def test_a_finished_series_never_stops_as_a_swap(self) -> None:
+        for seed in range(FIRST, FIRST + COUNT // 2):
+            with self.subTest(seed=seed):
+                loop = Loop(seed)
+                end = loop.peer.finish(loop.handler)
+                if "error" in end:
+                    self.assertRegex(end["error"], "come in another order|has left out")
+                    self.assertNotIn(f"send.{loop.length}", loop.peer.history)
+                else:
+                    self.assertEqual(loop.length, len(set(json.loads(end["result"]))))
 
 
 class DrawnHandlers(unittest.TestCase):

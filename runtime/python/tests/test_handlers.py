@@ -61,12 +61,45 @@ class RepeatedNames(Case):
             self.assertEqual({it: it for it in "abc"}, self.finish(call, "abc", "cab").result())
         self.assertEqual([*"abc"] * 3, self.effects)
 
-    def test_a_difference_alone_stops_nothing_but_a_swap_does(self) -> None:
+    def test_a_difference_alone_stops_nothing_but_a_swap_in_an_open_series_does(self) -> None:
         def call(task: mesh.Task, name: str) -> str:
             return task.step("pay", self.pay, name)
 
         self.assertEqual({"x": "a", "y": "b"}, self.finish(call, "ab", "xy").result())
-        self.assertRaisesRegex(mesh.NotCompleted, "in another order", self.finish(call, "ab", "xa").result)
+        self.assertEqual({"x": "a", "a": "b"}, self.finish(call, "ab", "xa").result())
+        self.assertRaisesRegex(mesh.NotCompleted, "in another order", self.finish(call, "ab", "xab").result)
+
+    def test_a_suspect_run_stops_at_a_new_later_use_of_any_name_until_it_asks_for_a_timer(self) -> None:
+        def call(task: mesh.Task, name: str) -> Any:
+            return task.timer("t", 1) and "" if name == "T" else task.step("mail" if name == "M" else "pay", str, name)
+
+        self.assertEqual('["a","b","M"]', self.runs(call, "ab", "xaM"))
+        self.assertIn("named 'pay' come in another order", self.runs(call, "ab", "xaMM"))
+        self.assertEqual('["a","b","","M","M"]', self.runs(call, "ab", "xaTMM"))
+
+    def test_a_swap_of_exact_calls_stops_at_once(self) -> None:
+        self.assertIn("in another order",
+                      self.runs(lambda task, it: task.step("pay", str, it, at_most_once=True), "ab", "xa"))
+
+    def test_an_unknown_outcome_comes_after_all_that_the_crashed_run_has_seen(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> Any:
+            async def branch(name: str) -> Any:
+                with contextlib.suppress(mesh.OutcomeUnknown):
+                    await task.step(name, pay if name == "pay" else str, at_most_once=name == "pay")
+                return await task.step("mail", mail, name)
+
+            return await asyncio.gather(branch("pay"), branch("load"))
+
+        async def pay() -> None:
+            await asyncio.Event().wait()
+
+        async def mail(name: str) -> str:
+            peer.token += not self.effects  # the worker crashes
+            return self.pay(name)
+
+        peer = Mesh()
+        peer.kind = mesh.Kind("k")
+        self.assertEqual('["pay","load"]', peer.finish(handler).get("result"))
 
     def test_other_immutable_arguments_or_another_payload_give_a_warning(self) -> None:
         self.kit.worker.handle("same")(lambda task: task.payload[0])
@@ -135,7 +168,7 @@ class RepeatedNames(Case):
             def call(task: mesh.Task, name: str, form: Any = form) -> str:
                 return task.step("pay", str, form(name))
 
-            self.assertIn("in another order", self.runs(call, "ab", "bx"))
+            self.assertIn("in another order", self.runs(call, "ab", "bxy"))
 
     def test_an_unfinished_use_keeps_each_call_that_may_have_finished_it(self) -> None:
         for form in (str, list):
