@@ -98,6 +98,14 @@ class AsyncTask(_BaseTask):
         self._plain.emit(chunk)
         return _Rest(unsent.send_ahead if unsent.is_half_full() else None)
 
+    def save_checkpoint(self, value: Any) -> Awaitable[None]:
+        """Stores a checkpoint like Task.save_checkpoint(). Async work awaits this; plain work needs no await."""
+        if not _running_loop():
+            self._plain.save_checkpoint(value)
+            return _Rest()
+        self._flow.save_checkpoint(value)
+        return _Rest(self._flow.history.unsent.send_ahead)
+
     @overload
     def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], _Later[T]],
              *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncPending[T]: ...

@@ -25,6 +25,12 @@ from ._typed import _is_beyond_json
 from ._values import _MAX_STATE_BYTES
 
 
+def _default_and_hint(default: Any, hint: Any) -> tuple[Any, Any]:
+    if hint is Any and (inspect.isclass(default) or typing.get_origin(default)):
+        return None, default
+    return default, type(default) if hint is Any and _is_beyond_json(type(default)) else hint
+
+
 class _BaseTask:
     """The part that Task and AsyncTask share."""
 
@@ -122,9 +128,7 @@ class _BaseTask:
         default: a type in its place, as in key_state(int), names the type, and the default is None
         type: by default that of a default which is no plain JSON, such as a dataclass
         """
-        if type is Any and (inspect.isclass(default) or typing.get_origin(default)):
-            default, type = None, default
-        hint = default.__class__ if type is Any and _is_beyond_json(default.__class__) else type
+        default, hint = _default_and_hint(default, type)
         with self._flow.call() as flow:
             state = flow.key_state()
             flow.key_state_type = flow.key_state_type if hint is Any else hint
@@ -140,6 +144,13 @@ class _BaseTask:
             stored = flow.key_state()  # refuses a task without a key
             flow.next_key_state = b"" if state is None else flow.values.write_key_state(
                 state, flow.key_state_type, stored)
+
+    def checkpoint(self, default: Any = None, *, type: Any = Any) -> Any:
+        """Returns the value that the calling step has saved last, in any try, or else the default.
+
+        The arguments are those of key_state().
+        """
+        return self._flow.checkpoints.load(self._flow.own_try().step.name, *_default_and_hint(default, type))
 
     def version(self, name: str) -> bool:
         """Returns False for a task that older code has taken beyond this point, and else True."""

@@ -9,6 +9,7 @@ from ._handles import AsyncHandle, Handle
 from ._kinds import Kind, P, R
 from ._locks import Lock
 from ._memory import AsyncMemory, Memory
+from ._modes import _finish
 from ._schedules import _ScheduleCalls
 from ._task_calls import _TaskCalls
 from ._transport import _AsyncTransport, _Transport
@@ -58,6 +59,18 @@ class Client(_Calls, _Transport):
         return self.task(self.submit(kind, payload, **fields), kind)
 
     @overload
+    def run(self, kind: Kind[P, R], payload: P = ..., *, wait: Seconds | None = ..., **fields: Any) -> R: ...
+    @overload
+    def run(self, kind: str, payload: Any = ..., *, wait: Seconds | None = ..., **fields: Any) -> Any: ...
+
+    def run(self, kind: Any, payload: Any = None, *, wait: Seconds | None = None, **fields: Any) -> Any:
+        """Submits a task like submit(), and returns its result. Raises NotCompleted.
+
+        wait: raises TimeoutError after so long, and the task goes on; `timeout` is a field of the task
+        """
+        return _finish(self._run(kind, payload, wait, fields))
+
+    @overload
     def task(self, task_id: str, kind: Kind[Any, R]) -> Handle[R]: ...
     @overload
     def task(self, task_id: str) -> Handle[Any]: ...
@@ -96,6 +109,18 @@ class AsyncClient(_Calls, _AsyncTransport):
     async def start(self, kind: Any, payload: Any = None, **fields: Any) -> AsyncHandle[Any]:
         """Submits a task like submit(), and returns its handle."""
         return self.task(await self.submit(kind, payload, **fields), kind)
+
+    @overload
+    async def run(self, kind: Kind[P, R], payload: P = ..., *, wait: Seconds | None = ..., **fields: Any) -> R: ...
+    @overload
+    async def run(self, kind: str, payload: Any = ..., *, wait: Seconds | None = ..., **fields: Any) -> Any: ...
+
+    async def run(self, kind: Any, payload: Any = None, *, wait: Seconds | None = None, **fields: Any) -> Any:
+        """Submits a task like submit(), and returns its result. Raises NotCompleted.
+
+        wait: raises TimeoutError after so long, and the task goes on; `timeout` is a field of the task
+        """
+        return await self._run(kind, payload, wait, fields)
 
     @overload
     def task(self, task_id: str, kind: Kind[Any, R]) -> AsyncHandle[R]: ...

@@ -47,6 +47,7 @@ class _EntryKind(enum.Enum):
     WARNINGS = "note:warnings", _REPLACING
     STACK = "note:stack", _REPLACING
     CALLS = "note:calls", _REPLACING
+    CHECKPOINTS = "note:checkpoints", _REPLACING
 
     # Requests that add no entry.
     TAG = "note:tag:"

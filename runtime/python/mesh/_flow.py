@@ -8,6 +8,7 @@ from typing import Any, Callable, Coroutine, Iterable, Iterator
 
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
+from ._checkpoints import _Checkpoints
 from ._entries import _EntryKind, _kind_of, _WaitNote
 from ._errors import WrongVersion, _Left, _log
 from ._history import _OLD_WAY, _History
@@ -21,7 +22,7 @@ from ._rules import _HandlerRules
 from ._run import _Outcome, _outcome_of, _Run
 from ._run_values import _RunValues
 from ._signals import _Signal, _Signals
-from ._steps import _current_try, _Step, _Steps
+from ._steps import _current_try, _Step, _Steps, _Try
 from ._turns import _Host, _Turns, _Wait
 from ._values import Json, Seconds, T, _dump, _field, _millis
 
@@ -53,6 +54,7 @@ class _Flow:
         self.history = _History(run)
         self.values = _RunValues(self.history, rules.is_strict)
         self.steps = _Steps(run, self.history)
+        self.checkpoints = _Checkpoints(self.history, self.values)
         self.signals = _Signals(self.history)
         self.names = _CallNames(self.history, rules.numbers_repeated_names, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
@@ -251,6 +253,26 @@ class _Flow:
         else:
             raise run.refuse("a thread emits while steps work, and its step is unknown; let the step start"
                              " that thread's function with contextvars.copy_context().run")
+
+    def own_try(self) -> _Try:
+        """Returns the try whose work uses its checkpoint."""
+        current = _current_try.get()
+        if not (current and current.step._flow is self):
+            raise self.run.refuse("the handler uses a checkpoint outside a step; use it in the step's work, and start a"
+                                  " thread of that work with contextvars.copy_context().run")
+        return current
+
+    def save_checkpoint(self, value: Any) -> None:
+        """Adds the checkpoint of the step whose work calls this. Thread-safe."""
+        run, current = self.run, self.own_try()
+        if run.is_forked():
+            raise RuntimeError("a forked process cannot save a checkpoint; hand it to the worker's process")
+        if run.is_lost or run.has_returned:
+            raise _Left()
+        with current.lock:
+            if current.is_over:
+                raise RuntimeError(f"step '{current.step.name}' has ended; save its checkpoint before its work returns")
+            self.checkpoints.save(current.step.name, value)
 
     async def prepare_continuation(self) -> None:
         """Returns when the task may start afresh. A cancelled task may not."""

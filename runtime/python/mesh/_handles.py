@@ -59,6 +59,22 @@ class _TaskHandle(Generic[R]):
         """Runs the failed task again, with its history."""
         await _written(_TaskCalls.retry)(self._client, self.id)
 
+    @_call
+    async def skip(self) -> None:
+        """Lets the blocked key go on without this task, which is its failed head."""
+        await _written(_TaskCalls.skip)(self._client, self.id)
+
+    @_calls
+    def history(self) -> AsyncGenerator[Json, None]:
+        """Lists the entries of the history, oldest first."""
+        entries: AsyncGenerator[Json, None] = _written(_TaskCalls.history)(self._client, self.id)
+        return entries
+
+    @_call
+    async def repair(self, action: str, *, preview: bool = False, **fields: Any) -> Json:
+        """Repairs the task like Client.repair(), and returns the effects."""
+        return dict(await _written(_TaskCalls.repair)(self._client, self.id, action, preview=preview, **fields))
+
     async def _signal(self, name: str | Signal[T], value: T | None, id: str | None) -> None:
         await self._client._signal(self.id, name, value, id, self._is_strict)
 

@@ -129,7 +129,7 @@ class _Try:
     def __init__(self, step: _Step) -> None:
         self.step = step
         self.is_over = False
-        self.lock = threading.Lock()  # keeps a chunk from following the outcome
+        self.lock = threading.Lock()  # keeps a chunk or a checkpoint from following the outcome
         self._deadline = 0.0
         self._has_timed_out = False  # whether async work was cancelled for that reason
 

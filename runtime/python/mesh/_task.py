@@ -66,6 +66,14 @@ class Task(_BaseTask):
         if data:
             self._flow.emit(data)
 
+    def save_checkpoint(self, value: Any) -> None:
+        """Stores how far the calling step has come, for checkpoint() in its next try. Returns when a majority has it.
+
+        The checkpoints of a task's open steps may have 32 KiB together.
+        """
+        self._flow.save_checkpoint(value)
+        self._flow.history.unsent.send_ahead()
+
     @overload
     def step(self, name: str, work: Callable[[Unpack[_Positional]], _Later[T]], *args: Unpack[_Positional],
              **options: Unpack[_StepOptions]) -> T: ...

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import contextvars
+import time
 import uuid
 from typing import Any, AsyncGenerator, Awaitable, Callable, Container, ContextManager, Mapping, NamedTuple
 
@@ -11,13 +12,13 @@ from ._additions import _split_additions
 from ._errors import MeshError, NoReply, NotCompleted
 from ._kinds import Kind, Signal
 from ._large import _load_large, _reference_in, _store_large
-from ._modes import _call, _calls
+from ._modes import _call, _calls, _written
 from ._packing import _is_repetition, _pack_at_client
 from ._routes import _id_with_key, _in_camel_case, _path, _query, _route, _task_fields, _with_time_fields
 from ._streams import StreamEvent, _events_of
 from ._transport import _Call, _Peers
 from ._typed import _read_as
-from ._values import Json, Seconds, T, _bytes_of, _dump, _duration_text, _field, _waits
+from ._values import Json, Seconds, T, _bytes_of, _dump, _duration_text, _field, _seconds, _waits
 
 
 class _OwnWorker(NamedTuple):
@@ -49,14 +50,30 @@ class _TaskCalls(_Peers):
         A duration is seconds, a timedelta or a text. not_before and deadline also take a datetime with a zone.
         After a debounce or a singleton, get() names the other task as "replaces" or "supersededBy".
         """
+        return str((await self._submit(kind, payload, fields))["id"])
+
+    async def _submit(self, kind: str | Kind[Any, Any], payload: Any, fields: Json, wait: float = 0) -> Json:
         data = _payload_for(kind, payload)
         task = await self._new_task(kind, data, fields)
+        call = _long_poll("POST", "/v1/tasks", wait) if wait else _Call("POST", "/v1/tasks")
         try:
-            return str((await self._json(_Call("POST", "/v1/tasks", task)))["id"])
+            return await self._json(call._replace(body=task))
         except MeshError as error:
             if error.status != 409 or not (same := await self._as_stored(task, data, payload, kind)):
                 raise
-        return str((await self._json(_Call("POST", "/v1/tasks", same)))["id"])
+        return await self._json(call._replace(body=same))
+
+    async def _run(self, kind: str | Kind[Any, Any], payload: Any, wait: Seconds | None, fields: Json) -> Any:
+        began, hint = time.monotonic(), getattr(kind, "result", Any)
+        # A handler must lend its slot before it waits.
+        task = await self._submit(kind, payload, fields, 0 if _own_worker.get() else next(_waits(wait)))
+        if task.get("status") == "completed":
+            return await self._result_in(task, hint)
+        left = None if wait is None else max(0, _seconds(wait) - (time.monotonic() - began))
+        return await _written(_TaskCalls.result)(self, task["id"], left, type=hint)
+
+    async def _result_in(self, task: Json, hint: Any) -> Any:
+        return _read_as(await _load_large(self, task["id"], _bytes_of(task, "result")), hint)
 
     async def _as_stored(self, task: Json, data: bytes, payload: Any, kind: str | Kind[Any, Any]) -> Json | None:
         """Returns a submission with the bytes of the stored task, if those are another form of an equal payload."""
@@ -84,7 +101,7 @@ class _TaskCalls(_Peers):
                 task = await self._json(_long_poll("GET", _path(task_id), wait))
                 status = task["status"]
                 if status == "completed":
-                    return _read_as(await _load_large(self, task_id, _bytes_of(task, "result")), type)
+                    return await self._result_in(task, type)
                 if status in ("failed", "cancelled", "expired"):
                     raise _not_completed(task)
         why = f" ({task['why']})" if "why" in task else ""
@@ -111,6 +128,15 @@ class _TaskCalls(_Peers):
         """Returns what a workflow has published, or None."""
         state = (await self._json(_Call("GET", _path(task_id)))).get("state")
         return None if state is None else _read_as(_dump(state), type)
+
+    @_calls
+    async def history(self, task_id: str) -> AsyncGenerator[Json, None]:
+        """Lists the entries of a workflow's history, oldest first. Reads each page when it is needed."""
+        page: Json = {"next": 0}
+        while "next" in page:
+            page = await self._json(_Call("GET", _path(task_id, "history") + _query(**{"from": page["next"]})))
+            for entry in page["entries"]:
+                yield entry
 
     @_calls
     def tasks(self, /, *, tags: Mapping[str, str | int | uuid.UUID] | None = None,
@@ -233,6 +259,29 @@ class _TaskCalls(_Peers):
     async def skip(self, task_id: str) -> None:
         """Lets a blocked key go on without this task, which is its failed head."""
         await self._fetch(_Call("POST", _path(task_id, "skip"), is_repeatable=False))
+
+    @_call
+    async def repair(self, task_id: str, action: str, *, preview: bool = False, **fields: Any) -> Json:
+        """Repairs a task, and returns the effects. Raises OutcomeUnknown if the answer is lost.
+
+        action: "rerun", "copy", "dropSignal" or "delete"
+        preview: whether nothing is changed; the answer's "check" then lets a repair insist on these effects
+        fields: entry, copy, reason and check, as in POST /v1/tasks/ID/repairs
+        """
+        body = {**fields, "action": action, "preview": preview}
+        return await self._json(_Call("POST", _path(task_id, "repairs"), body, is_repeatable=preview))
+
+    @_call
+    async def decisions(self, *, voter: str | None = None) -> list[Json]:
+        """Returns all decisions, or those that wait for a voter."""
+        return list((await self._fetch(_Call("GET", "/v1/decisions" + _query(voter=voter)))).value)
+
+    @_call
+    async def vote(self, decision: str, approve: bool, *, voter: str | None = None) -> Json:
+        """Votes on a decision, and returns that. The voter is the token's name by default."""
+        body: Json = {"approve": approve} if voter is None else {"approve": approve, "voter": voter}
+        # Without a named token, each peer would vote under its own name.
+        return await self._json(_Call("POST", _route("decisions", decision, "votes"), body, is_repeatable=bool(voter)))
 
     @_call
     async def key(self, key: object, type: Any = Any) -> Json:

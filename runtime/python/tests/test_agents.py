@@ -240,7 +240,8 @@ class Votes(Case):
             until(lambda vote=task_id + ":refund": "state" in client.get(vote))
             decision = client.get(task_id + ":refund")["state"]["decision"]
             for voter, approves in votes.items():
-                client.request("POST", f"/v1/decisions/{decision}/votes", {"voter": voter, "approve": approves})
+                self.assertIn(decision, [it["id"] for it in client.decisions(voter=voter)])
+                client.vote(decision, approves, voter=voter)
             self.assertEqual([status == "approved", status, votes], client.result(task_id, PATIENCE))
         self.assertEqual([False, "expired", {}], client.result(unanswered, PATIENCE))
 

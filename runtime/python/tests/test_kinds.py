@@ -31,6 +31,41 @@ class Kinds(Case):
         with self.worker:
             return client.result(client.submit(self.kind, payload, **fields), PATIENCE)
 
+    def test_run_returns_the_typed_result_or_says_why_not(self) -> None:
+        kind = mesh.Kind(self.kind, int, Account, retries=0)
+
+        @self.worker.handle(kind)
+        def handler(task: mesh.Task, depth: int) -> Account:
+            return client.run(kind, depth - 1) if depth > 1 else Account(Decimal(1 // depth))
+
+        async def run() -> Account:
+            async with mesh.AsyncClient() as other:
+                return await other.run(kind, 1, wait=PATIENCE)
+
+        self.assertRaisesRegex(TimeoutError, "still queued", client.run, kind, 1, wait=0.01)
+        with self.worker:
+            same = [client.run(kind, 10, id=self.kind, wait=PATIENCE) for _ in range(2)]
+            self.assertEqual([Account(Decimal(1))] * 3, [*same, asyncio.run(run())])
+            self.assertRaisesRegex(mesh.NotCompleted, "ZeroDivisionError", client.run, kind, 0)
+
+    def test_a_checkpoint_outlasts_its_run_and_a_repair_runs_the_step_again(self) -> None:
+        async def load(task: mesh.AsyncTask) -> int:
+            await task.save_checkpoint(tries := task.checkpoint(0) + 1)
+            return tries if tries > 2 else tries // 0
+
+        @self.worker.handle(kind := mesh.Kind(self.kind, backoff=(0.001, 0.001)))
+        async def handler(task: mesh.AsyncTask) -> None:
+            self.count(f"got {await task.step('load', load, task)}")
+            raise mesh.PermanentFailure("no")
+
+        with self.worker:
+            self.assertRaises(mesh.NotCompleted, (task := client.start(kind)).result, PATIENCE)
+        self.assertEqual({"got 3": 1}, self.calls)
+        plan = task.repair("rerun", entry="load", preview=True)
+        self.assertIn("load", [it["name"] for it in task.history()])
+        self.assertTrue(task.repair("rerun", entry="load", check=plan["check"])["done"])
+        self.assertNotIn("load", [it["name"] for it in task.history()])
+
     def test_a_kind_retries_steps_and_tasks_and_numbers_its_names(self) -> None:
         @self.worker.handle(mesh.Kind(self.kind, retries=1, backoff=(0.001, 0.001), retention=77))
         async def handler(task: mesh.AsyncTask) -> Any:
