@@ -19,18 +19,21 @@ The modules stand in floors, from the ground up. A module imports only those tha
     stored    _entries _library_objects _freezer _thawer _old_releases _failures
     http      _routes _modes _connections _transport
     client    _large _streams _task_calls _schedules _handles _watches _memory _locks _client
-    run       _background _leases _reports _run
+    run       _background _waiting _leases _reports _run
     replay    _rules _unsent _history _notes _stacks _run_values _fingerprints _namesakes _names
     calls     _pending _signals _steps _checkpoints _caught _cancellation _branches
     flow      _turns _flow _execution
     handler   _replies _votes _step_calls _base_task _task
     async     _loop_host _awaiting _async_task
-    worker    _handlers _claims _worker
+    worker    _handlers _claims _slots _worker
 
 Begin with Client, Worker and Task. _Flow has the rules of a replay, _Turns those of waits, and _Execution ends a run.
 They follow docs/histories.md, like the Java package dev.mesh.task.replay. _Driver and _LoopHost apply the same rules
 to async handlers. _EntryKind lists the entries of a history, _HandlerRules says what a Kind changes, and
 _old_releases has what serves only older releases.
+
+A run is one coroutine, too. A plain handler's thread drives it to its end without a loop, and each wait blocks. For an
+async handler, it is a task on the event loop, and each wait suspends. _Run.may_suspend() tells the two apart.
 
 Each value goes through _pack, which reads it back with _Converter, and stores what the JSON lacks as _additions.
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import functools
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Awaitable, Callable, Generator, Generic, Iterable, NoReturn, overload
@@ -14,6 +13,7 @@ from ._base_task import _BaseTask
 from ._entries import _EntryKind
 from ._flow import _Flow
 from ._kinds import Kind, P, R, Signal
+from ._large import _reference_in
 from ._pending import Pending
 from ._replies import Request, _PendingRequest
 from ._signals import _Signal
@@ -21,6 +21,7 @@ from ._step_calls import _Later, _StepOptions
 from ._task import Task
 from ._values import Seconds, T
 from ._votes import Verdict
+from ._waiting import _uncut
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec, TypeVarTuple, Unpack
@@ -43,14 +44,15 @@ class AsyncRequest(Generic[T]):
 
 
 class _Rest:
-    """The part of a call that blocks, if it has one."""
+    """The sending that a call leaves to its await, if there is any."""
 
-    def __init__(self, block: Callable[[], None] | None = None) -> None:
-        self._block = block
+    def __init__(self, flow: _Flow | None = None) -> None:
+        self._flow = flow
 
     def __await__(self) -> Generator[Any, None, None]:
-        if self._block:
-            yield from asyncio.to_thread(self._block).__await__()
+        if flow := self._flow:
+            sending = flow.history.unsent.send_ahead()
+            yield from (_uncut(sending) if flow.run.may_suspend() else sending).__await__()
 
 
 class AsyncTask(_BaseTask):
@@ -73,6 +75,14 @@ class AsyncTask(_BaseTask):
         self._plain = Task(flow)
         flow.wrap_request = functools.partial(AsyncRequest, self)
 
+    async def _load_payload(self, is_needed: bool) -> None:
+        """Downloads a large payload beside the event loop. is_needed: whether the handler takes it as an argument"""
+        run = self._flow.run
+        if _reference_in(run.payload):
+            await run.aside(lambda: self.payload if is_needed else self.raw_payload)
+        elif is_needed and self._read_payload():
+            await self._flow.history.unsent.send_ahead()
+
     def _begun(self, pending: Pending[Any]) -> AsyncPending[Any]:
         call: AsyncPending[Any] = AsyncPending(self._driver, f"'{pending._entry()}'", None)
         call._pending = pending
@@ -94,9 +104,8 @@ class AsyncTask(_BaseTask):
 
     def emit(self, chunk: str | bytes) -> Awaitable[None]:
         """Adds a chunk like Task.emit(). The await lasts while too much is unsent; plain work needs none."""
-        unsent = self._flow.history.unsent
         self._plain.emit(chunk)
-        return _Rest(unsent.send_ahead if unsent.is_half_full() else None)
+        return _Rest(self._flow if self._flow.history.unsent.is_half_full() else None)
 
     def save_checkpoint(self, value: Any) -> Awaitable[None]:
         """Stores a checkpoint like Task.save_checkpoint(). Async work awaits this; plain work needs no await."""
@@ -104,7 +113,7 @@ class AsyncTask(_BaseTask):
             self._plain.save_checkpoint(value)
             return _Rest()
         self._flow.save_checkpoint(value)
-        return _Rest(self._flow.history.unsent.send_ahead)
+        return _Rest(self._flow)
 
     @overload
     def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], _Later[T]],

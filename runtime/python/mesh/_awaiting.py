@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import queue
 import types
 from typing import Any, Awaitable, Callable, Coroutine, Generator, NoReturn
 
@@ -12,11 +11,11 @@ from ._branches import _Awaits, _Branch, _gathered, _owner_of_branch, _OwnFuture
 from ._entries import _EntryKind
 from ._errors import _is_cancel, _Left
 from ._flow import _Flow
-from ._loop_host import _Jobs, _LoopHost, _settle
+from ._loop_host import _LoopHost
 from ._pending import Pending
-from ._run import _Outcome
-from ._steps import _Step
+from ._steps import _awaited_value_of, _Step
 from ._values import T
+from ._waiting import _Outcome, _settle
 
 _NO_BRANCH = ("the handler uses its task inside a step or on another thread; use it only in the handler and its"
               " asyncio tasks")
@@ -102,21 +101,23 @@ class _Driver:
         self.flow = flow
         self.unawaited: dict[AsyncPending[Any], None] = {}  # calls that do nothing without an await
         self._run = flow.run
-        self._jobs: _Jobs = queue.SimpleQueue()
         self._relays: dict[Any, _OwnFuture] = {}  # by the asyncio task around a call
         self._dormant: dict[Any, AsyncPending[Any]] = {}  # the same, until that task waits
         self._released: set[Any] = set()  # those tasks that wait by themselves
         self._callers: set[Any] = set()
         self._stalled_since: float | None = None
 
-    def call(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> Any:
-        """Blocks until the handler has ended, and sends its requests meanwhile."""
-        flow, plain = self.flow, self.flow.host
+    async def call(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> _Outcome:
+        """Gives the handler its turns until it has ended."""
+        flow = self.flow
+        flow.host = self._host = _LoopHost(flow)
         try:
-            return self._run.await_on_loop(self._drive(handler), jobs=self._jobs)
+            with self._run.cancelled_by_loss(self._host.own_task):
+                outcome = await self._drive(handler)
+                return _Outcome(await _awaited_value_of(outcome.value)) if outcome.error is None else outcome
         finally:
-            flow.host, flow.steps.on_end, flow.names.rivals_of = plain, None, None
-            flow.history.unsent.upload()
+            flow.names.rivals_of, flow.cancels.shields = None, 0
+            await flow.history.unsent.upload()
 
     # -- for the calls
 
@@ -138,6 +139,8 @@ class _Driver:
             self.flow.values.warn("the worker's task factory has not made a branch, so the sets of asyncio.wait() have"
                                   " another order in each run; go through your own list of the tasks")
         self._callers.add(branch)
+        if branch:
+            self._host.branches.add(branch)
 
     def is_main(self) -> bool:
         return asyncio.current_task() is self._host.branches.main
@@ -194,9 +197,8 @@ class _Driver:
 
     # -- the turns
 
-    async def _drive(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> Any:
-        flow = self.flow
-        host = flow.host = self._host = _LoopHost(flow, self._jobs)
+    async def _drive(self, handler: Callable[[], Coroutine[Any, Any, Any]]) -> _Outcome:
+        flow, host = self.flow, self._host
         flow.is_handler, flow.refuse_caller = self._is_branch, lambda: self.refuse(_NO_BRANCH)
         flow.note_call = self._note_call
         flow.steps.on_end, flow.names.rivals_of = host.wake, host.rivals_of
@@ -215,8 +217,8 @@ class _Driver:
                 relay.cancel()
             for caller in filter(None, self._callers) if self._run.end or self._run.is_lost else ():
                 caller.add_done_callback(_take_exception)
-            outcome = await main
-        return outcome.get()
+            outcome: _Outcome = await main
+        return outcome
 
     async def _give_turns(self, main: asyncio.Task[_Outcome]) -> None:
         host, poll = self._host, self._host.FIRST_POLL

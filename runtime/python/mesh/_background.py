@@ -1,4 +1,4 @@
-"""The threads that all workers of a process share: one for timers, and one with an event loop."""
+"""The threads that all workers of a process share: one for timers, one with an event loop, and two pools."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import heapq
 import itertools
+import math
 import os
 import queue
 import threading
@@ -26,6 +27,41 @@ def _running_loop() -> asyncio.AbstractEventLoop | None:
         return None
 
 
+class _Threads:
+    """A pool whose threads, unlike those of a ThreadPoolExecutor, end when idle and never hold up the exit."""
+
+    IDLE_SECONDS = 10
+
+    def __init__(self, name: str, limit: float = math.inf) -> None:
+        self._name = name
+        self._room = limit
+        self._idle = 0  # negative while work waits for a thread
+        self._lock = threading.Lock()
+        self._work: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
+
+    def submit(self, work: Callable[[], object]) -> None:
+        """Takes work that raises nothing. Raises RuntimeError if no thread can be started."""
+        with self._lock:
+            if self._idle <= 0 < self._room:
+                _start_thread(self._name, self._serve)
+                self._room -= 1
+            else:
+                self._idle -= 1
+            self._work.put(work)
+
+    def _serve(self) -> None:
+        while True:
+            try:
+                self._work.get(timeout=self.IDLE_SECONDS)()
+                with self._lock:
+                    self._idle += 1
+            except queue.Empty:
+                with self._lock:
+                    if self._idle > 0:
+                        self._idle, self._room = self._idle - 1, self._room + 1
+                        return
+
+
 class _Background:
     """Starts each thread at its first use, also after a fork. Thread-safe."""
 
@@ -40,6 +76,8 @@ class _Background:
         self._ticker: threading.Thread | None = None
         self._timers: queue.SimpleQueue[tuple[float, int, Callable[[], None]]] = queue.SimpleQueue()
         self._numbers = itertools.count()
+        self.steps = _Threads("mesh-step")  # for the plain steps of async handlers
+        self.chores = _Threads("mesh-chore", 16)  # for the rare work that would block an event loop
 
     def loop(self) -> asyncio.AbstractEventLoop:
         with self._lock:

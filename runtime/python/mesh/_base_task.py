@@ -18,6 +18,7 @@ from ._errors import _text_of
 from ._flow import _Flow
 from ._hints import _is_record
 from ._json_forms import _write_json
+from ._modes import _finish
 from ._old_releases import _Feature
 from ._packing import _Place
 from ._routes import _tag_value
@@ -67,15 +68,20 @@ class _BaseTask:
         """The payload as its type. Without one: as JSON, or else as text, or else as bytes."""
         with self._payload_lock:
             if self._payload is _UNSET:
-                flow, known = self._flow, self._flow.values.choices.defaults_of("its payload")
-                self._payload = flow.values.read("its payload", self.raw_payload, flow.payload_type)
-                if flow.values.choices.defaults_of("its payload") != known and not _running_loop():
-                    flow.history.unsent.send_ahead()  # a handler without steps acts on a generated default at once
+                if self._read_payload() and not _running_loop():
+                    _finish(self._flow.history.unsent.send_ahead())
             return self._payload
 
     @payload.setter
     def payload(self, payload: Any) -> None:
         self._payload = payload
+
+    def _read_payload(self) -> bool:
+        """Returns whether that has generated defaults. These must leave now, because a handler may act on them."""
+        values = self._flow.values
+        known = values.choices.defaults_of("its payload")
+        self._payload = values.read("its payload", self.raw_payload, self._flow.payload_type)
+        return values.choices.defaults_of("its payload") != known
 
     @property
     def attempt(self) -> int:

@@ -176,7 +176,7 @@ class _TaskFactory:
         else:
             task = asyncio.Task(coroutine, loop=loop, **options)
         if owner:
-            task.add_done_callback(owner.note_end)
+            owner.add(task)
         return task
 
 
@@ -204,12 +204,19 @@ class _Branches:
         self.main: asyncio.Task[Any] | None = None
         self.handler: Any = None  # the coroutine that `main` drives
         self._ready = getattr(loop, "_ready", None)
+        self._tasks: set[asyncio.Task[Any]] = set()  # that have not ended
         self._known: dict[asyncio.Task[Any], tuple[object, _Awaits]] = {}  # each with its future
 
     def _owns(self, context: contextvars.Context) -> bool:
         return context.get(_owner_of_branch) is self and context.get(_current_try) is None
 
-    def note_end(self, task: asyncio.Task[Any]) -> None:
+    def add(self, task: asyncio.Task[Any]) -> None:
+        if task not in self._tasks:
+            self._tasks.add(task)
+            task.add_done_callback(self._note_end)
+
+    def _note_end(self, task: asyncio.Task[Any]) -> None:
+        self._tasks.discard(task)
         if _has_unseen_exception(task):
             self._failed.append(task)
             self._on_failure()
@@ -227,20 +234,14 @@ class _Branches:
         """Returns whether code of the handler is about to run. rounds: those of the loop since its last call"""
         if self._ready is None:
             return rounds < self.BLIND_ROUNDS
-        return any(self._owns(it._context) for it in tuple(self._ready))
+        return any(self._owns(it._context) for it in tuple(self._ready) if it._context.get(_owner_of_branch) is self)
 
     def suspended(self) -> dict[asyncio.Task[Any], _Awaits]:
-        """Looks at all tasks of the loop, because Python 3.11 shows a task's context only at its future."""
         known, self._known = self._known, {}
-        for task in asyncio.all_tasks():
-            if (future := getattr(task, "_fut_waiter", None)) is None:
-                continue
-            if task in known:
-                is_same = known[task][0] is future
+        for task in self._tasks:
+            if (future := getattr(task, "_fut_waiter", None)) is not None:
+                is_same = task in known and known[task][0] is future
                 self._known[task] = known[task] if is_same else (future, self._awaits(task, future))
-            elif any(getattr(call, "__self__", None) is task and self._owns(context)
-                     for call, context in future._callbacks or ()):
-                self._known[task] = future, self._awaits(task, future)
         return {task: awaits for task, (_, awaits) in self._known.items()}
 
     def when_resumed(self, task: asyncio.Task[Any], action: Callable[[Any], None]) -> None:

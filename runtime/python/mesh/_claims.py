@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import math
-import queue
 import socket
 import threading
 import time
-from typing import Iterator
+from typing import Callable, NamedTuple
 
 from ._background import _start_thread
 from ._client import Client
@@ -29,6 +28,15 @@ class _ClaimSession:
     def running(self) -> set[str]:
         return {task_id for (task_id, _), goes_on in self.runs.copy().items() if goes_on}
 
+    def end(self, task: Json) -> None:
+        self.runs[task["id"], task["token"]] = False
+
+
+class _Claimed(NamedTuple):
+    task: Json
+    asked_at: float
+    session: _ClaimSession
+
 
 class _Claims:
     """Each claim asks for many tasks, so that claims grow with the load. Thread-safe.
@@ -36,13 +44,16 @@ class _Claims:
     Two claims share the slots: one waits at the mesh while the other is on its way. An idle worker's claim
     has a lease of its own. A busy worker's claims share a session for a second, which saves commits. Only
     claims and runs renew that session, so it ends by itself.
+
+    take: gets each task, and None after the last one
     """
 
     MAX_TASKS = 100
     BUSY_WAIT = 0.25  # a worker is busy while its claims get tasks in this time
     SESSION_USE = 1
 
-    def __init__(self, client: Client, slots: int, lease: float, stopping: threading.Event) -> None:
+    def __init__(self, client: Client, slots: int, lease: float, stopping: threading.Event,
+                 take: Callable[[_Claimed | None], None]) -> None:
         self.refusal: MeshError | None = None
         self._client = client
         self._claim: Json = {}
@@ -56,21 +67,12 @@ class _Claims:
         self._refused_at: float | None = None  # the start of a series of refusals
         self._room = threading.Condition(threading.Lock())
         self._polls: set[socket.socket] = set()
-        self._claimed: queue.SimpleQueue[tuple[Json, float, _ClaimSession] | None] = queue.SimpleQueue()
+        self._take = take
 
     def start(self, claim: Json) -> None:
         self._claim = claim
         for _ in range(self._claimers):
             _start_thread("mesh-claims", self._claim_all)
-
-    def tasks(self) -> Iterator[tuple[Json, float]]:
-        """Yields the tasks for one slot, each with the time of its claim, until the worker stops."""
-        for task, asked_at, session in iter(self._claimed.get, None):
-            try:
-                yield task, asked_at
-            finally:
-                session.runs[task["id"], task["token"]] = False
-        self._claimed.put(None)
 
     def free(self, slots: int = 1) -> None:
         with self._room:
@@ -103,7 +105,7 @@ class _Claims:
         with self._room:
             self._claimers -= 1
             if self._claimers == 0:
-                self._claimed.put(None)
+                self._take(None)
 
     def _await_room(self) -> int:
         with self._room:
@@ -133,7 +135,7 @@ class _Claims:
         tasks = [it for it in answer if (it["id"], it["token"]) not in session.runs]
         for task in tasks:
             session.runs[task["id"], task["token"]] = True
-            self._claimed.put((task, asked_at, session))
+            self._take(_Claimed(task, asked_at, session))
         return tasks
 
     def _note_success(self) -> None:

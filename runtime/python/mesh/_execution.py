@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from typing import Any, Callable
+from typing import Any, Awaitable, Callable
 
 from ._entries import _EntryKind, _kind_of, _starts_pause
 from ._errors import PermanentFailure, WrongVersion, _describe, _is_cancel, _Left, _members_of, _text_of, _with_causes
@@ -12,8 +12,9 @@ from ._flow import _Flow
 from ._old_releases import _Feature, _warn_of_ignored_policy
 from ._packing import _Place
 from ._run import _storing
-from ._steps import _Step, _value_of
+from ._steps import _Step
 from ._values import Json, _field
+from ._waiting import _Outcome
 
 
 class _Execution:
@@ -29,18 +30,18 @@ class _Execution:
         self._kind = flow.rules.policy if flow.run.has(_Feature.POLICIES) else None
         self._thrown: BaseException | None = None
 
-    def execute(self, handler: Callable[[], Any]) -> Json | None:
+    async def execute(self, handler: Callable[[], Awaitable[_Outcome]]) -> Json | None:
         """Calls the handler, and returns the report of its end; None if the run is lost."""
         run, unsent, is_own_end = self.run, self.history.unsent, False
         with contextlib.suppress(_Left):
             self.flow.cancels.shields = 0
-            self.history.load()
-            self.flow.values.choices.load()
+            await self.history.load()
+            await self.flow.values.choices.load()
             self.flow.names.load()
             self._announce_policy()
             if self.flow.rules.policy and not run.has(_Feature.POLICIES):
                 _warn_of_ignored_policy(self.flow.rules.policy)
-            run.leave(self._call_handler(handler))
+            run.leave(await self._call_handler(handler))
             is_own_end = True
         if run.is_forked():
             return None
@@ -50,10 +51,10 @@ class _Execution:
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
                 self._add_last_requests(run.end, is_own_end)
-        unsent.close()
+        await unsent.close()
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
-                unsent.make_room_for(run.end)
+                await unsent.make_room_for(run.end)
         return None if run.is_lost else {**(run.end or {}), "steps": unsent.rest(run.end or {})}
 
     def _announce_policy(self) -> None:
@@ -73,19 +74,18 @@ class _Execution:
                     unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
                     return
 
-    def _call_handler(self, handler: Callable[[], Any]) -> Json:
+    async def _call_handler(self, handler: Callable[[], Awaitable[_Outcome]]) -> Json:
         place = _Place("the result", self.flow.rules.policy.result if self.flow.rules.policy else Any)
         try:
             try:
-                result = self.flow.values.checked(_value_of(handler(), self.run), place)
+                result = self.flow.values.checked((await handler()).get(), place)
             except Exception as error:
                 if not _is_cancel(error) or not self.history.is_cleanup():
                     raise
                 result = b""
-            self.flow.has_result = True
-            self.flow.block(self.flow.await_started)
+            (await self.flow.await_end()).get()
             self.flow.check_replayed("has ended")
-            return _field("result", self.run.upload("the result", result))
+            return _field("result", await self.run.upload_aside("the result", result))
         except BaseException as error:
             self.run.check_goes_on()
             chain = _with_causes(error)
@@ -93,7 +93,7 @@ class _Execution:
             self.flow.steps.stacks.log(f"task '{self.run.id}' has failed", error, failed[0].name if failed else "")
             if self.run.is_forked():
                 raise _Left() from error
-            self.flow.steps.drain()
+            await self.flow.drain()
             end, self._thrown = self._failed(error, failed), error
             may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
             self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))

@@ -19,12 +19,13 @@ from ._old_releases import _Feature
 from ._pending import Pending, _entries_of
 from ._routes import _has_tags
 from ._rules import _HandlerRules
-from ._run import _Outcome, _outcome_of, _Run
+from ._run import _Run
 from ._run_values import _RunValues
 from ._signals import _Signal, _Signals
 from ._steps import _current_try, _Step, _Steps, _Try
 from ._turns import _Host, _Turns, _Wait
 from ._values import Json, Seconds, T, _dump, _field, _millis
+from ._waiting import _Outcome, _outcome_of
 
 
 class _Flow:
@@ -68,7 +69,7 @@ class _Flow:
         self.next_key_state: bytes | None = None  # leaves only with the end of the run
         self.key_state_type: Any = Any  # as the handler has read it
         self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
-        self._thread = threading.current_thread()
+        self._thread = None if run.is_async else threading.current_thread()
         self._is_in_call = False
         self._versions: dict[str, bool] = {}
 
@@ -186,8 +187,8 @@ class _Flow:
         if child not in self.names.used or start not in self.history:
             raise self.run.refuse(f"the handler asks for the id of child '{name}'; start that child first")
         if not self.history.text(start):
-            await self.host.blocking(self.history.flush)
-            await self.host.blocking(self.history.refresh)
+            await self.host.perform(self.history.flush())
+            await self.host.perform(self.history.refresh())
         return self.history.text(start).partition(" ")[0]
 
     def _is_new(self, entry: str) -> bool:
@@ -233,7 +234,7 @@ class _Flow:
             self.history.store(entry, data)
         self.names.used.add(entry)
         if is_new:
-            await self.host.blocking(self.history.flush)
+            await self.host.perform(self.history.flush())
 
     def emit(self, data: bytes) -> None:
         """Adds a chunk for the step whose work calls this. Thread-safe."""
@@ -277,18 +278,32 @@ class _Flow:
     async def prepare_continuation(self) -> None:
         """Returns when the task may start afresh. A cancelled task may not."""
         self.cancels.replay(_EntryKind.CONTINUE_AS_NEW.entry())
-        await self.await_started()
+        (await self._await_started()).get()
         self.begin_new(_EntryKind.CONTINUE_AS_NEW.entry())
         if self.history.is_cleanup():
             raise self.cancels.cancel()
 
-    async def await_started(self) -> None:
+    async def await_end(self) -> _Outcome:
+        """Waits for the started steps of a handler that has returned."""
+        self.has_result = True
+        self.run.check_goes_on()
+        if self.knows_attempt:
+            self.history.open_steps.clear()
+        return await self._await_started()
+
+    async def drain(self) -> None:
+        """Records the ends of the steps of a handler that has failed, so that a retry finds them."""
+        while self.steps.needs_drain():
+            await self.host.await_work(None)
+
+    async def _await_started(self) -> _Outcome:
         shield = int(self.cancels.is_sticking())  # after a sticky cancel, these are steps of the clean-up
         self.cancels.shields += shield
         try:
             for step in self.steps.all:
-                if step.is_wanted and not step.is_seen:
-                    (await self._await_success(step)).get()
+                if step.is_wanted and not step.is_seen and (end := await self._await_success(step)).error is not None:
+                    return end
+            return _Outcome(None)
         finally:
             self.cancels.shields -= shield
 
@@ -327,7 +342,7 @@ class _Flow:
     async def _result_of(self, pending: Pending[Any]) -> _Outcome:
         stored = self.history.entries[pending._entry()].value
         if _reference_in(stored):
-            return await self.host.blocking(_outcome_of, pending._read, stored)
+            return await self.host.perform(self.run.aside(_outcome_of, pending._read, stored))
         return _outcome_of(pending._read, stored)
 
     async def _await_success(self, pending: Pending[Any]) -> _Outcome:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import contextvars
 import inspect
 from typing import Any, Callable
 
@@ -15,8 +14,10 @@ from ._hints import _function_in, _hint_of
 from ._kinds import Kind
 from ._rules import _rules_for
 from ._run import _Run
+from ._steps import _value_of
 from ._task import Task
 from ._values import Json
+from ._waiting import _Outcome
 
 
 def _positional(function: Callable[..., Any], follows_wrapped: bool) -> list[inspect.Parameter]:
@@ -32,10 +33,10 @@ class _Handler:
     def __init__(self, function: Callable[..., Any], sticky_cancel: bool | None, kind: Kind[Any, Any] | None) -> None:
         self._function = function
         inner, parameters = _positional(function, True), _positional(function, False)
-        self._is_async = (inspect.iscoroutinefunction(_function_in(function))
-                          or any("AsyncTask" in str(it.annotation) for it in inner[:1]))
+        self.is_async = (inspect.iscoroutinefunction(_function_in(function))
+                         or any("AsyncTask" in str(it.annotation) for it in inner[:1]))
         # A plain handler without a Kind may have further parameters, which a default or a decorator fills.
-        expects_payload = bool(kind) or self._is_async
+        expects_payload = bool(kind) or self.is_async
         if expects_payload and any(it.kind is it.VAR_POSITIONAL for it in parameters):
             parameters = inner
         needed = [it.name for it in parameters[:2] if it.kind is not it.VAR_POSITIONAL
@@ -44,18 +45,30 @@ class _Handler:
         self._payload = kind.payload if kind else Any
         if self._takes_payload and self._payload is Any:
             self._payload = _hint_of(function, needed[1])
-        self.rules = _rules_for(kind, sticky_cancel, self._is_async or self._takes_payload)
+        self.rules = _rules_for(kind, sticky_cancel, self.is_async or self._takes_payload)
 
-    def execute(self, run: _Run) -> Json | None:
-        """Blocks until the handler has ended, and returns the report of that; None if the run is lost."""
+    async def execute(self, run: _Run) -> Json | None:
+        """Returns the report of the handler's end; None if the run is lost. Give each run a context of its own.
+
+        For a plain handler, this never suspends. For an async one, await it on the loop of run.move_to_loop().
+        """
         flow = _Flow(run, self.rules, self._payload)
-        return contextvars.copy_context().run(_Execution(flow).execute, lambda: self._call(flow))
+        call = self._call_async if self.is_async else self._call_plain
+        return await _Execution(flow).execute(lambda: call(flow))
 
-    def _call(self, flow: _Flow) -> Any:
-        driver = _Driver(flow) if self._is_async else None
-        task = AsyncTask(flow, driver) if driver else Task(flow)
-        args = (task, task.payload) if self._takes_payload else (task,)
-        if not driver:
-            return self._function(*args)
-        _ = task.raw_payload  # a download must not block the event loop
-        return driver.call(lambda: self._function(*args))
+    def _arguments(self, task: Task | AsyncTask) -> tuple[Any, ...]:
+        return (task, task.payload) if self._takes_payload else (task,)
+
+    async def _call_plain(self, flow: _Flow) -> _Outcome:
+        try:
+            return _Outcome(_value_of(self._function(*self._arguments(Task(flow))), flow.run))
+        except StopIteration as error:
+            return _Outcome(None, error)
+
+    async def _call_async(self, flow: _Flow) -> _Outcome:
+        if not flow.run.may_suspend():
+            raise flow.run.leave_closed_loop()
+        driver = _Driver(flow)
+        task = AsyncTask(flow, driver)
+        await task._load_payload(self._takes_payload)
+        return await driver.call(lambda: self._function(*self._arguments(task)))

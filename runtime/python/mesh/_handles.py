@@ -71,7 +71,7 @@ class _TaskHandle(Generic[R]):
         return entries
 
     @_call
-    async def repair(self, action: str, *, preview: bool = False, **fields: Any) -> Json:
+    async def repair(self, /, action: str, *, preview: bool = False, **fields: Any) -> Json:
         """Repairs the task like Client.repair(), and returns the effects."""
         return dict(await _written(_TaskCalls.repair)(self._client, self.id, action, preview=preview, **fields))
 

@@ -86,8 +86,10 @@ class _History:
 
     # -- reading
 
-    def load(self) -> None:
-        self._read_on(self.run.claimed)
+    async def load(self) -> None:
+        self._take_page(self.run.claimed, 0)
+        if self.run.claimed.get("moreSteps"):
+            await self.refresh()
         self.first_fresh = next(self.positions)
         self.unreplayed = {name: None for name in self.entries if _kind_of(name).is_replayed}
         self.run.is_begun_stored = any(map(_shows_steps, self.entries))
@@ -95,25 +97,26 @@ class _History:
         self.open_steps, self.wait_ahead = dict.fromkeys(note.working), set(note.awaited)
         self._begun_steps = set(note.working)
 
-    def refresh(self) -> None:
+    async def refresh(self) -> None:
         """Reads the events that have happened during this run."""
-        self._read_on({"moreSteps": True})
-
-    def _read_on(self, page: Json) -> None:
         while True:
-            for step in page.get("steps", ()):
-                name = step["name"]
-                if name not in self or _kind_of(name) is _EntryKind.ENDED or name == _EntryKind.RETRIED.entry():
-                    self.entries[name] = _Entry(next(self.positions), _bytes_of(step, "value"))
-                elif _kind_of(name) is _EntryKind.START:
-                    self.entries[name] = _Entry(self.position(name), _bytes_of(step, "value"))
-                self._read += 1
-            if not page.get("moreSteps"):
-                return
+            first = self._read
             try:
-                page = self.run.ask("GET", f"?token={self.run.token}&from={self._read}")
+                page = await self.run.ask("GET", f"?token={self.run.token}&from={first}")
             except MeshError as error:
                 raise self.run.refuse(str(error)) from error
+            self._take_page(page, first)
+            if not page.get("moreSteps"):
+                return
+
+    def _take_page(self, page: Json, first: int) -> None:
+        for step in page.get("steps", ())[self._read - first:]:  # another branch may have read on meanwhile
+            name = step["name"]
+            if name not in self or _kind_of(name) is _EntryKind.ENDED or name == _EntryKind.RETRIED.entry():
+                self.entries[name] = _Entry(next(self.positions), _bytes_of(step, "value"))
+            elif _kind_of(name) is _EntryKind.START:
+                self.entries[name] = _Entry(self.position(name), _bytes_of(step, "value"))
+            self._read += 1
 
     # -- replaying
 
@@ -204,10 +207,10 @@ class _History:
         if self.run.has(_Feature.NOTES):
             self.unsent.add(self.note_of(working))
 
-    def flush(self) -> None:
+    async def flush(self) -> None:
         """Returns when the mesh has all requests."""
         self.add_state()
-        self.unsent.flush()
+        await self.unsent.flush()
 
     def needs_flush(self) -> bool:
         self.add_state()

@@ -36,26 +36,27 @@ class Kind(Generic[P, R]):
     timeout: for one run of the handler; its waits do not count
     retention: how long the mesh keeps a task that has not failed; a day by default
     strict: whether a value that would not arrive as it was is refused; else it gives a warning
+    concurrency: gives the kind 1 to 10,000 slots of its own in each worker, in place of the shared ones
     """
 
     @overload
     def __init__(self, name: str, payload: type[P], result: type[R], *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
-                 retention: Seconds | None = ..., strict: bool = ...) -> None: ...
+                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[P, None], name: str, payload: type[P], result: None, *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
-                 retention: Seconds | None = ..., strict: bool = ...) -> None: ...
+                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[Any, Any], name: str, payload: Any = ..., result: Any = ..., *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
-                 retention: Seconds | None = ..., strict: bool = ...) -> None: ...
+                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...) -> None: ...
 
     def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = 10,
                  backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
-                 retention: Seconds | None = None, strict: bool = False) -> None:
+                 retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None) -> None:
         first, longest = map(_millis, backoff)
         if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
             raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
@@ -64,6 +65,8 @@ class Kind(Generic[P, R]):
             raise ValueError(f"kind '{name}' has the time-out {timeout}; choose 1 ms or more, or None")
         if retention is not None and not 1_000 <= _millis(retention) <= 3_650 * 86_400_000:
             raise ValueError(f"kind '{name}' has the retention {retention}; choose 1 second to 3,650 days")
+        if concurrency is not None and not (type(concurrency) is int and 1 <= concurrency <= 10_000):
+            raise ValueError(f"kind '{name}' has the concurrency {concurrency!r}; choose 1 to 10,000, or None")
         self.name = _valid_name(name)
         self.payload: Any = payload
         self.result: Any = result
@@ -72,6 +75,7 @@ class Kind(Generic[P, R]):
         self.timeout = timeout
         self.retention = retention
         self.strict = strict
+        self.concurrency = concurrency
         self._policy = f"{retries} {_millis(timeout or 0)} {first} {longest}"
 
     def __repr__(self) -> str:

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import math
-import queue
 import time
-from typing import Any, Callable
+from typing import Any, Awaitable, Callable, cast
 
 from ._background import _running_loop
 from ._branches import _Awaits, _Branch, _Branches, _is_in_group, _OwnFuture, _TimeLimit
@@ -15,16 +13,14 @@ from ._entries import _EntryKind
 from ._errors import Cancelled, _Left
 from ._flow import _Flow
 from ._pending import Pending
-from ._run import _Outcome, _outcome_of
 from ._steps import _Step
 from ._turns import _Host, _Wait
 from ._values import T
-
-_Jobs = queue.SimpleQueue["Callable[[], object] | _Outcome"]
+from ._waiting import _call_on, _Outcome, _outcome_of, _settle, _uncut
 
 
 class _LoopHost(_Host):
-    """Lets one wait end, and then the handler run until it is idle. Only requests go to the run's thread.
+    """Lets one wait end, and then the handler run until it is idle.
 
     A turn lasts until the lookups of all branches have ended, so each run has the same waits open at each turn.
     Within a turn that has a lookup, the order of calls is not certain; rivals_of() tells _CallNames.
@@ -34,7 +30,7 @@ class _LoopHost(_Host):
     GRACE = 0.5  # for a blocked branch, before the run ends for a wait
     MAX_ROUNDS = 1000  # of the loop in one turn, because a branch may spin with sleep(0)
 
-    def __init__(self, flow: _Flow, jobs: _Jobs) -> None:
+    def __init__(self, flow: _Flow) -> None:
         super().__init__(flow.turns)
         self.branches = _Branches(self.wake, lambda: not (self.is_over or self._is_between_turns),
                                   self._is_cancel_early)
@@ -42,10 +38,10 @@ class _LoopHost(_Host):
         self.is_main_in_call = False
         self.is_over = False
         self.loop = asyncio.get_running_loop()
+        self.own_task = cast("asyncio.Task[Any]", asyncio.current_task())  # that of the run, which is no branch
         self._flow = flow
         self._run = flow.run
-        self._jobs = jobs
-        self._open_jobs = 0
+        self._open_requests = 0  # of the handler's calls
         self._futures: dict[_Wait, _OwnFuture] = {}
         self._limits: dict[_Wait, _TimeLimit] = {}
         self._strays: set[asyncio.Task[Any]] = set()  # the branches whose lookups have outlasted the patience
@@ -68,6 +64,10 @@ class _LoopHost(_Host):
     # -- for the branches
 
     async def wait(self, wait: _Wait) -> None:
+        if self.is_over:  # the run itself waits for the steps that its handler has left
+            if asyncio.current_task() is not self.own_task:
+                raise _Left() if asyncio.current_task() is self.branches.main else asyncio.CancelledError()
+            return await super().wait(wait)
         self.turns.open.append(wait)
         future = self._futures[wait] = _OwnFuture()
         self.wake()
@@ -128,35 +128,31 @@ class _LoopHost(_Host):
             self.begin_turn()
             self.wake()
 
-    async def blocking(self, work: Callable[..., T], *args: Any) -> T:
-        future = _OwnFuture()
-        self._open_jobs += 1
-        self._jobs.put(lambda: self.loop.call_soon_threadsafe(_settle, future, _outcome_of(work, *args)))
+    async def perform(self, request: Awaitable[T]) -> T:
+        self._open_requests += 1
         try:
-            result: T = (await future).get()
-            return result
+            return await _uncut(request, _OwnFuture())
         finally:
-            self._open_jobs -= 1
+            self._open_requests -= 1
             self.wake()
 
     # -- for _Turns
 
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
-        steps, on_threads = self._flow.steps, [it for it in due if not it.runs_on_loop]
-        if on_threads or self._flow.history.needs_flush():
-            await self.blocking(steps.start, on_threads, awaited == on_threads and not self._flow.has_branches)
-        for step in due:
-            if step.runs_on_loop:
-                steps.start_on_loop(step)
+        await self._flow.history.flush()
+        if self._run.HAS_PARALLEL_STEPS:
+            self._flow.steps.start(due, False)
+        else:
+            await self._run.aside(self._flow.steps.start, due, False)
 
     async def await_work(self, poll: float | None) -> None:
         steps, history = self._flow.steps, self._flow.history
-        if not steps.has_ends() and history.needs_flush():
-            await self.blocking(history.flush)
-        if not (steps.has_ends() or self._run.end) and self.turns.has_crossed():
+        if not steps.has_ends():
+            await history.flush()
+        if not steps.has_ends() and (self.is_over or (not self._run.end and self.turns.has_crossed())):
             await self.pause(poll)
         if poll:
-            await self.blocking(history.refresh)  # events during a step come before that step's end
+            await history.refresh()  # events during a step come before that step's end
         steps.record_ends()
 
     # -- the turns
@@ -164,8 +160,7 @@ class _LoopHost(_Host):
     def wake(self, _: object = None) -> None:
         """Ends a pause. Thread-safe."""
         if _running_loop() is not self.loop:
-            with contextlib.suppress(RuntimeError):  # the loop is closed
-                self.loop.call_soon_threadsafe(self.wake)
+            _call_on(self.loop, self.wake)
         elif self._bell:
             _settle(self._bell, None)
 
@@ -191,7 +186,7 @@ class _LoopHost(_Host):
                 await asyncio.sleep(0)
                 continue
             self._run.check_goes_on()
-            if self._open_jobs:
+            if self._open_requests:
                 await self.pause(None)
             elif lookups and has_waits():
                 await self._await_lookups(lookups)
@@ -256,7 +251,7 @@ class _LoopHost(_Host):
                 for it, awaits in self.branches.suspended().items()) and self._time_left(seconds) > 0):
             return False
         if history.is_replayed() and history.needs_flush():
-            await self.blocking(history.flush)
+            await history.flush()
         else:
             await self.pause(self.FIRST_POLL)
         return True
@@ -301,8 +296,3 @@ class _LoopHost(_Host):
         for wait in list(self.turns.open):
             self.drop(wait)
         self.branches.release_cancels(is_forced=True)
-
-
-def _settle(future: asyncio.Future[Any], value: object) -> None:
-    if not future.done():
-        future.set_result(value)

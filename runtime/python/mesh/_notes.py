@@ -60,7 +60,7 @@ class _Choices:
         self._unstored: dict[str, Json] = {}
         self._orders_sets: bool | None = None
 
-    def load(self) -> None:
+    async def load(self) -> None:
         history = self._history
         if not history.entries:
             return
@@ -71,7 +71,8 @@ class _Choices:
         stored = [self._note.get("defaults", {})]
         for step in itertools.takewhile(history.__contains__, map(self._step, itertools.count(1))):
             history.meet(step)
-            stored.append(json.loads(history.run.download("the generated defaults", history.entries[step].value)))
+            data = await history.run.aside(history.run.download, "the generated defaults", history.entries[step].value)
+            stored.append(json.loads(data))
         for place, defaults in (it for places in stored for it in places.items()):
             self._defaults.setdefault(place, {}).update(defaults)
 

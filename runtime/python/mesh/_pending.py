@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import Any, Callable, Coroutine, Generic, Protocol
 
 from ._errors import WrongVersion
-from ._run import _Outcome, _Run
+from ._run import _Run
 from ._run_values import _RunValues
 from ._values import T
+from ._waiting import _Outcome
 
 
 class _Waits(Protocol):

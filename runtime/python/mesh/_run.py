@@ -11,9 +11,9 @@ import re
 import threading
 import time
 from datetime import datetime, timezone
-from typing import Any, Awaitable, Callable, Coroutine, NamedTuple
+from typing import Any, Awaitable, Callable, Coroutine, Iterator, NamedTuple
 
-from ._background import _shared, _start_thread
+from ._background import _running_loop, _shared, _start_thread
 from ._client import Client
 from ._entries import _EntryKind
 from ._errors import MeshError, PermanentFailure, _Left, _log
@@ -23,8 +23,9 @@ from ._modes import _finish
 from ._old_releases import _Feature, _features_of
 from ._reports import _Reports
 from ._routes import _path
-from ._transport import _Call
+from ._transport import _Answer, _Call, _Peers
 from ._values import _MAX_VALUE_BYTES, Json, T, _bytes_of, _checked, _field
+from ._waiting import _awaited_outcome, _call_on, _Outcome, _outcome_of, _settle
 
 
 class _Request(NamedTuple):
@@ -44,23 +45,11 @@ def _storing(name: str, value: bytes = b"") -> _Request:
 _BEGUN = _storing(_EntryKind.BEGUN.entry())
 
 
-class _Outcome(NamedTuple):
-    """What a call has returned or raised, on its way to another thread."""
+class _Line(NamedTuple):
+    """The way of a worker's requests to the mesh."""
 
-    value: Any
-    error: BaseException | None = None
-
-    def get(self) -> Any:
-        if self.error is not None:
-            raise self.error
-        return self.value
-
-
-def _outcome_of(call: Callable[..., Any], *args: Any) -> _Outcome:
-    try:
-        return _Outcome(call(*args))
-    except BaseException as error:
-        return _Outcome(None, error)
+    client: _Peers
+    reports: _Reports | None = None
 
 
 def _is_of_gateway(error: MeshError) -> bool:
@@ -88,9 +77,12 @@ class _Run:
         self.is_begun_stored = False  # whether the mesh knows that the handler uses steps
         self.renewed_at = asked_at  # the lease has begun no earlier
         self.renewal_error: MeshError | None = None
-        self.reports: _Reports | None = None  # of the worker
+        self.line = _Line(client)  # for callers that block
+        self.loop_line = self.line  # for callers that may suspend
         self.loop: asyncio.AbstractEventLoop | None = None  # for async code; by default the shared one
-        self._on_loop: dict[asyncio.Task[_Outcome], bool] = {}  # each with whether a loss cancels it
+        self.is_async = False  # whether the run itself is a task on that loop
+        self._blocks_loop = False
+        self._on_loop: dict[asyncio.Task[Any], bool] = {}  # each with whether a loss cancels it
         self._features = _features_of(claimed)
         self._keeper = keeper
         self._is_lost = False
@@ -117,8 +109,19 @@ class _Run:
         self._is_cancelling = True
         for task, is_cancellable in self._on_loop.copy().items():
             if is_cancellable:
-                with contextlib.suppress(RuntimeError):  # the loop is closed
-                    task.get_loop().call_soon_threadsafe(task.cancel)
+                _call_on(task.get_loop(), self._cancel, task)
+
+    def _cancel(self, task: asyncio.Task[Any]) -> None:
+        if task in self._on_loop:
+            task.cancel()
+
+    @contextlib.contextmanager
+    def cancelled_by_loss(self, task: asyncio.Task[Any]) -> Iterator[None]:
+        self._on_loop[task] = True
+        try:
+            yield
+        finally:
+            del self._on_loop[task]
 
     def is_forked(self) -> bool:
         return os.getpid() != self._process
@@ -142,12 +145,12 @@ class _Run:
             self.renewed_at, self.renewal_error = asked_at, None
             self._keeper.note_renewal(self)
 
-    def ask(self, method: str, query: str = "", body: Json | None = None) -> Any:
+    async def ask(self, method: str, query: str = "", body: Json | None = None) -> Any:
         """Writes or reads the history. Raises MeshError only for an invalid request."""
-        if body and self.report_with_others("running", body):
+        if body and await self._report_with_others("running", body):
             return {}
         try:
-            return self.outlast_gateway(self.client._repeat, _Call(method, _path(self.id, "steps") + query, body)).value
+            return (await self._request(_Call(method, _path(self.id, "steps") + query, body))).value
         except MeshError as error:
             if error.status in (400, 413):
                 raise
@@ -156,21 +159,31 @@ class _Run:
             self.is_lost = True
             raise _Left() from error
 
-    def outlast_gateway(self, send: Callable[..., T], *args: Any) -> T:
+    async def report_end(self, end: Json) -> None:
+        result = {"token": self.token, **end}
+        if not await self._report_with_others("results", result):
+            await self._request(_Call("POST", _path(self.id, "result"), result))
+
+    async def _request(self, call: _Call) -> _Answer:
+        client = (self.loop_line if self.may_suspend() else self.line).client
+        return await self._outlast_gateway(client, lambda: client._fetch(call))
+
+    async def _outlast_gateway(self, client: _Peers, send: Callable[[], Awaitable[T]]) -> T:
         """Repeats a request while a gateway refuses it, so that a brief 403 discards no finished work."""
         end = None
         while True:
             try:
-                return send(*args)
+                return await send()
             except MeshError as error:
                 end = end or time.monotonic() + self.GATEWAY_PATIENCE
                 if not _is_of_gateway(error) or self.is_lost or time.monotonic() >= end:
                     raise
-            time.sleep(self.GATEWAY_PAUSE)
+            await client._pause(self.GATEWAY_PAUSE)
 
-    def report_with_others(self, field: str, body: Json) -> bool:
-        return bool(self.has(_Feature.SHARED_REPORTS) and self.reports and not self.is_forked()
-                    and self.reports.try_with_others(field, self.id, body))
+    async def _report_with_others(self, field: str, body: Json) -> bool:
+        reports = (self.loop_line if self.may_suspend() else self.line).reports
+        return bool(reports and self.has(_Feature.SHARED_REPORTS) and not self.is_forked()
+                    and await reports.try_with_others(field, self.id, body))
 
     def has(self, feature: _Feature) -> bool:
         """Returns whether the mesh has a feature."""
@@ -198,13 +211,16 @@ class _Run:
         while not self.is_lost:
             tries += 1
             try:
-                return self.outlast_gateway(
-                    lambda: _finish(_store_large(self.client, self.id, self.claimed["kind"], data)))
+                return _finish(self._outlast_gateway(
+                    self.client, lambda: _store_large(self.client, self.id, self.claimed["kind"], data)))
             except MeshError as error:
                 if error.code != "no-room" or tries == self.ROOM_TRIES:
                     raise self.leave({"error": f"{what} cannot be stored: {error}"}) from error
             time.sleep(1)
         raise _Left()
+
+    async def upload_aside(self, what: str, data: bytes) -> bytes:
+        return await self.aside(self.upload, what, data) if _needs_reference(data) else data
 
     def download(self, what: str, data: bytes) -> bytes:
         """Returns the value behind a reference, and any other value as it is."""
@@ -213,7 +229,39 @@ class _Run:
         except MeshError as error:
             raise self.leave({"error": f"{what} cannot be read: {error}"}) from error
 
-    # -- time and threads
+    # -- time, threads and the event loop
+
+    def move_to_loop(self) -> asyncio.AbstractEventLoop:
+        """Makes this the run of an async handler, and returns the loop on which it must be executed."""
+        self.loop, self.is_async = self.loop or _shared.loop(), True
+        return self.loop
+
+    def may_suspend(self) -> bool:
+        """Returns whether the caller is a coroutine on the loop of an async run. Any other caller blocks."""
+        return self.is_async and _running_loop() is self.loop and not self._blocks_loop
+
+    def block(self, work: Coroutine[Any, Any, T]) -> T:
+        """Finishes a request for a caller that cannot await it, even on the event loop."""
+        if not self.may_suspend():
+            return _finish(work)
+        self._blocks_loop = True
+        try:
+            return _finish(work)
+        finally:
+            self._blocks_loop = False
+
+    async def aside(self, work: Callable[..., T], *args: Any) -> T:
+        """Does blocking work, such as the transfer of a large value, without blocking the event loop."""
+        if not self.may_suspend():
+            return work(*args)
+        loop, context = asyncio.get_running_loop(), contextvars.copy_context()
+        end = loop.create_future()
+        self.do_chore(lambda: _call_on(loop, _settle, end, _outcome_of(context.run, work, *args)))
+        result: T = (await end).get()
+        return result
+
+    def do_chore(self, work: Callable[[], object]) -> None:
+        _shared.chores.submit(work)
 
     def now(self) -> datetime:
         return datetime.now(timezone.utc)
@@ -239,17 +287,26 @@ class _Run:
                 self.let_go()
 
         with self._lock:
-            threading.Thread(target=use, name="mesh-step", daemon=True).start()
+            if self.is_async:
+                _shared.steps.submit(use)
+            else:
+                _start_thread("mesh-step", use)
             self._users += 1
+
+    def go_on_loop(self, action: Callable[[], None]) -> None:
+        """Lets the event loop go on with a step that a thread has begun."""
+        def use() -> None:
+            action()
+            self.let_go()
+
+        with self._lock:
+            self._users += _call_on(self.loop or _shared.loop(), use)
 
     def spawn_on_loop(self, work: Coroutine[Any, Any, Any], is_cancellable: bool) -> asyncio.Task[Any]:
         """Does the work of a step on the caller's event loop."""
         def end(task: asyncio.Task[Any]) -> None:
             del self._on_loop[task]
-            if self.is_lost:
-                _start_thread("mesh-step", self.let_go)  # that may send a request
-            else:
-                self.let_go()
+            self.let_go()
 
         with self._lock:
             self._users += 1
@@ -264,19 +321,13 @@ class _Run:
         with contextlib.suppress(RuntimeError):  # without a thread, the handler's next call does the same
             _shared.later(seconds, action)
 
-    def await_on_loop(self, work: Awaitable[Any], is_cancellable: bool = True,
-                      jobs: queue.SimpleQueue[Callable[[], object] | _Outcome] | None = None) -> Any:
-        """Blocks until async work has ended on the event loop, and does its jobs meanwhile."""
-        loop, inbox = self.loop or _shared.loop(), jobs or queue.SimpleQueue()
-
-        async def guarded() -> _Outcome:
-            try:
-                return _Outcome(await work)
-            except BaseException as error:  # a SystemExit would stop the loop
-                return _Outcome(None, error)
+    def await_on_loop(self, work: Awaitable[Any], is_cancellable: bool = True) -> Any:
+        """Blocks until async work that plain code has returned has ended on the event loop."""
+        loop = self.loop or _shared.loop()
+        inbox: queue.SimpleQueue[_Outcome] = queue.SimpleQueue()
 
         def start() -> None:
-            task = loop.create_task(guarded(), name=f"mesh task {self.id}")
+            task = loop.create_task(_awaited_outcome(work), name=f"mesh task {self.id}")
             task.add_done_callback(end)
             self._on_loop[task] = is_cancellable
             if self._is_cancelling and is_cancellable:
@@ -286,17 +337,17 @@ class _Run:
             del self._on_loop[task]
             inbox.put(_Outcome(None, asyncio.CancelledError()) if task.cancelled() else task.result())
 
-        with contextlib.suppress(RuntimeError):
-            loop.call_soon_threadsafe(start)
+        _call_on(loop, start)
         while not (loop.is_closed() and inbox.empty()):
             try:
-                job = inbox.get(timeout=1)
+                outcome = inbox.get(timeout=1)
             except queue.Empty:
                 continue
-            if isinstance(job, _Outcome):
-                return job.get()
-            job()
-        raise self.leave({"error": "the worker's event loop is closed; stop the worker before its loop"})
+            return outcome.get()
+        raise self.leave_closed_loop()
+
+    def leave_closed_loop(self) -> _Left:
+        return self.leave({"error": "the worker's event loop is closed; stop the worker before its loop"})
 
     def let_go(self) -> None:
         """Notes that the handler or a parallel step has ended. The last one gives a lost run back."""
@@ -306,7 +357,10 @@ class _Run:
             self._users -= 1
             is_last = self._users == 0
         if is_last and self.is_lost:
-            self.give_back()
+            if self.may_suspend():
+                self.do_chore(self.give_back)
+            else:
+                self.give_back()
 
     def give_back(self) -> bool:
         """Lets the task go to another worker, or clean up. Returns False if no peer has answered."""

@@ -63,7 +63,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step.names_no_retries = options.get("retries") == 0
     step.is_shielded = flow.cancels.shields > 0
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
-    step.runs_on_loop = (step.has_async_handler and flow.run.HAS_PARALLEL_STEPS and timeout is None
-                         and inspect.iscoroutinefunction(work))
+    if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
+        step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)
     flow.steps.add(step)
     return step

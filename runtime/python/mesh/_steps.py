@@ -22,7 +22,6 @@ from ._failures import _thaw
 from ._hints import _function_in, _hint_of
 from ._history import _Entry, _History
 from ._json_forms import _write_json
-from ._large import _needs_reference
 from ._old_releases import _LooseAnnotation
 from ._packing import _Place
 from ._pending import Pending, _Waits
@@ -61,7 +60,8 @@ class _Step(Pending[Any]):
         self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
         self.is_drained = False  # whether a failed attempt waits for it, although it is not wanted
         self.is_seen = False
-        self.runs_on_loop = False  # whether its work needs no thread
+        self.may_use_loop = False  # whether its async work needs no thread that waits for it
+        self.is_async = False  # whether its work is an async function
         self.loose: _LooseAnnotation | None = None  # set if the result need not fit its annotation
         self.retried = 0
         self.forgiven = 0  # the retries before the latest manual retry, which no longer count
@@ -77,9 +77,13 @@ class _Step(Pending[Any]):
         hint = Any if self.loose and self.loose.is_plain(data) else self._hint
         return self._flow.values.read(f"the result of step '{self.name}'", data, hint, is_own=True)
 
-    def write(self, result: Any, subject: str) -> bytes:
-        """Returns the bytes to store. Raises PermanentFailure, whose text may begin with the subject."""
-        values = self._flow.values
+    def subject(self) -> str:
+        """Returns the beginning of an error about the result."""
+        return f"step '{self.name}' has run, but its result"
+
+    def write(self, result: Any) -> bytes:
+        """Returns the bytes to store. Raises PermanentFailure."""
+        values, subject = self._flow.values, self.subject()
         if self.loose and (plain := self.loose.write_misfit(result, values.warn)):
             return _check_size(subject, plain, _MAX_LARGE_BYTES)
         place = _Place(f"the result of step '{self.name}'", self._hint, write=self._json_of, is_own=True, is_open=False,
@@ -130,8 +134,9 @@ class _Try:
         self.step = step
         self.is_over = False
         self.lock = threading.Lock()  # keeps a chunk or a checkpoint from following the outcome
+        self.has_timed_out = False  # whether async work was cancelled for that reason
+        self.rest: tuple[Awaitable[Any], contextvars.Context] | None = None  # that plain work has left to the loop
         self._deadline = 0.0
-        self._has_timed_out = False  # whether async work was cancelled for that reason
 
     def call(self) -> Any:
         step = self.step
@@ -139,14 +144,18 @@ class _Try:
             return self._call_in_context()
         self._deadline = time.monotonic() + step.timeout
         outcome = step._flow.run.within(step.timeout, self._call_in_context)
-        if outcome and not self._has_timed_out:
+        if outcome and not self.has_timed_out:
             return outcome.get()
+        raise self.time_out()
+
+    def time_out(self) -> Exception:
+        """Ends the try, and returns its failure."""
         with self.lock:
-            self.is_over = True
-        why = f"step '{step.name}' has not ended within {step.timeout:g} s"
-        if step.is_at_most_once:
-            raise OutcomeUnknown(f"{why}; check whether it has had its effect")
-        raise TimeoutError(why)
+            self.is_over = self.has_timed_out = True
+        why = f"step '{self.step.name}' has not ended within {self.step.timeout:g} s"
+        if self.step.is_at_most_once:
+            return OutcomeUnknown(f"{why}; check whether it has had its effect")
+        return TimeoutError(why)
 
     def _call_in_context(self) -> Any:
         return self._call() if self.step.context is None else self.step.context.copy().run(self._call)
@@ -157,18 +166,18 @@ class _Try:
             returned = step.loose.call(step.work) if step.loose else step.work()
             if step.timeout is not None and inspect.isawaitable(returned):
                 returned = self._until_deadline(returned)
+            elif step.may_use_loop and inspect.isawaitable(returned):
+                self.rest = returned, contextvars.copy_context()
+                return None
             return _value_of(returned, step._flow.run, not step.is_shielded)
         finally:
             _current_try.reset(before)
             with self.lock:
-                self.is_over = True
+                self.is_over = not self.rest
 
     async def call_on_loop(self) -> Any:
         try:
-            returned = self.step.work()
-            while inspect.isawaitable(returned) or isinstance(returned, concurrent.futures.Future):
-                returned = await (returned if inspect.isawaitable(returned) else asyncio.wrap_future(returned))
-            return returned
+            return await _awaited_value_of(self.rest[0] if self.rest else self.step.work())
         finally:
             with self.lock:
                 self.is_over = True
@@ -178,7 +187,7 @@ class _Try:
         task = asyncio.ensure_future(work)
 
         def cancel() -> None:
-            self._has_timed_out = task.cancel()
+            self.has_timed_out = task.cancel()
 
         timer = task.get_loop().call_later(self._deadline - time.monotonic(), cancel)
         try:
@@ -196,6 +205,13 @@ def _value_of(returned: Any, run: _Run, is_cancellable: bool = True) -> Any:
         return _value_of(returned.result(), run, is_cancellable)
     if inspect.isawaitable(returned):
         return _value_of(run.await_on_loop(returned, is_cancellable), run, is_cancellable)
+    return returned
+
+
+async def _awaited_value_of(returned: Any) -> Any:
+    """Is _value_of() for a caller on the event loop."""
+    while inspect.isawaitable(returned) or isinstance(returned, concurrent.futures.Future):
+        returned = await (returned if inspect.isawaitable(returned) else asyncio.wrap_future(returned))
     return returned
 
 
@@ -328,8 +344,7 @@ class _Steps:
         return due
 
     def start(self, due: list[_Step], is_all_awaited: bool) -> None:
-        """Starts steps when the mesh has all requests. The only one that anything waits for works on this thread."""
-        self.history.flush()
+        """Starts steps, once the mesh has all requests. The only one that anything waits for works on this thread."""
         self.run.has_run_step = True
         self.run.check_goes_on()
         if len(self.running) == 1 and not self.paused and is_all_awaited:
@@ -337,47 +352,61 @@ class _Steps:
             return
         for step in due:
             try:
-                self.run.spawn(functools.partial(contextvars.copy_context().run, self._attempt, step))
+                if step.is_async and step.may_use_loop:
+                    self._attempt_on_loop(_Try(step))
+                else:
+                    self.run.spawn(functools.partial(contextvars.copy_context().run, self._attempt, step))
             except RuntimeError as error:  # no failure of the step, so the handler must not catch it
                 raise self.run.leave({"error": f"step '{step.name}' has no thread: {error}"}) from None
 
     def _attempt(self, step: _Step) -> None:
+        current = _Try(step)
         try:
-            data = self._write(step, _Try(step).call())
-            self._hand_in(step, data, self._upload(step, data))
+            result = current.call()
+            if current.rest:
+                self.run.go_on_loop(functools.partial(self._attempt_on_loop, current))
+            else:
+                data = self._write(step, result)
+                self._hand_in(step, data, self.run.upload(step.subject(), data))
         except BaseException as error:
             self._end(step, error)
 
-    def start_on_loop(self, step: _Step) -> None:
-        """Starts async work on the caller's event loop. The mesh must have all requests."""
+    def _attempt_on_loop(self, current: _Try) -> None:
+        """Starts async work on the caller's event loop. A time-out ends the try at once, and cancels the work."""
         async def attempt() -> None:
+            timer = step.timeout and asyncio.get_running_loop().call_later(step.timeout, time_out)
             try:
-                stored = data = self._write(step, await current.call_on_loop())
-                if _needs_reference(data):
-                    stored = await asyncio.to_thread(self._upload, step, data)
-                self._hand_in(step, data, stored)
+                try:
+                    result = await current.call_on_loop()
+                finally:
+                    if timer:
+                        timer.cancel()
+                if not current.has_timed_out:
+                    data = self._write(step, result)
+                    self._hand_in(step, data, await self.run.upload_aside(step.subject(), data))
             except BaseException as error:  # a SystemExit would stop the loop
-                self._end(step, error)
+                if not current.has_timed_out:
+                    self._end(step, error)
 
-        def end_if_never_begun(task: asyncio.Task[None]) -> None:
-            if task.cancelled():
+        def time_out() -> None:
+            self._end(step, current.time_out())
+            task.cancel()
+
+        def end_if_never_begun(_: object) -> None:
+            if task.cancelled() and not current.has_timed_out:
                 self._end(step, asyncio.CancelledError())
 
-        self.run.has_run_step, current = True, _Try(step)
-        self.run.check_goes_on()
-        context = (step.context or contextvars.copy_context()).copy()
+        step = current.step
+        context = current.rest[1] if current.rest else (step.context or contextvars.copy_context()).copy()
         context.run(_current_try.set, current)
-        self._on_loop[step] = context.run(self.run.spawn_on_loop, attempt(), not step.is_shielded)
-        self._on_loop[step].add_done_callback(end_if_never_begun)
+        task = self._on_loop[step] = context.run(self.run.spawn_on_loop, attempt(), not step.is_shielded)
+        task.add_done_callback(end_if_never_begun)
 
     def _write(self, step: _Step, result: Any) -> bytes:
         try:
-            return step.write(result, f"step '{step.name}' has run, but its result")
+            return step.write(result)
         except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
             raise self.run.refuse(str(error)) from None
-
-    def _upload(self, step: _Step, data: bytes) -> bytes:
-        return self.run.upload(f"step '{step.name}' has run, but its result", data)
 
     def _hand_in(self, step: _Step, data: bytes, stored: bytes) -> None:
         step.fresh = data
@@ -392,16 +421,16 @@ class _Steps:
         if on_end := self.on_end:
             on_end()
 
-    def await_work(self, poll: float | None) -> None:
-        """Records the ends of steps. With `poll`, waits only so long, and reads events first."""
+    async def await_work(self, poll: float | None) -> None:
+        """Records the ends of steps. With `poll`, blocks only so long, and reads events first."""
         if self._done.empty():
-            self.history.flush()
+            await self.history.flush()
         try:
             end = self._done.get(timeout=poll)
         except queue.Empty:
             end = None
         if poll:
-            self.history.refresh()  # events during a step come before that step's end
+            await self.history.refresh()  # events during a step come before that step's end
         if end:
             self._record(*end)
         self.record_ends()
@@ -410,10 +439,9 @@ class _Steps:
         while not self._done.empty():
             self._record(*self._done.get())
 
-    def drain(self) -> None:
-        """Records the ends of all wanted steps that work now, so that a retry finds them."""
-        while any(it.is_wanted or it.is_drained for it in self.running):
-            self.await_work(None)
+    def needs_drain(self) -> bool:
+        """Returns whether a step works whose end a retry of the task should find."""
+        return any(it.is_wanted or it.is_drained for it in self.running)
 
     def _record(self, step: _Step, outcome: bytes | BaseException) -> None:
         del self.running[step]

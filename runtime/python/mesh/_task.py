@@ -19,7 +19,6 @@ from ._packing import _Place
 from ._pending import Pending
 from ._replies import Request, _PendingRequest
 from ._routes import _task_fields
-from ._run import _Outcome
 from ._signals import _Signal
 from ._step_calls import _Later, _start_step, _StepOptions
 from ._steps import _Step
@@ -27,6 +26,7 @@ from ._streams import _MAX_CHUNK_BYTES
 from ._turns import _MAX_AWAITED
 from ._values import _MAX_VALUE_BYTES, Seconds, T, _dump, _field
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
+from ._waiting import _Outcome
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec, TypeVarTuple, Unpack
@@ -72,7 +72,7 @@ class Task(_BaseTask):
         The checkpoints of a task's open steps may have 32 KiB together.
         """
         self._flow.save_checkpoint(value)
-        self._flow.history.unsent.send_ahead()
+        self._flow.run.block(self._flow.history.unsent.send_ahead())
 
     @overload
     def step(self, name: str, work: Callable[[Unpack[_Positional]], _Later[T]], *args: Unpack[_Positional],
@@ -308,6 +308,6 @@ class Task(_BaseTask):
         flow = self._flow
         data = flow.values.write(payload, _Place("the new payload", flow.payload_type))
         await flow.prepare_continuation()
-        data = await flow.host.blocking(flow.run.upload, "the new payload", data)
+        data = await flow.host.perform(flow.run.upload_aside("the new payload", data))
         taken = [_signal_entry(*it) for it in flow.signals.taken.items()]
         return flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": taken}})

@@ -24,6 +24,7 @@ from ._values import Json, Seconds, T, _bytes_of, _dump, _duration_text, _field,
 class _OwnWorker(NamedTuple):
     """The worker of the handler that makes a call."""
 
+    run: object
     kinds: Container[str]
     lend_slot: Callable[[Json], ContextManager[None]]  # while the handler waits for that task
 
@@ -261,7 +262,7 @@ class _TaskCalls(_Peers):
         await self._fetch(_Call("POST", _path(task_id, "skip"), is_repeatable=False))
 
     @_call
-    async def repair(self, task_id: str, action: str, *, preview: bool = False, **fields: Any) -> Json:
+    async def repair(self, /, task_id: str, action: str, *, preview: bool = False, **fields: Any) -> Json:
         """Repairs a task, and returns the effects. Raises OutcomeUnknown if the answer is lost.
 
         action: "rerun", "copy", "dropSignal" or "delete"

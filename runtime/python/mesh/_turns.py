@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable
+from typing import Any, Awaitable, Callable
 
 from ._cancellation import _Cancellation
 from ._entries import _EntryKind, _kind_of, _turn_entry
@@ -59,14 +59,16 @@ class _Host:
         finally:
             turns.open.clear()
 
-    async def blocking(self, work: Callable[..., T], *args: Any) -> T:
-        return work(*args)
+    async def perform(self, request: Awaitable[T]) -> T:
+        """Awaits a request that a call of the handler makes."""
+        return await request
 
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
+        await self.turns.steps.history.flush()
         self.turns.steps.start(due, awaited == due)
 
     async def await_work(self, poll: float | None) -> None:
-        self.turns.steps.await_work(poll)
+        await self.turns.steps.await_work(poll)
 
 
 class _Turns:

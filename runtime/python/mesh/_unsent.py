@@ -14,9 +14,11 @@ from ._additions import _ADDITIONS_STEP
 from ._background import _running_loop, _start_thread
 from ._entries import _chunk_entry, _EntryKind, _shows_steps
 from ._errors import MeshError, _Left
+from ._modes import _finish
 from ._old_releases import _Feature
 from ._run import _BEGUN, _Request, _Run, _storing
 from ._values import Json
+from ._waiting import _call_on, _FairLock, _start_task
 
 
 def _has_note(requests: list[_Request]) -> bool:
@@ -36,12 +38,13 @@ class _UnsentRequests:
     START_LINGER = 0.01  # a first step that ends sooner needs no report of its start
     CHUNK_LINGER = 0.02  # the chunks after the first share a commit
     POLICY_LINGER = 0.05  # a run that ends sooner needs no report of its time-out
+    LOOP_PATIENCE = 0.1  # after this, a thread sends for an event loop that stands still
 
     def __init__(self, run: _Run) -> None:
         self.uploads: collections.deque[Callable[[], None]] = collections.deque()  # that children need first
         self._run = run
         self._lock = threading.Lock()
-        self._sending = threading.Lock()  # one report is under way at a time
+        self._sending = _FairLock(run.may_suspend)  # one report is under way at a time
         self._results: list[_Request] = []  # with the chunks
         self._others: list[_Request] = []
         self._start: list[_Request] = []  # says that the very first steps have begun
@@ -57,7 +60,7 @@ class _UnsentRequests:
 
     def add(self, request: _Request) -> None:
         if self._bytes + request.size > self.BATCH_BYTES and not _running_loop():  # a loop must not stand still
-            self.flush()
+            _finish(self.flush())
         with self._lock:
             self._others.append(request)
             self._bytes += request.size
@@ -81,8 +84,8 @@ class _UnsentRequests:
             self._chunk_bytes += request.size
             # Async code has the chance to await send_ahead() first.
             is_full = self._chunk_bytes + (-request.size if _running_loop() else request.size) > self.BATCH_BYTES
-        if is_full:
-            self.send_ahead()
+        if is_full and not (self._sending.is_held and self._run.may_suspend()):  # the holder may need this loop
+            self._run.block(self.send_ahead())
 
     def is_empty(self) -> bool:
         return not (self._results or self._others)
@@ -90,10 +93,10 @@ class _UnsentRequests:
     def is_half_full(self) -> bool:
         return 2 * self._chunk_bytes > self.BATCH_BYTES
 
-    def send_ahead(self) -> None:
+    async def send_ahead(self) -> None:
         """Sends the results, the chunks and the notes now."""
         try:
-            self._send_ahead_if(lambda: True)
+            await self._send_ahead_if(lambda: True)
         except MeshError as error:
             raise self._run.refuse(str(error)) from error
 
@@ -134,20 +137,22 @@ class _UnsentRequests:
                 self._bytes -= found.size
             return found is not None
 
-    def flush(self) -> None:
+    async def flush(self) -> None:
         """Returns when the mesh has all requests."""
-        with self._sending:
+        if self.is_empty():
+            return
+        async with self._sending:
             try:
-                self._send(is_flush=True)
+                await self._send(is_flush=True)
             except MeshError as error:
                 self._drop_from_first_child()
                 raise self._run.refuse(str(error)) from error
 
-    def upload(self) -> None:
+    async def upload(self) -> None:
         """Does the uploads that would have blocked the event loop."""
         try:
             while self.uploads:
-                self.uploads.popleft()()
+                await self._run.aside(self.uploads.popleft())
         except _Left:
             self.uploads.clear()
             self._drop_from_first_child()
@@ -159,36 +164,49 @@ class _UnsentRequests:
             self._bytes = 0
 
     def _linger(self, seconds: float, is_due: Callable[[], bool]) -> None:
-        def send() -> None:
-            # After a failure the requests stay here, so the handler's next call meets it, too.
-            with contextlib.suppress(MeshError, _Left):
-                self._send_ahead_if(is_due)
-
         def check() -> None:
-            if is_due() and not self._is_closed:
+            if self._is_closed or not is_due():
+                return
+            if run.is_async and run.loop:
+                _call_on(run.loop, _start_task, self._send_unasked, is_due)
+                run.later(self.LOOP_PATIENCE, check_loop)
+            else:
                 _start_thread("mesh-outbox", send)
 
-        self._run.later(seconds, check)
+        def check_loop() -> None:
+            if is_due() and not (self._is_closed or self._sending.is_held):
+                run.do_chore(lambda: None if self._sending.is_held else send())
 
-    def _send_ahead_if(self, is_due: Callable[[], bool]) -> None:
-        with self._sending:
+        def send() -> None:
+            _finish(self._send_unasked(is_due))
+
+        run = self._run
+        run.later(seconds, check)
+
+    async def _send_unasked(self, is_due: Callable[[], bool]) -> None:
+        # After a failure the requests stay here, so the handler's next call meets it, too.
+        with contextlib.suppress(MeshError, _Left):
+            await self._send_ahead_if(is_due)
+
+    async def _send_ahead_if(self, is_due: Callable[[], bool]) -> None:
+        async with self._sending:
             if is_due() and not self._is_closed:
-                self._send(is_flush=False)
+                await self._send(is_flush=False)
 
-    def _send(self, is_flush: bool) -> None:
+    async def _send(self, is_flush: bool) -> None:
         """Sends one round: only what is here now, because a step may emit without a pause."""
         run = self._run
         with self._lock:
             queued = collections.deque(self._results + (self._others if is_flush else []))
             self._rounds, self._shortest_linger, self._chunk_bytes = self._rounds + 1, math.inf, 0
-        if is_flush:
-            self.upload()
+        if is_flush and self.uploads:
+            await self.upload()
         while batch := self._next_batch(queued, is_flush):
             if run.is_lost:
                 raise _Left()
             shows_steps = any(_shows_steps(it.entry) for it in batch)
             self._has_reported = self._has_reported or shows_steps
-            run.ask("POST", body={"token": run.token, "steps": [it.body for it in batch]})
+            await run.ask("POST", body={"token": run.token, "steps": [it.body for it in batch]})
             run.is_begun_stored = run.is_begun_stored or shows_steps
             sent = {id(it) for it in batch}
             with self._lock:
@@ -213,15 +231,16 @@ class _UnsentRequests:
                 batch.append(_storing(_EntryKind.WORKING.entry()))
             return batch and [*self._riders.values(), *batch]
 
-    def close(self) -> None:
+    async def close(self) -> None:
         """Lets nothing leave by itself any more, and waits for the report that is under way."""
-        with self._sending, self._lock:
-            self._is_closed = True
+        async with self._sending:
+            with self._lock:
+                self._is_closed = True
 
-    def make_room_for(self, end: Json) -> None:
+    async def make_room_for(self, end: Json) -> None:
         """Sends the requests unless they fit into one report with the end of the run."""
         if self._bytes + len(json.dumps(end)) > 2 * self.BATCH_BYTES:
-            self.flush()
+            await self.flush()
 
     def rest(self, end: Json) -> list[Json]:
         """Returns the requests that go with the end of the run."""

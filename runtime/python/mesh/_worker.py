@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import functools
 import itertools
 import logging
@@ -11,25 +12,22 @@ import os
 import re
 import signal
 import socket
-import sys
 import threading
 import time
-import traceback
 import weakref
-from typing import Any, Callable, Iterable, Iterator, TypeVar
+from typing import Any, Callable, Iterable, TypeVar
 
 from ._background import _running_loop, _start_thread
-from ._claims import _Claims
 from ._client import AsyncClient, Client
 from ._entries import _EntryKind
-from ._errors import MeshError, PermanentFailure, _log
+from ._errors import MeshError, _log
 from ._handlers import _Handler
 from ._kinds import _BUILT_IN_KINDS, Kind, _handled_kinds
 from ._leases import _LeaseKeeper
 from ._old_releases import _Feature
 from ._reports import _Reports
-from ._routes import _path
-from ._run import _Run
+from ._run import _Line, _Run
+from ._slots import _Slots
 from ._task_calls import _own_worker, _OwnWorker
 from ._transport import _Call
 from ._values import Json, Seconds, _duration_text, _seconds
@@ -51,9 +49,10 @@ if hasattr(os, "register_at_fork"):
 
 
 class Worker:
-    """Claims tasks, and runs up to `concurrency` handlers at a time.
+    """Claims tasks, and runs up to `concurrency` handlers at a time, besides those of kinds with their own.
 
     Async handlers and steps run on the loop of `async with worker` or serve(), or else on one in the background.
+    Only plain handlers need a thread for each slot.
 
     name: shown with its tasks; by default that of the token, or else the host and the process id
     lease: 1 second to 1 hour; so long after the worker has died, others get its tasks
@@ -61,8 +60,6 @@ class Worker:
     lease_process: whether a child process renews the leases while a call holds the interpreter's lock
     sticky_cancel: the default for all handlers, see handle()
     """
-
-    _MAX_SPARE_SLOTS = 256
 
     def __init__(self, client: Client | AsyncClient | None = None, *, name: str | None = None,
                  concurrency: int = 8, capabilities: Iterable[str] = (), lease: Seconds = 15,
@@ -86,14 +83,10 @@ class Worker:
     def _reset(self) -> None:
         """Makes this a worker that has not started, which it also is in a forked process."""
         self._keeper = _LeaseKeeper(self.client, self._lease, self._wants_lease_process)
-        self._slots: set[threading.Thread] = set()
-        self._runs: dict[threading.Thread, _Run] = {}
+        self._slots: list[_Slots] = []
         self._stopping = threading.Event()
         self._stopped = threading.Event()
-        self._claims = _Claims(self.client, self._concurrency, self._lease, self._stopping)
-        self._reports = _Reports(self.client)
-        self._lending = threading.Lock()
-        self._lent_slots = self._spare_threads = 0
+        self._line = self._loop_line = _Line(self.client, _Reports(self.client))
         self._declared: set[str] = set()
         self._loop: asyncio.AbstractEventLoop | None = None
 
@@ -143,7 +136,7 @@ class Worker:
         with self:
             with contextlib.suppress(KeyboardInterrupt):
                 self._stopping.wait()
-            if self._runs:
+            if self._runs():
                 _log.warning("the worker stops, and gives its running tasks up to %g s", self._grace)
 
     def start(self) -> Worker:
@@ -159,12 +152,30 @@ class Worker:
         name = self._name
         if name is None and not self.client._has_named_token:
             name = re.sub(r"[^A-Za-z0-9._-]", "-", f"{socket.gethostname()[:80]}-{os.getpid()}")
+        if any(it.is_async for it in self._handlers.values()):
+            self._loop_line = _Line(loop_client := self.client._sibling(AsyncClient), _Reports(loop_client))
         self._keeper.start()
-        for _ in range(self._concurrency):
-            self._add_slot()
-        self._claims.start({**self._claim, "worker": name, "kinds": list(self._handlers)})
+        self._slots = [_Slots(self.client, count, self._lease, self._stopping, handlers, self._new_run, self._work_on)
+                       for count, handlers in self._shares()]
+        for slots in self._slots:
+            slots.start({**self._claim, "worker": name})
         _start_thread("mesh-leases", functools.partial(self._keep_leases, self._stopped))
         return self
+
+    def _shares(self) -> list[tuple[int, dict[str, _Handler]]]:
+        """Returns each number of slots, with the handlers that share them."""
+        own = {kind: count for kind, it in self._handlers.items()
+               if it.rules.policy and (count := it.rules.policy.concurrency)}
+        shares = [(count, {kind: self._handlers[kind]}) for kind, count in own.items()]
+        shared = {kind: it for kind, it in self._handlers.items() if kind not in own}
+        return [(self._concurrency, shared), *shares] if shared else shares
+
+    def _runs(self) -> dict[_Run, _Slots]:
+        return {run: slots for slots in self._slots for run in slots.runs.copy()}
+
+    def _interrupt_claims(self) -> None:
+        for slots in self._slots:
+            slots.claims.interrupt()
 
     def stop(self) -> None:
         """Claims nothing more, waits for the running handlers, and gives back what outlasts the grace.
@@ -172,27 +183,28 @@ class Worker:
         On the handlers' event loop, it only begins with that.
         """
         self._stopping.set()
-        self._claims.interrupt()
+        self._interrupt_claims()
         if (loop := _running_loop()) and (loop is self._loop or threading.current_thread().name == "mesh-loop"):
-            _start_thread("mesh-stop", self.stop)
+            _start_thread("mesh-stop", lambda: contextvars.Context().run(self.stop))
             return
-        end = time.monotonic() + self._grace
-        for thread in self._slots - {threading.current_thread()}:
-            while thread.is_alive() and time.monotonic() < end:
-                self._claims.interrupt()
-                thread.join(0.05)
+        end, caller = time.monotonic() + self._grace, (own := _own_worker.get()) and own.run
+        while any(it.is_busy(besides=caller) for it in self._slots) and time.monotonic() < end:
+            time.sleep(0.01)
+            self._interrupt_claims()
         self._stopped.set()
         self._keeper.stop("the worker has stopped")
-        unfinished = [run for thread, run in list(self._runs.items())
-                      if thread is not threading.current_thread() and not run.is_lost]
+        if self._loop_line is not self._line:
+            self._loop_line.client._close_all_idle()
+        unfinished = [run for run in self._runs() if run is not caller and not run.is_lost]
         for run in unfinished:
             _log.warning("task '%s' still runs, and is left to other workers", run.id)
             run.is_lost = True
         for run in unfinished:
             if not run.give_back():
                 break  # the leases of the others end, too
-        if self._claims.refusal:
-            raise self._claims.refusal
+        for slots in self._slots:
+            if slots.claims.refusal:
+                raise slots.claims.refusal
 
     def __enter__(self) -> Worker:
         return self.start()
@@ -207,42 +219,10 @@ class Worker:
         self._stopping.set()
         await asyncio.to_thread(self.stop)
 
-    def _add_slot(self) -> None:
-        thread = threading.Thread(target=self._serve, name="mesh-worker", daemon=True)
-        self._slots.add(thread)
-        thread.start()
-
-    def _serve(self) -> None:
-        for claimed, asked_at in self._claims.tasks():
-            run = _Run(self.client, claimed, self._keeper, asked_at)
-            run.reports, run.loop = self._reports, self._loop
-            _own_worker.set(_OwnWorker(self._handlers, functools.partial(self._lend_slot, run)))
-            self._work_on(run)
-            if threading.current_thread() not in self._slots:
-                return
-            self._claims.free()
-
-    @contextlib.contextmanager
-    def _lend_slot(self, run: _Run, awaited: Json) -> Iterator[None]:
-        """Has one more slot while a run waits for a task of this worker."""
-        key, claims = run.claimed.get("serialKey"), self._claims
-        is_open = awaited["status"] in ("queued", "awarded", "running")
-        needs_run = awaited["id"] == run.id or (is_open and key is not None and key == awaited.get("serialKey"))
-        with self._lending:
-            if needs_run or self._lent_slots == self._MAX_SPARE_SLOTS:
-                raise PermanentFailure(f"a handler blocks on task '{awaited['id']}', which may need its slot or its"
-                                       " key; start that task with child(), and wait with get()")
-            if self._lent_slots == self._spare_threads:
-                self._add_slot()
-                self._spare_threads += 1
-            self._lent_slots += 1
-        claims.free()
-        try:
-            yield
-        finally:
-            claims.free(-1)
-            with self._lending:
-                self._lent_slots -= claims is self._claims  # the worker may have started again
+    def _new_run(self, claimed: Json, asked_at: float) -> _Run:
+        run = _Run(self.client, claimed, self._keeper, asked_at)
+        run.line, run.loop_line, run.loop = self._line, self._loop_line, self._loop
+        return run
 
     def _declare(self, kind: Kind[Any, Any]) -> None:
         """Tells the mesh the retention of a typed kind. After a passing failure, the next run tries again."""
@@ -255,23 +235,23 @@ class Worker:
                 return
         self._declared.add(kind.name)
 
-    def _work_on(self, run: _Run) -> None:
-        """Runs a task and reports its end."""
-        runs, keeper, handler = self._runs, self._keeper, self._handlers[run.claimed["kind"]]
-        runs[threading.current_thread()] = run
+    async def _work_on(self, run: _Run, slots: _Slots) -> None:
+        """Runs a task and reports its end. For a plain handler, this never suspends."""
+        keeper, handler = self._keeper, self._handlers[run.claimed["kind"]]
+        _own_worker.set(_OwnWorker(run, self._handlers, functools.partial(slots.lend, run)))
         try:
             keeper.hold(run)
             if self._stopped.is_set() and run.has(_Feature.RETURNS):
                 run.is_lost = True  # nothing would renew its lease
             elif time.monotonic() - run.renewed_at > self._lease / 2:
-                run.renew()  # the answer may have lain unread for longer than its lease
+                await run.aside(run.renew)  # the answer may have lain unread for longer than its lease
             policy = handler.rules.policy
             if policy and policy.name not in self._declared and run.has(_Feature.POLICIES):
-                self._declare(policy)
-            end = None if run.is_lost else handler.execute(run)
+                await run.aside(self._declare, policy)
+            end = None if run.is_lost else await handler.execute(run)
             run.has_returned = True
             if end:
-                self._report(run, end)
+                await self._report(run, end)
         except MeshError as error:
             level = logging.INFO if error.status == 409 else logging.WARNING
             _log.log(level, "the run of task '%s' is dropped: %s", run.id, error)
@@ -279,45 +259,40 @@ class Worker:
                 keeper.explain_loss(run)
             if error.status == 409 or error.is_passing:
                 run.is_lost = True  # gives it back, because other runs may keep its lease alive
+        except asyncio.CancelledError:  # the loop shuts down
+            run.is_lost = True
+            raise
         finally:
             keeper.release(run)
-            run.let_go()
-            del runs[threading.current_thread()]
+            if run.is_lost:
+                await run.aside(run.let_go)  # a stop waits until the task is given back
+            else:
+                run.let_go()
 
-    def _report(self, run: _Run, end: Json) -> None:
-        result = {"token": run.token, **end}
+    async def _report(self, run: _Run, end: Json) -> None:
         try:
-            if not run.report_with_others("results", result):
-                run.outlast_gateway(self.client._repeat, _Call("POST", _path(run.id, "result"), result))
+            await run.report_end(end)
         except MeshError as error:
             valid = [it for it in _before_children(end["steps"]) if it["name"] != _EntryKind.NEXT_KEY_STATE.entry()]
             if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
                 raise
             # A child or the result is invalid. The steps that have finished before it are kept.
-            self._report(run, {"error": str(error), "permanent": True, "steps": valid})
+            await self._report(run, {"error": str(error), "permanent": True, "steps": valid})
 
     def _keep_leases(self, stopped: threading.Event) -> None:
-        known: dict[threading.Thread, _Run] = {}
+        known: dict[_Run, _Slots] = {}
         while not stopped.wait(self._lease / 4):
             self._keeper.restart_if_ended()
-            for thread, run in known.items():
-                if self._runs.get(thread) is not run:
+            for run, slots in known.items():
+                if run not in slots.runs:
                     continue
-                if not run.is_lost:
+                if run.is_async and run.loop and run.loop.is_closed():
+                    slots.give_up(run)
+                elif not run.is_lost:
                     run.renew()
-                elif not run.has_returned and thread in self._slots:
-                    self._replace(thread, run)
-            known = dict(self._runs)
-
-    def _replace(self, thread: threading.Thread, run: _Run) -> None:
-        """Frees the slot of a handler that hangs. At most `concurrency` threads hang outside slots."""
-        if len(set(self._runs) - self._slots) < self._concurrency and not self._stopping.is_set():
-            frame = sys._current_frames().get(thread.ident or 0)
-            _log.warning("the run of task '%s' is over, but its handler goes on at\n%s", run.id,
-                         "".join(traceback.format_stack(frame, 3)))
-            self._slots.discard(thread)
-            self._add_slot()
-            self._claims.free()
+                elif not (run.has_returned or self._stopping.is_set()):
+                    slots.evict(run)
+            known = self._runs()
 
 
 def _before_children(requests: list[Json]) -> list[Json]:

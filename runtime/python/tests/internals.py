@@ -1,5 +1,7 @@
 """Gives the tests the private names of the library, which may be the package or the single file."""
 
+import asyncio
+import contextvars
 import sys
 from pathlib import Path
 from typing import Any
@@ -19,4 +21,11 @@ def __getattr__(name: str) -> Any:
 
 def execute(run: Any, handler: Any, sticky_cancel: bool, kind: Any = None) -> Any:
     """Runs a handler without a worker, and returns the last report."""
-    return __getattr__("_Handler")(handler, sticky_cancel, kind).execute(run)
+    return finish(run, __getattr__("_Handler")(handler, sticky_cancel, kind))
+
+
+def finish(run: Any, handler: Any) -> Any:
+    """Is execute() for a handler that a worker has registered."""
+    if handler.is_async:
+        return asyncio.run_coroutine_threadsafe(handler.execute(run), run.move_to_loop()).result()
+    return contextvars.copy_context().run(__getattr__("_finish"), handler.execute(run))

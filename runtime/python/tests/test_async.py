@@ -72,7 +72,7 @@ class Run(internals._Run):
         super().__init__(None, claimed, internals._LeaseKeeper(None, 1, False), 0)
         self.peer = peer
 
-    def ask(self, method: str, query: str = "", body: Any = None) -> Any:
+    async def ask(self, method: str, query: str = "", body: Any = None) -> Any:
         if body and not self.peer.store(self.token, body["steps"]):
             self.is_lost = True
             raise internals._Left()
@@ -248,7 +248,7 @@ class Reports(unittest.TestCase):
         is_crowded = threading.Event()
 
         class Peer:
-            def _send(self, call: Any) -> Any:
+            async def _try(self, call: Any) -> Any:
                 batches.append(ids := [int(it["id"]) for it in json.loads(call.body)["running"]])
                 if len(ids) > 1:
                     is_crowded.set()
@@ -258,10 +258,30 @@ class Reports(unittest.TestCase):
 
         reports = internals._Reports(Peer())
         with ThreadPoolExecutor(250) as pool:
-            answers = list(pool.map(lambda it: reports.try_with_others("running", str(it), {}), range(1000)))
+            answers = list(pool.map(internals._finish, [reports.try_with_others("running", str(it), {})
+                                                        for it in range(1000)]))
         self.assertEqual([it % 7 != 0 for it in range(1000)], answers)
         self.assertEqual(list(range(1000)), sorted(sum(batches, [])))
         self.assertLessEqual(max(map(len, batches)), 100)
+
+    def test_a_cancelled_run_holds_up_no_other_report(self) -> None:
+        async def main() -> list[Any]:
+            is_open = asyncio.Event()
+
+            class Peer(internals._Async):
+                async def _try(self, call: Any) -> Any:
+                    await is_open.wait()
+                    return internals._Answer(200, {}, None)
+
+            reports = internals._Reports(Peer())
+            runs = [asyncio.ensure_future(reports.try_with_others("running", it, {})) for it in "abc"]
+            await asyncio.sleep(0)
+            runs[0].cancel()  # it sends
+            runs[1].cancel()  # it is next
+            is_open.set()
+            return [await asyncio.wait_for(runs[2], 30), runs[0].cancelled(), runs[1].cancelled()]
+
+        self.assertEqual([True] * 3, asyncio.run(main()))
 
 
 if __name__ == "__main__":

@@ -40,7 +40,8 @@ class Checkpoints(Case):
         for self.kit in (WorkflowKit(), WorkflowKit(replay_every_step=True)):
             for value, given, default in ((7, 0, 0), ("\u00e4", None, None), (b"\xff", bytes, None),
                                           (Position(2, Decimal("1.50")), Position, None),
-                                          ({"total": Decimal("1.50")}, {}, {}), (Decimal(2), Decimal(1), Decimal(1))):
+                                          ({"total": Decimal("1.50")}, dict, None),
+                                          (Decimal(2), Decimal(1), Decimal(1))):
                 task = self.second_try(value, given)
                 task.result()
                 self.assertEqual((repr([default, value]), None), (repr(self.effects), task.get().get("warnings")))

@@ -381,10 +381,10 @@ class Gateways(unittest.TestCase):
             self.assertEqual(tries, sent.call_count, (code, patience))
 
     def test_the_report_of_a_step_outlasts_a_brief_refusal(self) -> None:
-        self.check(lambda worker, run: run.ask("POST", body={"steps": []}))
+        self.check(lambda worker, run: internals._finish(run.ask("POST", body={"steps": []})))
 
     def test_the_report_of_the_end_outlasts_a_brief_refusal(self) -> None:
-        self.check(lambda worker, run: worker._report(run, {"result": "1", "steps": []}))
+        self.check(lambda worker, run: internals._finish(worker._report(run, {"result": "1", "steps": []})))
 
     def test_the_upload_of_a_large_result_outlasts_a_brief_refusal(self) -> None:
         self.check(lambda worker, run: run.upload("the result", bytes(1 << 20)))

@@ -289,7 +289,7 @@ class Run(internals._Run):
         super().__init__(client, claimed, internals._LeaseKeeper(client, 1, False), 0)
         self.given = given
 
-    def ask(self, method: str, query: str = "", body: Json | None = None) -> Json:
+    async def ask(self, method: str, query: str = "", body: Json | None = None) -> Json:
         self.trace += map(line_of, body["steps"] if body else [])
         return {}
 
@@ -318,7 +318,7 @@ class Run(internals._Run):
         is_sticky = self.given.get("sticky", False)
         end = internals.execute(self, plain if style == "plain" else handler, is_sticky)
         assert end is not None, "nothing stops a run of the suite"
-        self.ask("POST", body=end)
+        internals._finish(self.ask("POST", body=end))
         return Outcome(self.trace, line_of_end(end))
 
 

@@ -37,7 +37,7 @@ class Replay(internals._Run):
         self.works: list[str] = []
         self.sent: list[Json] = []
 
-    def ask(self, method: str, query: str = "", body: Json | None = None) -> Json:
+    async def ask(self, method: str, query: str = "", body: Json | None = None) -> Json:
         self.sent += body.get("steps", []) if body else []
         return {}
 
@@ -52,8 +52,8 @@ class Replay(internals._Run):
         worker = mesh.Worker(self.client, lease_process=False)
         for kind, handler in Workflows(self.works.append, True).handlers():
             worker.handle(kind)(handler)
-        end: Json = worker._handlers[self.claimed["kind"]].execute(self)
-        self.ask("POST", body=end)
+        end: Json = internals.finish(self, worker._handlers[self.claimed["kind"]])
+        internals._finish(self.ask("POST", body=end))
         return end
 
 

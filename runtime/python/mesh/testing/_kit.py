@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextvars
 import math
+import queue
 from datetime import datetime, timezone
 from typing import Any, Callable
 
 from .. import AsyncClient, Client, Worker
 from .._errors import _describe
-from .._run import _Outcome, _outcome_of, _Run
+from .._handlers import _Handler
+from .._modes import _finish
+from .._run import _Run
 from .._transport import _Answer, _Call
 from .._values import Json, Seconds, _millis, _seconds
+from .._waiting import _Outcome, _outcome_of
 from ._door import _Door
 from ._ledger import _Ledger
 from ._record import _unmodelled
@@ -69,7 +75,7 @@ class WorkflowKit:
 
     def _execute(self, claimed: Json) -> Json | None:
         run = self._scheduler.run = _KitRun(self, claimed)
-        end = self.worker._handlers[claimed["kind"]].execute(run)
+        end = run.execute(self.worker._handlers[claimed["kind"]])
         run.has_returned = True
         if end and end.get("error") == _describe(KeyboardInterrupt()):  # Ctrl-C ends the test, not only the attempt
             raise KeyboardInterrupt
@@ -108,6 +114,20 @@ class _KitRun(_Run):
         super().__init__(kit.client, claimed, kit.worker._keeper, math.inf)
         self._task = kit._ledger.find(self.id)
         self._kit = kit
+        self._chores: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
+
+    def execute(self, handler: _Handler) -> Json | None:
+        """Blocks until the run has ended. The steps of an async handler work on the test's thread, too."""
+        if not handler.is_async:
+            return contextvars.copy_context().run(_finish, handler.execute(self))
+        end = asyncio.run_coroutine_threadsafe(handler.execute(self), self.move_to_loop())
+        end.add_done_callback(lambda _: self._chores.put(None))
+        for chore in iter(self._chores.get, None):
+            chore()
+        return end.result()
+
+    def do_chore(self, work: Callable[[], object]) -> None:
+        self._chores.put(work)
 
     def now(self) -> datetime:
         return self._kit.now()

@@ -1,0 +1,146 @@
+"""Gives each claimed task a slot: a thread for a plain handler, or a task on the event loop for an async one."""
+
+from __future__ import annotations
+
+import contextlib
+import contextvars
+import queue
+import sys
+import threading
+import traceback
+from typing import Any, Callable, Coroutine, Iterator
+
+from ._background import _start_thread
+from ._claims import _Claimed, _Claims
+from ._client import Client
+from ._errors import PermanentFailure, _log
+from ._handlers import _Handler
+from ._modes import _finish
+from ._run import _Run
+from ._values import Json
+from ._waiting import _call_on, _start_task
+
+
+class _Slots:
+    """The slots that some kinds of a worker share, with their claims. Thread-safe.
+
+    new_run: makes the run of a claimed task, given the time of the claim
+    work_on: executes a run, and reports its end
+    """
+
+    MAX_LENT = 256
+
+    def __init__(self, client: Client, count: int, lease: float, stopping: threading.Event,
+                 handlers: dict[str, _Handler], new_run: Callable[[Json, float], _Run],
+                 work_on: Callable[[_Run, _Slots], Coroutine[Any, Any, None]]) -> None:
+        self.claims = _Claims(client, count, lease, stopping, self._take)
+        self.runs: dict[_Run, _Claimed] = {}
+        self._count = count
+        self._handlers = handlers
+        self._new_run = new_run
+        self._work_on = work_on
+        self._has_threads = not all(it.is_async for it in handlers.values())
+        self._plain_runs: queue.SimpleQueue[_Run | None] = queue.SimpleQueue()
+        self._threads: dict[_Run, int] = {}
+        self._hanging: set[_Run] = set()  # the runs that have lost their slots
+        self._lock = threading.Lock()
+        self._lent = self._spare_threads = 0
+        self._is_claiming = True
+
+    def start(self, claim: Json) -> None:
+        for _ in range(self._count if self._has_threads else 0):
+            self._add_thread()
+        self.claims.start({**claim, "kinds": list(self._handlers)})
+
+    def is_busy(self, besides: object) -> bool:
+        """Returns whether tasks may still come, or a run other than the given one has a slot."""
+        return self._is_claiming or any(it is not besides and it not in self._hanging for it in self.runs.copy())
+
+    def _take(self, claimed: _Claimed | None) -> None:
+        if claimed is None:
+            self._is_claiming = False
+            self._plain_runs.put(None)
+            return
+        run = self._new_run(claimed.task, claimed.asked_at)
+        self.runs[run] = claimed
+        if not self._handlers[claimed.task["kind"]].is_async:
+            self._plain_runs.put(run)
+        elif not _call_on(run.move_to_loop(), _start_task, self._serve_async, run):
+            run.do_chore(lambda: contextvars.Context().run(_finish, self._serve_async(run)))  # fails the attempt
+
+    async def _serve_async(self, run: _Run) -> None:
+        try:
+            await self._work_on(run, self)
+        finally:
+            self._end(run)
+
+    def _add_thread(self) -> None:
+        _start_thread("mesh-worker", self._serve_plain)
+
+    def _serve_plain(self) -> None:
+        for run in iter(self._plain_runs.get, None):
+            self._threads[run] = threading.get_ident()
+            try:
+                contextvars.copy_context().run(_finish, self._work_on(run, self))
+            finally:
+                had_slot = self._end(run)
+            if not had_slot:
+                return
+        self._plain_runs.put(None)
+
+    def _end(self, run: _Run) -> bool:
+        """Frees the slot of a run. Returns False if the run has none."""
+        if run.is_forked():
+            return False
+        with self._lock:
+            claimed, hangs = self.runs.pop(run, None), run in self._hanging
+            self._hanging.discard(run)
+            self._threads.pop(run, None)
+        if claimed:
+            claimed.session.end(claimed.task)
+            if not hangs:
+                self.claims.free()
+        return not hangs
+
+    def evict(self, run: _Run) -> None:
+        """Frees the slot of a lost run whose handler hangs. At most as many runs hang as there are slots."""
+        with self._lock:
+            if run not in self.runs or run in self._hanging or len(self._hanging) >= self._count:
+                return
+            self._hanging.add(run)
+            thread = self._threads.get(run)
+        frame = sys._current_frames().get(thread or 0)
+        where = " at\n" + "".join(traceback.format_stack(frame, 3)) if frame else ""
+        _log.warning("the run of task '%s' is over, but its handler goes on%s", run.id, where)
+        if not run.is_async:
+            self._add_thread()
+        self.claims.free()
+
+    def give_up(self, run: _Run) -> None:
+        """Gives back a run that its closed event loop will never finish."""
+        _log.warning("task '%s' is left to other workers; stop the worker before its event loop", run.id)
+        run.is_lost = True
+        run.give_back()
+        self._end(run)
+
+    @contextlib.contextmanager
+    def lend(self, run: _Run, awaited: Json) -> Iterator[None]:
+        """Has one more slot while a run waits for a task that needs one of these slots."""
+        key, is_lent = run.claimed.get("serialKey"), awaited["kind"] in self._handlers
+        is_open = awaited["status"] in ("queued", "awarded", "running")
+        needs_run = awaited["id"] == run.id or (is_open and key is not None and key == awaited.get("serialKey"))
+        with self._lock:
+            if needs_run or (is_lent and self._lent == self.MAX_LENT):
+                raise PermanentFailure(f"a handler blocks on task '{awaited['id']}', which may need its slot or its"
+                                       " key; start that task with child(), and wait with get()")
+            if is_lent and self._has_threads and self._lent == self._spare_threads:
+                self._add_thread()
+                self._spare_threads += 1
+            self._lent += is_lent
+        self.claims.free(is_lent)
+        try:
+            yield
+        finally:
+            self.claims.free(-is_lent)
+            with self._lock:
+                self._lent -= is_lent
