@@ -1,4 +1,4 @@
-"""The threads that all workers of a process share: one for timers, one with an event loop, and two pools."""
+"""The threads that all workers of a process share: one for timers, one with an event loop, and some pools."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class _Threads:
         self._work: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
 
     def submit(self, work: Callable[[], object]) -> None:
-        """Takes work that raises nothing. Raises RuntimeError if no thread can be started."""
+        """Raises RuntimeError if no thread can be started."""
         with self._lock:
             if self._idle <= 0 < self._room:
                 _start_thread(self._name, self._serve)
@@ -52,14 +52,17 @@ class _Threads:
     def _serve(self) -> None:
         while True:
             try:
-                self._work.get(timeout=self.IDLE_SECONDS)()
-                with self._lock:
-                    self._idle += 1
+                work = self._work.get(timeout=self.IDLE_SECONDS)
             except queue.Empty:
                 with self._lock:
                     if self._idle > 0:
                         self._idle, self._room = self._idle - 1, self._room + 1
                         return
+                continue
+            work()  # an exception ends this thread, as it would end a thread of its own
+            del work
+            with self._lock:
+                self._idle += 1
 
 
 class _Background:
@@ -77,6 +80,7 @@ class _Background:
         self._timers: queue.SimpleQueue[tuple[float, int, Callable[[], None]]] = queue.SimpleQueue()
         self._numbers = itertools.count()
         self.steps = _Threads("mesh-step")  # for the plain steps of async handlers
+        self.senders = _Threads("mesh-outbox")  # for the requests of plain handlers that leave by themselves
         self.chores = _Threads("mesh-chore", 16)  # for the rare work that would block an event loop
 
     def loop(self) -> asyncio.AbstractEventLoop:

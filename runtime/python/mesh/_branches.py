@@ -9,14 +9,14 @@ import enum
 import functools
 import gc
 import types
-from collections import Counter
+from collections import Counter, deque
 from typing import Any, Callable, Iterator, NamedTuple
 
 from ._background import _running_loop
 from ._errors import Cancelled, _Left
 from ._steps import _current_try
 
-_owner_of_branch: contextvars.ContextVar[object] = contextvars.ContextVar("mesh_branches", default=None)
+_owner_of_branch: contextvars.ContextVar[_Branches | None] = contextvars.ContextVar("mesh_branches", default=None)
 _open_blocks: contextvars.ContextVar[tuple[object, ...]] = contextvars.ContextVar("mesh_blocks", default=())
 _TIMEOUT: Any = getattr(asyncio, "Timeout", None)  # from Python 3.11 on
 
@@ -158,16 +158,41 @@ def _holding_cancels() -> Iterator[None]:
             branch.get_loop().call_soon(branch.release_cancel)
 
 
+class _ReadyCallbacks:
+    """Follows a loop's queue of ready callbacks, so that each one is looked at once, however many runs ask."""
+
+    def __init__(self, ready: deque[Any]) -> None:
+        self._ready = ready
+        self._seen: deque[tuple[object, _Branches | None]] = deque()  # the head of that queue, with the owners
+
+    def count_for_owners(self) -> None:
+        ready, seen = self._ready, self._seen
+        first = ready[0] if ready else None
+        while seen and seen[0][0] is not first:
+            if owner := seen.popleft()[1]:
+                owner.ready -= 1
+        for at in range(len(seen), len(ready)):  # other threads only append
+            callback = ready[at]
+            seen.append((callback, owner := _owner_in(callback._context)))
+            if owner:
+                owner.ready += 1
+
+
+def _owner_in(context: contextvars.Context) -> _Branches | None:
+    owner = context.get(_owner_of_branch)
+    return owner if owner and context.get(_current_try) is None else None
+
+
 class _TaskFactory:
     """Makes each new asyncio task of a handler a _Branch, unless the loop has had a factory before."""
 
-    def __init__(self, earlier: Any) -> None:
-        self._earlier = earlier
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        ready = getattr(loop, "_ready", None)
+        self.callbacks = None if ready is None else _ReadyCallbacks(ready)
+        self._earlier: Any = loop.get_task_factory()
 
     def __call__(self, loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> asyncio.Task[Any]:
-        context = options.get("context") or contextvars.copy_context()
-        found = context.get(_owner_of_branch)
-        owner = found if isinstance(found, _Branches) and found._owns(context) else None
+        owner = _owner_in(options.get("context") or contextvars.copy_context())
         task: asyncio.Task[Any]
         if self._earlier:
             task = self._earlier(loop, coroutine, **options)
@@ -193,7 +218,7 @@ class _Branches:
                  is_cancel_early: Callable[[], bool]) -> None:
         loop = asyncio.get_running_loop()
         if not isinstance(factory := loop.get_task_factory(), _TaskFactory):
-            loop.set_task_factory(_TaskFactory(factory))
+            loop.set_task_factory(factory := _TaskFactory(loop))
         self.may_hold_cancel = may_hold_cancel
         self.is_cancel_early = is_cancel_early
         self.held: dict[_Branch, Any] = {}  # the branches with a held cancel, each with its message
@@ -203,12 +228,10 @@ class _Branches:
         self.context.run(_owner_of_branch.set, self)
         self.main: asyncio.Task[Any] | None = None
         self.handler: Any = None  # the coroutine that `main` drives
-        self._ready = getattr(loop, "_ready", None)
+        self.ready = 0  # its callbacks that the loop is about to run, as _ReadyCallbacks has last counted them
+        self._callbacks = factory.callbacks
         self._tasks: set[asyncio.Task[Any]] = set()  # that have not ended
         self._known: dict[asyncio.Task[Any], tuple[object, _Awaits]] = {}  # each with its future
-
-    def _owns(self, context: contextvars.Context) -> bool:
-        return context.get(_owner_of_branch) is self and context.get(_current_try) is None
 
     def add(self, task: asyncio.Task[Any]) -> None:
         if task not in self._tasks:
@@ -232,9 +255,10 @@ class _Branches:
 
     def is_stirring(self, rounds: int = 0) -> bool:
         """Returns whether code of the handler is about to run. rounds: those of the loop since its last call"""
-        if self._ready is None:
+        if self._callbacks is None:
             return rounds < self.BLIND_ROUNDS
-        return any(self._owns(it._context) for it in tuple(self._ready) if it._context.get(_owner_of_branch) is self)
+        self._callbacks.count_for_owners()
+        return self.ready > 0
 
     def suspended(self) -> dict[asyncio.Task[Any], _Awaits]:
         known, self._known = self._known, {}

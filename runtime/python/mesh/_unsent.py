@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import collections
 import contextlib
 import itertools
@@ -11,7 +12,7 @@ import threading
 from typing import Callable
 
 from ._additions import _ADDITIONS_STEP
-from ._background import _running_loop, _start_thread
+from ._background import _running_loop, _shared
 from ._entries import _chunk_entry, _EntryKind, _shows_steps
 from ._errors import MeshError, _Left
 from ._modes import _finish
@@ -38,7 +39,8 @@ class _UnsentRequests:
     START_LINGER = 0.01  # a first step that ends sooner needs no report of its start
     CHUNK_LINGER = 0.02  # the chunks after the first share a commit
     POLICY_LINGER = 0.05  # a run that ends sooner needs no report of its time-out
-    LOOP_PATIENCE = 0.1  # after this, a thread sends for an event loop that stands still
+    LINGER_ROUNDS = 6  # on a busy event loop, a quick next call needs so many rounds, however long they take
+    LOOP_PATIENCE = 0.5  # after this, a thread sends for an event loop that stands still
 
     def __init__(self, run: _Run) -> None:
         self.uploads: collections.deque[Callable[[], None]] = collections.deque()  # that children need first
@@ -168,10 +170,10 @@ class _UnsentRequests:
             if self._is_closed or not is_due():
                 return
             if run.is_async and run.loop:
-                _call_on(run.loop, _start_task, self._send_unasked, is_due)
+                _call_on(run.loop, self._linger_on_loop, is_due, self.LINGER_ROUNDS)
                 run.later(self.LOOP_PATIENCE, check_loop)
             else:
-                _start_thread("mesh-outbox", send)
+                _shared.senders.submit(send)
 
         def check_loop() -> None:
             if is_due() and not (self._is_closed or self._sending.is_held):
@@ -182,6 +184,14 @@ class _UnsentRequests:
 
         run = self._run
         run.later(seconds, check)
+
+    def _linger_on_loop(self, is_due: Callable[[], bool], rounds: int) -> None:
+        if self._is_closed or not is_due():
+            return
+        if rounds:
+            asyncio.get_running_loop().call_soon(self._linger_on_loop, is_due, rounds - 1)
+        else:
+            _start_task(self._send_unasked, is_due)
 
     async def _send_unasked(self, is_due: Callable[[], bool]) -> None:
         # After a failure the requests stay here, so the handler's next call meets it, too.

@@ -226,6 +226,8 @@ class Worker:
 
     def _declare(self, kind: Kind[Any, Any]) -> None:
         """Tells the mesh the retention of a typed kind. After a passing failure, the next run tries again."""
+        if kind.name in self._declared:  # by another run, while this one has waited for a thread
+            return
         body = {} if kind.retention is None else {"retention": _duration_text(kind.retention)}
         try:
             self.client._send(_Call("POST", "/v1/work/kinds/" + kind.name, body, timeout=5))
