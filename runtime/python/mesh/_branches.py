@@ -67,11 +67,21 @@ def _time_limits_in(coroutine: Any) -> Iterator[_TimeLimit]:
             names = it.cr_frame.f_locals
             if (timer := names.get("timeout_handle")) and not timer.cancelled():
                 yield _limit_of_waiter(names["waiter"], timer)
-        for held in gc.get_referents(it) if _TIMEOUT else ():  # the frame holds the exit of each open `with`
-            manager: Any = held.__self__ if type(held) is types.MethodType else None
-            if type(manager) is _TIMEOUT and manager.when() is not None and _is_entered(manager):
+        for manager in _open_timeouts(it) if _TIMEOUT else ():
+            if manager.when() is not None and _is_entered(manager):
                 yield _TimeLimit(manager, manager.when(), functools.partial(manager.reschedule, None),
                                  _expiry_of(manager), functools.partial(_is_entered, manager))
+
+
+def _open_timeouts(coroutine: Any) -> Iterator[Any]:
+    """Finds the exit of each open `with` in a frame: a method, or from Python 3.14 on a function and its object."""
+    previous = None
+    for held in gc.get_referents(coroutine):
+        if type(held) is types.MethodType and type(held.__self__) is _TIMEOUT:
+            yield held.__self__
+        elif type(held) is _TIMEOUT and previous is _TIMEOUT.__aexit__:
+            yield held
+        previous = held
 
 
 def _expiry_of(timeout: Any) -> Callable[[], object]:
@@ -106,7 +116,8 @@ class _Branch(asyncio.Task[Any]):
         self._started: Counter[str] = Counter()  # its tasks by function, since those of a lookup differ between runs
         self._number = 0  # the same in each run; the handler itself has none
         if isinstance(parent := asyncio.current_task(), _Branch):
-            parent._started[function := getattr(coroutine, "__qualname__", "")] += 1
+            function = getattr(coroutine, "__qualname__", "")
+            parent._started[function] += 1
             self._number = hash(parent._number * 1009 + parent._started[function])
         super().__init__(coroutine, **options)
 
