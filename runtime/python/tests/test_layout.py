@@ -63,6 +63,13 @@ class Layout(unittest.TestCase):
             text = (ROOT / f"mesh/{module}.py").read_text(encoding="utf-8")
             self.assertRegex(text[:200], r'\A""".*"""\n\nfrom __future__ ', module)
 
+    def test_no_index_and_no_set_has_an_assignment_which_python_3_9_may_refuse(self) -> None:
+        for module, tree in (*MODULES.items(), *KIT.items()):
+            parts = [it.slice for it in ast.walk(tree) if isinstance(it, ast.Subscript)]
+            parts += [part for it in ast.walk(tree) if isinstance(it, (ast.Set, ast.SetComp))
+                      for part in ast.iter_child_nodes(it)]
+            self.assertEqual([], [it.lineno for it in parts if isinstance(it, ast.NamedExpr)], module)
+
     def test_only_one_module_spells_the_names_of_entries(self) -> None:
         prefixes = "|".join(it.prefix for it in internals._EntryKind if len(it.prefix) > 1)
         for module, tree in (*MODULES.items(), *KIT.items()):
