@@ -13,7 +13,7 @@
           _background.py _waiting.py _leases.py _reports.py _run.py
           _rules.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py
           _namesakes.py _names.py
-          _pending.py _signals.py _steps.py _checkpoints.py _caught.py _cancellation.py _branches.py
+          _pending.py _signals.py _tries.py _steps.py _checkpoints.py _caught.py _cancellation.py _branches.py
           _turns.py _flow.py _execution.py
           _replies.py _votes.py _step_calls.py _base_task.py _task.py
           _loop_host.py _awaiting.py _async_task.py

@@ -13,7 +13,7 @@ from ._errors import _is_cancel, _Left
 from ._flow import _Flow
 from ._loop_host import _LoopHost
 from ._pending import Pending
-from ._steps import _awaited_value_of, _Step
+from ._tries import _awaited_value_of, _Step
 from ._values import T
 from ._waiting import _Outcome, _settle
 

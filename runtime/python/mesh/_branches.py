@@ -14,7 +14,7 @@ from typing import Any, Callable, Iterator, NamedTuple
 
 from ._background import _running_loop
 from ._errors import Cancelled, _Left
-from ._steps import _current_try
+from ._tries import _current_try
 
 _owner_of_branch: contextvars.ContextVar[_Branches | None] = contextvars.ContextVar("mesh_branches", default=None)
 _open_blocks: contextvars.ContextVar[tuple[object, ...]] = contextvars.ContextVar("mesh_blocks", default=())

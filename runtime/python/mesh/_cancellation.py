@@ -10,7 +10,8 @@ from ._errors import Cancelled
 from ._history import _History
 from ._pending import Pending
 from ._signals import _Signal
-from ._steps import _Failure, _Steps
+from ._steps import _Steps
+from ._tries import _Failure
 
 _shields: contextvars.ContextVar[int] = contextvars.ContextVar("mesh_shields", default=0)
 

@@ -13,7 +13,8 @@ from ._pending import Pending
 from ._rules import _HandlerRules
 from ._run import _Run
 from ._run_values import _RunValues
-from ._steps import _Failure, _Step, _Steps
+from ._steps import _Steps
+from ._tries import _Failure, _Step
 
 
 class _CaughtFailures:

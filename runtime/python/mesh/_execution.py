@@ -12,7 +12,7 @@ from ._flow import _Flow
 from ._old_releases import _Feature, _warn_of_ignored_policy
 from ._packing import _Place
 from ._run import _storing
-from ._steps import _Step
+from ._tries import _Step
 from ._values import Json, _field
 from ._waiting import _Outcome
 
@@ -51,6 +51,7 @@ class _Execution:
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
                 self._add_last_requests(run.end, is_own_end)
+        self.flow.close()
         await unsent.close()
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:

@@ -22,7 +22,8 @@ from ._rules import _HandlerRules
 from ._run import _Run
 from ._run_values import _RunValues
 from ._signals import _Signal, _Signals
-from ._steps import _current_try, _Step, _Steps, _Try
+from ._steps import _Steps
+from ._tries import _current_try, _Step, _Try
 from ._turns import _Host, _Turns, _Wait
 from ._values import Json, Seconds, T, _dump, _field, _millis
 from ._waiting import _Outcome, _outcome_of
@@ -72,6 +73,12 @@ class _Flow:
         self._thread = None if run.is_async else threading.current_thread()
         self._is_in_call = False
         self._versions: dict[str, bool] = {}
+
+    def close(self) -> None:
+        """Breaks the reference cycles of a run that has ended, which spares the garbage collector most of its work."""
+        self.steps.all.clear()
+        self.cancels.known.clear()
+        self.turns.close()
 
     # -- the calls of the handler
 

@@ -14,8 +14,8 @@ from ._hints import _function_in, _hint_of
 from ._kinds import Kind
 from ._rules import _rules_for
 from ._run import _Run
-from ._steps import _value_of
 from ._task import Task
+from ._tries import _value_of
 from ._values import Json
 from ._waiting import _Outcome
 

@@ -13,7 +13,7 @@ from ._entries import _EntryKind
 from ._errors import Cancelled, _Left
 from ._flow import _Flow
 from ._pending import Pending
-from ._steps import _Step
+from ._tries import _Step
 from ._turns import _Host, _Wait
 from ._values import T
 from ._waiting import _call_on, _Outcome, _outcome_of, _settle, _uncut

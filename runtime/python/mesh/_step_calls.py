@@ -14,7 +14,7 @@ from ._entries import _EntryKind
 from ._fingerprints import _fingerprint
 from ._flow import _Flow
 from ._old_releases import _LooseAnnotation
-from ._steps import _result_hint, _Step
+from ._tries import _result_hint, _Step
 from ._values import Json, Seconds, T, _seconds
 
 _Later = Union["concurrent.futures.Future[T]", Awaitable[T]]

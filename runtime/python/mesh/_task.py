@@ -21,8 +21,8 @@ from ._replies import Request, _PendingRequest
 from ._routes import _task_fields
 from ._signals import _Signal
 from ._step_calls import _Later, _start_step, _StepOptions
-from ._steps import _Step
 from ._streams import _MAX_CHUNK_BYTES
+from ._tries import _Step
 from ._turns import _MAX_AWAITED
 from ._values import _MAX_VALUE_BYTES, Seconds, T, _dump, _field
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload

@@ -12,7 +12,8 @@ from ._old_releases import _Feature
 from ._pending import Pending, _entries_of
 from ._run import _BEGUN
 from ._signals import _Signal, _Signals
-from ._steps import _Failure, _Step, _Steps
+from ._steps import _Steps
+from ._tries import _Failure, _Step
 from ._values import T
 
 _MAX_AWAITED = 100
@@ -91,6 +92,10 @@ class _Turns:
         self._contested = 0  # the turns at which several waits were open
         self._crossed: set[_Wait] = set()  # the waits that have crossed the border since the last turn
         self._noted = ("", 0)  # the call and the turn of the latest note
+
+    def close(self) -> None:
+        self._crossed.clear()
+        del self._begin_new
 
     # -- positions
 

@@ -1,0 +1,207 @@
+"""A step, and one try of its work."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextvars
+import inspect
+import threading
+import time
+import typing
+from typing import Any, Awaitable, Callable, NamedTuple
+
+from ._entries import _EntryKind
+from ._errors import Cancelled, PermanentFailure, WrongVersion
+from ._hints import _function_in, _hint_of
+from ._json_forms import _write_json
+from ._old_releases import _LooseAnnotation
+from ._packing import _Place
+from ._pending import Pending, _Waits
+from ._run import _Run
+from ._tagger import _Undeclared
+from ._transport import OutcomeUnknown
+from ._typed import _is_beyond_json
+from ._values import _MAX_LARGE_BYTES, _check_size, _dump
+
+
+class _Failure(NamedTuple):
+    """A failure that the handler has not acted on, so that a retry of the task may undo it."""
+
+    position: int
+    error: Exception
+    frozen: bytes
+
+
+class _Step(Pending[Any]):
+    def __init__(self, flow: _Waits, name: str, work: Callable[[], Any], retries: int,
+                 backoff: tuple[float, float], hint: Any) -> None:
+        super().__init__(flow, name, hint)
+        self.context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
+        self.has_async_handler = False
+        self.name = name
+        self.work = work
+        self.retries = retries
+        self.backoff = backoff
+        self.timeout: float | None = None  # for each try, in seconds
+        self.is_final = False  # whether its last failure counts as permanent
+        self.is_at_most_once = False
+        self.names_no_retries = False  # whether the 0 retries are its own
+        self.is_shielded = False  # whether it was started inside uncancellable()
+        self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
+        self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
+        self.is_drained = False  # whether a failed attempt waits for it, although it is not wanted
+        self.is_seen = False
+        self.may_use_loop = False  # whether its async work needs no thread that waits for it
+        self.is_async = False  # whether its work is an async function
+        self.loose: _LooseAnnotation | None = None  # set if the result need not fit its annotation
+        self.retried = 0
+        self.forgiven = 0  # the retries before the latest manual retry, which no longer count
+        self.unseen = 0  # the number of its entries UNSEEN
+        self.failure: _Failure | None = None
+        self.fresh: bytes | None = None  # a result of this run until the handler gets it, which saves a download
+
+    def _read(self, stored: bytes) -> Any:
+        fresh, self.fresh = self.fresh, None
+        return super()._read(stored) if fresh is None else self._convert(fresh)
+
+    def _convert(self, data: bytes) -> Any:
+        hint = Any if self.loose and self.loose.is_plain(data) else self._hint
+        return self._flow.values.read(f"the result of step '{self.name}'", data, hint, is_own=True)
+
+    def subject(self) -> str:
+        """Returns the beginning of an error about the result."""
+        return f"step '{self.name}' has run, but its result"
+
+    def write(self, result: Any) -> bytes:
+        """Returns the bytes to store. Raises PermanentFailure."""
+        values, subject = self._flow.values, self.subject()
+        if self.loose and (plain := self.loose.write_misfit(result, values.warn)):
+            return _check_size(subject, plain, _MAX_LARGE_BYTES)
+        place = _Place(f"the result of step '{self.name}'", self._hint, write=self._json_of, is_own=True, is_open=False,
+                       undeclared=_Undeclared.VALUES)
+        return values.checked(result, place, subject=subject)
+
+    def _json_of(self, result: Any) -> bytes:
+        if self._hint is bytes and isinstance(result, bytes):
+            return result
+        if self._hint is not Any:
+            return _write_json(result)
+        try:
+            return _dump(result)
+        except TypeError as error:  # without a type, the handler would get a dict for its object
+            raise TypeError(f"{error}, and neither an annotation of the work nor returns= names its type") from None
+
+    def has_permanent_failure(self) -> bool:
+        error = self.failure and self.failure.error
+        return isinstance(error, PermanentFailure) or (
+            self.is_final and error is not None and not isinstance(error, (Cancelled, WrongVersion)))
+
+    def retry_timer(self, later: int = 0) -> str:
+        return _EntryKind.RETRY.numbered(self.name, self.retried + later)
+
+    def unseen_entry(self, later: int = 0) -> str:
+        return _EntryKind.UNSEEN.numbered(self.name, self.unseen + later)
+
+
+def _result_hint(work: Callable[..., Any], is_trusted: bool) -> Any:
+    """Returns the type of a step's result. An annotation that is not trusted counts only beyond plain JSON."""
+    try:
+        function = _function_in(work)
+        hint = function if isinstance(function, type) else _hint_of(function, "return")
+    except (TypeError, NameError):
+        return Any
+    if hint is Any or hint is None:
+        return Any
+    origin = typing.get_origin(hint)
+    if origin is concurrent.futures.Future or hasattr(origin, "__await__"):
+        hint = (Any, *typing.get_args(hint))[-1]
+    return hint if (is_trusted and not isinstance(hint, typing.TypeVar)) or _is_beyond_json(hint) else Any
+
+
+class _Try:
+    """One call of a step's work. The code inside it finds it in _current_try."""
+
+    def __init__(self, step: _Step) -> None:
+        self.step = step
+        self.is_over = False
+        self.lock = threading.Lock()  # keeps a chunk or a checkpoint from following the outcome
+        self.has_timed_out = False  # whether async work was cancelled for that reason
+        self.rest: tuple[Awaitable[Any], contextvars.Context] | None = None  # that plain work has left to the loop
+        self._deadline = 0.0
+
+    def call(self) -> Any:
+        step = self.step
+        if step.timeout is None:
+            return self._call_in_context()
+        self._deadline = time.monotonic() + step.timeout
+        outcome = step._flow.run.within(step.timeout, self._call_in_context)
+        if outcome and not self.has_timed_out:
+            return outcome.get()
+        raise self.time_out()
+
+    def time_out(self) -> Exception:
+        """Ends the try, and returns its failure."""
+        with self.lock:
+            self.is_over = self.has_timed_out = True
+        why = f"step '{self.step.name}' has not ended within {self.step.timeout:g} s"
+        if self.step.is_at_most_once:
+            return OutcomeUnknown(f"{why}; check whether it has had its effect")
+        return TimeoutError(why)
+
+    def _call_in_context(self) -> Any:
+        return self._call() if self.step.context is None else self.step.context.copy().run(self._call)
+
+    def _call(self) -> Any:
+        step, before = self.step, _current_try.set(self)
+        try:
+            returned = step.loose.call(step.work) if step.loose else step.work()
+            if step.timeout is not None and inspect.isawaitable(returned):
+                returned = self._until_deadline(returned)
+            elif step.may_use_loop and inspect.isawaitable(returned):
+                self.rest = returned, contextvars.copy_context()
+                return None
+            return _value_of(returned, step._flow.run, not step.is_shielded)
+        finally:
+            _current_try.reset(before)
+            with self.lock:
+                self.is_over = not self.rest
+
+    async def call_on_loop(self) -> Any:
+        try:
+            return await _awaited_value_of(self.rest[0] if self.rest else self.step.work())
+        finally:
+            with self.lock:
+                self.is_over = True
+
+    async def _until_deadline(self, work: Awaitable[Any]) -> Any:
+        """Cancels async work when the time is over."""
+        task = asyncio.ensure_future(work)
+
+        def cancel() -> None:
+            self.has_timed_out = task.cancel()
+
+        timer = task.get_loop().call_later(self._deadline - time.monotonic(), cancel)
+        try:
+            return await task
+        finally:
+            timer.cancel()
+
+
+_current_try: contextvars.ContextVar[_Try | None] = contextvars.ContextVar("mesh_try", default=None)
+
+
+def _value_of(returned: Any, run: _Run, is_cancellable: bool = True) -> Any:
+    """Returns what a handler or the work of a step has returned, or the value of that future or coroutine."""
+    if isinstance(returned, concurrent.futures.Future):
+        return _value_of(returned.result(), run, is_cancellable)
+    if inspect.isawaitable(returned):
+        return _value_of(run.await_on_loop(returned, is_cancellable), run, is_cancellable)
+    return returned
+
+
+async def _awaited_value_of(returned: Any) -> Any:
+    """Is _value_of() for a caller on the event loop."""
+    while inspect.isawaitable(returned) or isinstance(returned, concurrent.futures.Future):
+        returned = await (returned if inspect.isawaitable(returned) else asyncio.wrap_future(returned))
+    return returned
