@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import collections
 import contextlib
+import functools
 import heapq
 import itertools
 import math
@@ -28,41 +30,59 @@ def _running_loop() -> asyncio.AbstractEventLoop | None:
 
 
 class _Threads:
-    """A pool whose threads, unlike those of a ThreadPoolExecutor, end when idle and never hold up the exit."""
+    """A pool whose threads, unlike those of a ThreadPoolExecutor, end when idle and never hold up the exit.
+
+    Work goes to the oldest idle thread, and the first one stays until close(). So work that never overlaps has one
+    thread, which a connection of sqlite3 needs.
+    """
 
     IDLE_SECONDS = 10
 
     def __init__(self, name: str, limit: float = math.inf) -> None:
         self._name = name
         self._room = limit
-        self._idle = 0  # negative while work waits for a thread
+        self._numbers = itertools.count()
+        self._idle: dict[int, queue.SimpleQueue[Callable[[], object] | None]] = {}  # the inboxes, by number
+        self._waiting: collections.deque[Callable[[], object]] = collections.deque()
+        self._is_closed = False
         self._lock = threading.Lock()
-        self._work: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
 
     def submit(self, work: Callable[[], object]) -> None:
         """Raises RuntimeError if no thread can be started."""
         with self._lock:
-            if self._idle <= 0 < self._room:
-                _start_thread(self._name, self._serve)
+            if self._idle:
+                self._idle.pop(min(self._idle)).put(work)
+                return
+            if self._room > 0:
+                _start_thread(self._name, functools.partial(self._serve, next(self._numbers)))
                 self._room -= 1
-            else:
-                self._idle -= 1
-            self._work.put(work)
+            self._waiting.append(work)
 
-    def _serve(self) -> None:
-        while True:
-            try:
-                work = self._work.get(timeout=self.IDLE_SECONDS)
-            except queue.Empty:
-                with self._lock:
-                    if self._idle > 0:
-                        self._idle, self._room = self._idle - 1, self._room + 1
-                        return
-                continue
-            work()  # an exception ends this thread, as it would end a thread of its own
+    def close(self) -> None:
+        """Lets each thread end when it has no work."""
+        with self._lock:
+            self._is_closed = True
+            while self._idle:
+                self._idle.popitem()[1].put(None)
+
+    def _serve(self, number: int) -> None:
+        process = os.getpid()
+        while process == os.getpid() and (work := self._next_work(number)):
+            work()
             del work
-            with self._lock:
-                self._idle += 1
+
+    def _next_work(self, number: int) -> Callable[[], object] | None:
+        with self._lock:
+            if self._waiting or self._is_closed:
+                return self._waiting.popleft() if self._waiting else None
+            inbox = self._idle[number] = queue.SimpleQueue()
+        with contextlib.suppress(queue.Empty):
+            return inbox.get(timeout=self.IDLE_SECONDS if number else None)
+        with self._lock:
+            if self._idle.pop(number, None):
+                self._room += 1
+                return None
+        return inbox.get()
 
 
 class _Background:
@@ -79,7 +99,6 @@ class _Background:
         self._ticker: threading.Thread | None = None
         self._timers: queue.SimpleQueue[tuple[float, int, Callable[[], None]]] = queue.SimpleQueue()
         self._numbers = itertools.count()
-        self.steps = _Threads("mesh-step")  # for the plain steps of async handlers
         self.senders = _Threads("mesh-outbox")  # for the requests of plain handlers that leave by themselves
         self.chores = _Threads("mesh-chore", 16)  # for the rare work that would block an event loop
 

@@ -13,7 +13,7 @@ import time
 from datetime import datetime, timezone
 from typing import Any, Awaitable, Callable, Coroutine, Iterator, NamedTuple
 
-from ._background import _running_loop, _shared, _start_thread
+from ._background import _running_loop, _shared, _start_thread, _Threads
 from ._client import Client
 from ._entries import _EntryKind
 from ._errors import MeshError, PermanentFailure, _Left, _log
@@ -81,6 +81,7 @@ class _Run:
         self.loop_line = self.line  # for callers that may suspend
         self.loop: asyncio.AbstractEventLoop | None = None  # for async code; by default the shared one
         self.is_async = False  # whether the run itself is a task on that loop
+        self.step_threads: _Threads | None = None  # without them, each parallel step gets a new thread
         self._blocks_loop = False
         self._on_loop: dict[asyncio.Task[Any], bool] = {}  # each with whether a loss cancels it
         self._features = _features_of(claimed)
@@ -287,8 +288,8 @@ class _Run:
                 self.let_go()
 
         with self._lock:
-            if self.is_async:
-                _shared.steps.submit(use)
+            if self.step_threads:
+                self.step_threads.submit(use)
             else:
                 _start_thread("mesh-step", use)
             self._users += 1

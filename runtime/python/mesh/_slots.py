@@ -10,7 +10,7 @@ import threading
 import traceback
 from typing import Any, Callable, Coroutine, Iterator
 
-from ._background import _start_thread
+from ._background import _start_thread, _Threads
 from ._claims import _Claimed, _Claims
 from ._client import Client
 from ._errors import PermanentFailure, _log
@@ -41,6 +41,7 @@ class _Slots:
         self._work_on = work_on
         self._has_threads = not all(it.is_async for it in handlers.values())
         self._plain_runs: queue.SimpleQueue[_Run | None] = queue.SimpleQueue()
+        self._step_threads = _Threads("mesh-step")  # for the plain steps of async handlers
         self._threads: dict[_Run, int] = {}
         self._hanging: set[_Run] = set()  # the runs that have lost their slots
         self._lock = threading.Lock()
@@ -60,13 +61,20 @@ class _Slots:
         if claimed is None:
             self._is_claiming = False
             self._plain_runs.put(None)
+            self._close_if_done()
             return
         run = self._new_run(claimed.task, claimed.asked_at)
         self.runs[run] = claimed
         if not self._handlers[claimed.task["kind"]].is_async:
             self._plain_runs.put(run)
-        elif not _call_on(run.move_to_loop(), _start_task, self._serve_async, run):
+            return
+        run.step_threads = self._step_threads
+        if not _call_on(run.move_to_loop(), _start_task, self._serve_async, run):
             run.do_chore(lambda: contextvars.Context().run(_finish, self._serve_async(run)))  # fails the attempt
+
+    def _close_if_done(self) -> None:
+        if not (self._is_claiming or self.runs):
+            self._step_threads.close()
 
     async def _serve_async(self, run: _Run) -> None:
         try:
@@ -100,6 +108,7 @@ class _Slots:
             claimed.session.end(claimed.task)
             if not hangs:
                 self.claims.free()
+        self._close_if_done()
         return not hangs
 
     def evict(self, run: _Run) -> None:

@@ -76,6 +76,21 @@ class AsyncRuns(Case):
         before = threading.active_count()
         self.assertLess(asyncio.run(main(300)), before + 75)  # a lambda needs a thread until it has its coroutine
 
+    def test_the_plain_steps_of_a_single_slot_keep_their_thread_until_the_stop(self) -> None:
+        threads: set[threading.Thread] = set()
+
+        async def handler(task: mesh.AsyncTask) -> None:
+            await asyncio.gather(*[task.step(it, barrier.wait, PATIENCE) for it in "ab"])
+            for name in "cde":
+                await task.step(name, lambda: threads.add(threading.current_thread()))
+
+        barrier, worker = threading.Barrier(2), self.start(handler, concurrency=1)
+        for _ in range(3):
+            client.result(self.submit(), PATIENCE)
+        worker.stop()
+        [thread] = threads
+        until(lambda: not thread.is_alive())
+
     def test_a_result_leaves_while_the_handler_blocks_its_loop(self) -> None:
         async def handler(task: mesh.AsyncTask) -> None:
             await task.step("quick", asyncio.sleep, 0)
