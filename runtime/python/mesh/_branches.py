@@ -9,14 +9,14 @@ import enum
 import functools
 import gc
 import types
-from collections import Counter
+from collections import Counter, deque
 from typing import Any, Callable, Iterator, NamedTuple
 
 from ._background import _running_loop
 from ._errors import Cancelled, _Left
-from ._steps import _current_try
+from ._tries import _current_try
 
-_owner_of_branch: contextvars.ContextVar[object] = contextvars.ContextVar("mesh_branches", default=None)
+_owner_of_branch: contextvars.ContextVar[_Branches | None] = contextvars.ContextVar("mesh_branches", default=None)
 _open_blocks: contextvars.ContextVar[tuple[object, ...]] = contextvars.ContextVar("mesh_blocks", default=())
 _TIMEOUT: Any = getattr(asyncio, "Timeout", None)  # from Python 3.11 on
 
@@ -67,11 +67,21 @@ def _time_limits_in(coroutine: Any) -> Iterator[_TimeLimit]:
             names = it.cr_frame.f_locals
             if (timer := names.get("timeout_handle")) and not timer.cancelled():
                 yield _limit_of_waiter(names["waiter"], timer)
-        for held in gc.get_referents(it) if _TIMEOUT else ():  # the frame holds the exit of each open `with`
-            manager: Any = held.__self__ if type(held) is types.MethodType else None
-            if type(manager) is _TIMEOUT and manager.when() is not None and _is_entered(manager):
+        for manager in _open_timeouts(it) if _TIMEOUT else ():
+            if manager.when() is not None and _is_entered(manager):
                 yield _TimeLimit(manager, manager.when(), functools.partial(manager.reschedule, None),
                                  _expiry_of(manager), functools.partial(_is_entered, manager))
+
+
+def _open_timeouts(coroutine: Any) -> Iterator[Any]:
+    """Finds the exit of each open `with` in a frame: a method, or from Python 3.14 on a function and its object."""
+    previous = None
+    for held in gc.get_referents(coroutine):
+        if type(held) is types.MethodType and type(held.__self__) is _TIMEOUT:
+            yield held.__self__
+        elif type(held) is _TIMEOUT and previous is _TIMEOUT.__aexit__:
+            yield held
+        previous = held
 
 
 def _expiry_of(timeout: Any) -> Callable[[], object]:
@@ -106,7 +116,8 @@ class _Branch(asyncio.Task[Any]):
         self._started: Counter[str] = Counter()  # its tasks by function, since those of a lookup differ between runs
         self._number = 0  # the same in each run; the handler itself has none
         if isinstance(parent := asyncio.current_task(), _Branch):
-            parent._started[function := getattr(coroutine, "__qualname__", "")] += 1
+            function = getattr(coroutine, "__qualname__", "")
+            parent._started[function] += 1
             self._number = hash(parent._number * 1009 + parent._started[function])
         super().__init__(coroutine, **options)
 
@@ -158,16 +169,41 @@ def _holding_cancels() -> Iterator[None]:
             branch.get_loop().call_soon(branch.release_cancel)
 
 
+class _ReadyCallbacks:
+    """Follows a loop's queue of ready callbacks, so that each one is looked at once, however many runs ask."""
+
+    def __init__(self, ready: deque[Any]) -> None:
+        self._ready = ready
+        self._seen: deque[tuple[object, _Branches | None]] = deque()  # the head of that queue, with the owners
+
+    def count_for_owners(self) -> None:
+        ready, seen = self._ready, self._seen
+        first = ready[0] if ready else None
+        while seen and seen[0][0] is not first:
+            if owner := seen.popleft()[1]:
+                owner.ready -= 1
+        for at in range(len(seen), len(ready)):  # other threads only append
+            callback = ready[at]
+            seen.append((callback, owner := _owner_in(callback._context)))
+            if owner:
+                owner.ready += 1
+
+
+def _owner_in(context: contextvars.Context) -> _Branches | None:
+    owner = context.get(_owner_of_branch)
+    return owner if owner and context.get(_current_try) is None else None
+
+
 class _TaskFactory:
     """Makes each new asyncio task of a handler a _Branch, unless the loop has had a factory before."""
 
-    def __init__(self, earlier: Any) -> None:
-        self._earlier = earlier
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        ready = getattr(loop, "_ready", None)
+        self.callbacks = None if ready is None else _ReadyCallbacks(ready)
+        self._earlier: Any = loop.get_task_factory()
 
     def __call__(self, loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> asyncio.Task[Any]:
-        context = options.get("context") or contextvars.copy_context()
-        found = context.get(_owner_of_branch)
-        owner = found if isinstance(found, _Branches) and found._owns(context) else None
+        owner = _owner_in(options.get("context") or contextvars.copy_context())
         task: asyncio.Task[Any]
         if self._earlier:
             task = self._earlier(loop, coroutine, **options)
@@ -176,7 +212,7 @@ class _TaskFactory:
         else:
             task = asyncio.Task(coroutine, loop=loop, **options)
         if owner:
-            task.add_done_callback(owner.note_end)
+            owner.add(task)
         return task
 
 
@@ -193,7 +229,7 @@ class _Branches:
                  is_cancel_early: Callable[[], bool]) -> None:
         loop = asyncio.get_running_loop()
         if not isinstance(factory := loop.get_task_factory(), _TaskFactory):
-            loop.set_task_factory(_TaskFactory(factory))
+            loop.set_task_factory(factory := _TaskFactory(loop))
         self.may_hold_cancel = may_hold_cancel
         self.is_cancel_early = is_cancel_early
         self.held: dict[_Branch, Any] = {}  # the branches with a held cancel, each with its message
@@ -203,13 +239,18 @@ class _Branches:
         self.context.run(_owner_of_branch.set, self)
         self.main: asyncio.Task[Any] | None = None
         self.handler: Any = None  # the coroutine that `main` drives
-        self._ready = getattr(loop, "_ready", None)
+        self.ready = 0  # its callbacks that the loop is about to run, as _ReadyCallbacks has last counted them
+        self._callbacks = factory.callbacks
+        self._tasks: set[asyncio.Task[Any]] = set()  # that have not ended
         self._known: dict[asyncio.Task[Any], tuple[object, _Awaits]] = {}  # each with its future
 
-    def _owns(self, context: contextvars.Context) -> bool:
-        return context.get(_owner_of_branch) is self and context.get(_current_try) is None
+    def add(self, task: asyncio.Task[Any]) -> None:
+        if task not in self._tasks:
+            self._tasks.add(task)
+            task.add_done_callback(self._note_end)
 
-    def note_end(self, task: asyncio.Task[Any]) -> None:
+    def _note_end(self, task: asyncio.Task[Any]) -> None:
+        self._tasks.discard(task)
         if _has_unseen_exception(task):
             self._failed.append(task)
             self._on_failure()
@@ -225,22 +266,17 @@ class _Branches:
 
     def is_stirring(self, rounds: int = 0) -> bool:
         """Returns whether code of the handler is about to run. rounds: those of the loop since its last call"""
-        if self._ready is None:
+        if self._callbacks is None:
             return rounds < self.BLIND_ROUNDS
-        return any(self._owns(it._context) for it in tuple(self._ready))
+        self._callbacks.count_for_owners()
+        return self.ready > 0
 
     def suspended(self) -> dict[asyncio.Task[Any], _Awaits]:
-        """Looks at all tasks of the loop, because Python 3.11 shows a task's context only at its future."""
         known, self._known = self._known, {}
-        for task in asyncio.all_tasks():
-            if (future := getattr(task, "_fut_waiter", None)) is None:
-                continue
-            if task in known:
-                is_same = known[task][0] is future
+        for task in self._tasks:
+            if (future := getattr(task, "_fut_waiter", None)) is not None:
+                is_same = task in known and known[task][0] is future
                 self._known[task] = known[task] if is_same else (future, self._awaits(task, future))
-            elif any(getattr(call, "__self__", None) is task and self._owns(context)
-                     for call, context in future._callbacks or ()):
-                self._known[task] = future, self._awaits(task, future)
         return {task: awaits for task, (_, awaits) in self._known.items()}
 
     def when_resumed(self, task: asyncio.Task[Any], action: Callable[[Any], None]) -> None:

@@ -8,6 +8,7 @@ from typing import Any, Callable, Coroutine, Iterable, Iterator
 
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
+from ._checkpoints import _Checkpoints
 from ._entries import _EntryKind, _kind_of, _WaitNote
 from ._errors import WrongVersion, _Left, _log
 from ._history import _OLD_WAY, _History
@@ -18,12 +19,14 @@ from ._old_releases import _Feature
 from ._pending import Pending, _entries_of
 from ._routes import _has_tags
 from ._rules import _HandlerRules
-from ._run import _Outcome, _outcome_of, _Run
+from ._run import _Run
 from ._run_values import _RunValues
 from ._signals import _Signal, _Signals
-from ._steps import _current_try, _Step, _Steps
+from ._steps import _Steps
+from ._tries import _current_try, _Step, _Try
 from ._turns import _Host, _Turns, _Wait
 from ._values import Json, Seconds, T, _dump, _field, _millis
+from ._waiting import _Outcome, _outcome_of
 
 
 class _Flow:
@@ -53,6 +56,7 @@ class _Flow:
         self.history = _History(run)
         self.values = _RunValues(self.history, rules.is_strict)
         self.steps = _Steps(run, self.history)
+        self.checkpoints = _Checkpoints(self.history, self.values)
         self.signals = _Signals(self.history)
         self.names = _CallNames(self.history, rules.numbers_repeated_names, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
@@ -66,9 +70,15 @@ class _Flow:
         self.next_key_state: bytes | None = None  # leaves only with the end of the run
         self.key_state_type: Any = Any  # as the handler has read it
         self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
-        self._thread = threading.current_thread()
+        self._thread = None if run.is_async else threading.current_thread()
         self._is_in_call = False
         self._versions: dict[str, bool] = {}
+
+    def close(self) -> None:
+        """Breaks the reference cycles of a run that has ended, which spares the garbage collector most of its work."""
+        self.steps.all.clear()
+        self.cancels.known.clear()
+        self.turns.close()
 
     # -- the calls of the handler
 
@@ -184,8 +194,8 @@ class _Flow:
         if child not in self.names.used or start not in self.history:
             raise self.run.refuse(f"the handler asks for the id of child '{name}'; start that child first")
         if not self.history.text(start):
-            await self.host.blocking(self.history.flush)
-            await self.host.blocking(self.history.refresh)
+            await self.host.perform(self.history.flush())
+            await self.host.perform(self.history.refresh())
         return self.history.text(start).partition(" ")[0]
 
     def _is_new(self, entry: str) -> bool:
@@ -231,7 +241,7 @@ class _Flow:
             self.history.store(entry, data)
         self.names.used.add(entry)
         if is_new:
-            await self.host.blocking(self.history.flush)
+            await self.host.perform(self.history.flush())
 
     def emit(self, data: bytes) -> None:
         """Adds a chunk for the step whose work calls this. Thread-safe."""
@@ -252,21 +262,55 @@ class _Flow:
             raise run.refuse("a thread emits while steps work, and its step is unknown; let the step start"
                              " that thread's function with contextvars.copy_context().run")
 
+    def own_try(self) -> _Try:
+        """Returns the try whose work uses its checkpoint."""
+        current = _current_try.get()
+        if not (current and current.step._flow is self):
+            raise self.run.refuse("the handler uses a checkpoint outside a step; use it in the step's work, and start a"
+                                  " thread of that work with contextvars.copy_context().run")
+        return current
+
+    def save_checkpoint(self, value: Any) -> None:
+        """Adds the checkpoint of the step whose work calls this. Thread-safe."""
+        run, current = self.run, self.own_try()
+        if run.is_forked():
+            raise RuntimeError("a forked process cannot save a checkpoint; hand it to the worker's process")
+        if run.is_lost or run.has_returned:
+            raise _Left()
+        with current.lock:
+            if current.is_over:
+                raise RuntimeError(f"step '{current.step.name}' has ended; save its checkpoint before its work returns")
+            self.checkpoints.save(current.step.name, value)
+
     async def prepare_continuation(self) -> None:
         """Returns when the task may start afresh. A cancelled task may not."""
         self.cancels.replay(_EntryKind.CONTINUE_AS_NEW.entry())
-        await self.await_started()
+        (await self._await_started()).get()
         self.begin_new(_EntryKind.CONTINUE_AS_NEW.entry())
         if self.history.is_cleanup():
             raise self.cancels.cancel()
 
-    async def await_started(self) -> None:
+    async def await_end(self) -> _Outcome:
+        """Waits for the started steps of a handler that has returned."""
+        self.has_result = True
+        self.run.check_goes_on()
+        if self.knows_attempt:
+            self.history.open_steps.clear()
+        return await self._await_started()
+
+    async def drain(self) -> None:
+        """Records the ends of the steps of a handler that has failed, so that a retry finds them."""
+        while self.steps.needs_drain():
+            await self.host.await_work(None)
+
+    async def _await_started(self) -> _Outcome:
         shield = int(self.cancels.is_sticking())  # after a sticky cancel, these are steps of the clean-up
         self.cancels.shields += shield
         try:
             for step in self.steps.all:
-                if step.is_wanted and not step.is_seen:
-                    (await self._await_success(step)).get()
+                if step.is_wanted and not step.is_seen and (end := await self._await_success(step)).error is not None:
+                    return end
+            return _Outcome(None)
         finally:
             self.cancels.shields -= shield
 
@@ -305,7 +349,7 @@ class _Flow:
     async def _result_of(self, pending: Pending[Any]) -> _Outcome:
         stored = self.history.entries[pending._entry()].value
         if _reference_in(stored):
-            return await self.host.blocking(_outcome_of, pending._read, stored)
+            return await self.host.perform(self.run.aside(_outcome_of, pending._read, stored))
         return _outcome_of(pending._read, stored)
 
     async def _await_success(self, pending: Pending[Any]) -> _Outcome:

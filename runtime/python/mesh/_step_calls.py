@@ -14,7 +14,7 @@ from ._entries import _EntryKind
 from ._fingerprints import _fingerprint
 from ._flow import _Flow
 from ._old_releases import _LooseAnnotation
-from ._steps import _result_hint, _Step
+from ._tries import _result_hint, _Step
 from ._values import Json, Seconds, T, _seconds
 
 _Later = Union["concurrent.futures.Future[T]", Awaitable[T]]
@@ -63,7 +63,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step.names_no_retries = options.get("retries") == 0
     step.is_shielded = flow.cancels.shields > 0
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
-    step.runs_on_loop = (step.has_async_handler and flow.run.HAS_PARALLEL_STEPS and timeout is None
-                         and inspect.iscoroutinefunction(work))
+    if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
+        step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)
     flow.steps.add(step)
     return step

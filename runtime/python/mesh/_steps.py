@@ -3,200 +3,24 @@
 from __future__ import annotations
 
 import asyncio
-import concurrent.futures
 import contextvars
 import functools
-import inspect
 import itertools
 import json
 import queue
 import threading
-import time
-import typing
-from typing import Any, Awaitable, Callable, NamedTuple
+from typing import Any, Callable
 
 from ._additions import _ADDITIONS_STEP, _changes_value, _split_additions
 from ._entries import _EntryKind
 from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe
 from ._failures import _thaw
-from ._hints import _function_in, _hint_of
 from ._history import _Entry, _History
-from ._json_forms import _write_json
-from ._large import _needs_reference
-from ._old_releases import _LooseAnnotation
-from ._packing import _Place
-from ._pending import Pending, _Waits
 from ._run import _Run
 from ._stacks import _copy_tracebacks, _Stacks
-from ._tagger import _Undeclared
 from ._transport import OutcomeUnknown
-from ._typed import _is_beyond_json
-from ._values import _MAX_LARGE_BYTES, _check_size, _dump, _millis
-
-
-class _Failure(NamedTuple):
-    """A failure that the handler has not acted on, so that a retry of the task may undo it."""
-
-    position: int
-    error: Exception
-    frozen: bytes
-
-
-class _Step(Pending[Any]):
-    def __init__(self, flow: _Waits, name: str, work: Callable[[], Any], retries: int,
-                 backoff: tuple[float, float], hint: Any) -> None:
-        super().__init__(flow, name, hint)
-        self.context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
-        self.has_async_handler = False
-        self.name = name
-        self.work = work
-        self.retries = retries
-        self.backoff = backoff
-        self.timeout: float | None = None  # for each try, in seconds
-        self.is_final = False  # whether its last failure counts as permanent
-        self.is_at_most_once = False
-        self.names_no_retries = False  # whether the 0 retries are its own
-        self.is_shielded = False  # whether it was started inside uncancellable()
-        self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
-        self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
-        self.is_drained = False  # whether a failed attempt waits for it, although it is not wanted
-        self.is_seen = False
-        self.runs_on_loop = False  # whether its work needs no thread
-        self.loose: _LooseAnnotation | None = None  # set if the result need not fit its annotation
-        self.retried = 0
-        self.forgiven = 0  # the retries before the latest manual retry, which no longer count
-        self.unseen = 0  # the number of its entries UNSEEN
-        self.failure: _Failure | None = None
-        self.fresh: bytes | None = None  # a result of this run until the handler gets it, which saves a download
-
-    def _read(self, stored: bytes) -> Any:
-        fresh, self.fresh = self.fresh, None
-        return super()._read(stored) if fresh is None else self._convert(fresh)
-
-    def _convert(self, data: bytes) -> Any:
-        hint = Any if self.loose and self.loose.is_plain(data) else self._hint
-        return self._flow.values.read(f"the result of step '{self.name}'", data, hint, is_own=True)
-
-    def write(self, result: Any, subject: str) -> bytes:
-        """Returns the bytes to store. Raises PermanentFailure, whose text may begin with the subject."""
-        values = self._flow.values
-        if self.loose and (plain := self.loose.write_misfit(result, values.warn)):
-            return _check_size(subject, plain, _MAX_LARGE_BYTES)
-        place = _Place(f"the result of step '{self.name}'", self._hint, write=self._json_of, is_own=True, is_open=False,
-                       undeclared=_Undeclared.VALUES)
-        return values.checked(result, place, subject=subject)
-
-    def _json_of(self, result: Any) -> bytes:
-        if self._hint is bytes and isinstance(result, bytes):
-            return result
-        if self._hint is not Any:
-            return _write_json(result)
-        try:
-            return _dump(result)
-        except TypeError as error:  # without a type, the handler would get a dict for its object
-            raise TypeError(f"{error}, and neither an annotation of the work nor returns= names its type") from None
-
-    def has_permanent_failure(self) -> bool:
-        error = self.failure and self.failure.error
-        return isinstance(error, PermanentFailure) or (
-            self.is_final and error is not None and not isinstance(error, (Cancelled, WrongVersion)))
-
-    def retry_timer(self, later: int = 0) -> str:
-        return _EntryKind.RETRY.numbered(self.name, self.retried + later)
-
-    def unseen_entry(self, later: int = 0) -> str:
-        return _EntryKind.UNSEEN.numbered(self.name, self.unseen + later)
-
-
-def _result_hint(work: Callable[..., Any], is_trusted: bool) -> Any:
-    """Returns the type of a step's result. An annotation that is not trusted counts only beyond plain JSON."""
-    try:
-        function = _function_in(work)
-        hint = function if isinstance(function, type) else _hint_of(function, "return")
-    except (TypeError, NameError):
-        return Any
-    if hint is Any or hint is None:
-        return Any
-    origin = typing.get_origin(hint)
-    if origin is concurrent.futures.Future or hasattr(origin, "__await__"):
-        hint = (Any, *typing.get_args(hint))[-1]
-    return hint if (is_trusted and not isinstance(hint, typing.TypeVar)) or _is_beyond_json(hint) else Any
-
-
-class _Try:
-    """One call of a step's work. The code inside it finds it in _current_try."""
-
-    def __init__(self, step: _Step) -> None:
-        self.step = step
-        self.is_over = False
-        self.lock = threading.Lock()  # keeps a chunk from following the outcome
-        self._deadline = 0.0
-        self._has_timed_out = False  # whether async work was cancelled for that reason
-
-    def call(self) -> Any:
-        step = self.step
-        if step.timeout is None:
-            return self._call_in_context()
-        self._deadline = time.monotonic() + step.timeout
-        outcome = step._flow.run.within(step.timeout, self._call_in_context)
-        if outcome and not self._has_timed_out:
-            return outcome.get()
-        with self.lock:
-            self.is_over = True
-        why = f"step '{step.name}' has not ended within {step.timeout:g} s"
-        if step.is_at_most_once:
-            raise OutcomeUnknown(f"{why}; check whether it has had its effect")
-        raise TimeoutError(why)
-
-    def _call_in_context(self) -> Any:
-        return self._call() if self.step.context is None else self.step.context.copy().run(self._call)
-
-    def _call(self) -> Any:
-        step, before = self.step, _current_try.set(self)
-        try:
-            returned = step.loose.call(step.work) if step.loose else step.work()
-            if step.timeout is not None and inspect.isawaitable(returned):
-                returned = self._until_deadline(returned)
-            return _value_of(returned, step._flow.run, not step.is_shielded)
-        finally:
-            _current_try.reset(before)
-            with self.lock:
-                self.is_over = True
-
-    async def call_on_loop(self) -> Any:
-        try:
-            returned = self.step.work()
-            while inspect.isawaitable(returned) or isinstance(returned, concurrent.futures.Future):
-                returned = await (returned if inspect.isawaitable(returned) else asyncio.wrap_future(returned))
-            return returned
-        finally:
-            with self.lock:
-                self.is_over = True
-
-    async def _until_deadline(self, work: Awaitable[Any]) -> Any:
-        """Cancels async work when the time is over."""
-        task = asyncio.ensure_future(work)
-
-        def cancel() -> None:
-            self._has_timed_out = task.cancel()
-
-        timer = task.get_loop().call_later(self._deadline - time.monotonic(), cancel)
-        try:
-            return await task
-        finally:
-            timer.cancel()
-
-
-_current_try: contextvars.ContextVar[_Try | None] = contextvars.ContextVar("mesh_try", default=None)
-
-
-def _value_of(returned: Any, run: _Run, is_cancellable: bool = True) -> Any:
-    """Returns what a handler or the work of a step has returned, or the value of that future or coroutine."""
-    if isinstance(returned, concurrent.futures.Future):
-        return _value_of(returned.result(), run, is_cancellable)
-    if inspect.isawaitable(returned):
-        return _value_of(run.await_on_loop(returned, is_cancellable), run, is_cancellable)
-    return returned
+from ._tries import _current_try, _Failure, _Step, _Try
+from ._values import _millis
 
 
 class _Steps:
@@ -235,7 +59,10 @@ class _Steps:
     def _restore(self, step: _Step) -> None:
         """Gives a step the failure that the history has for it, or else lets it wait for its start."""
         if step.unseen and (unseen := self._unseen_failure(step)):
-            step.failure = _Failure(unseen.position, self.thaw(step.name, unseen.value), unseen.value)
+            error, position = self.thaw(step.name, unseen.value), unseen.position
+            if step.is_at_most_once and isinstance(error, OutcomeUnknown):  # that entry dates from the step's start
+                position = max(position, self.history.first_fresh)
+            step.failure = _Failure(position, error, unseen.value)
         self._enqueue(step)
 
     def thaw(self, name: str, frozen: bytes) -> Exception:
@@ -325,8 +152,7 @@ class _Steps:
         return due
 
     def start(self, due: list[_Step], is_all_awaited: bool) -> None:
-        """Starts steps when the mesh has all requests. The only one that anything waits for works on this thread."""
-        self.history.flush()
+        """Starts steps, once the mesh has all requests. The only one that anything waits for works on this thread."""
         self.run.has_run_step = True
         self.run.check_goes_on()
         if len(self.running) == 1 and not self.paused and is_all_awaited:
@@ -334,47 +160,61 @@ class _Steps:
             return
         for step in due:
             try:
-                self.run.spawn(functools.partial(contextvars.copy_context().run, self._attempt, step))
+                if step.is_async and step.may_use_loop:
+                    self._attempt_on_loop(_Try(step))
+                else:
+                    self.run.spawn(functools.partial(contextvars.copy_context().run, self._attempt, step))
             except RuntimeError as error:  # no failure of the step, so the handler must not catch it
                 raise self.run.leave({"error": f"step '{step.name}' has no thread: {error}"}) from None
 
     def _attempt(self, step: _Step) -> None:
+        current = _Try(step)
         try:
-            data = self._write(step, _Try(step).call())
-            self._hand_in(step, data, self._upload(step, data))
+            result = current.call()
+            if current.rest:
+                self.run.go_on_loop(functools.partial(self._attempt_on_loop, current))
+            else:
+                data = self._write(step, result)
+                self._hand_in(step, data, self.run.upload(step.subject(), data))
         except BaseException as error:
             self._end(step, error)
 
-    def start_on_loop(self, step: _Step) -> None:
-        """Starts async work on the caller's event loop. The mesh must have all requests."""
+    def _attempt_on_loop(self, current: _Try) -> None:
+        """Starts async work on the caller's event loop. A time-out ends the try at once, and cancels the work."""
         async def attempt() -> None:
+            timer = step.timeout and asyncio.get_running_loop().call_later(step.timeout, time_out)
             try:
-                stored = data = self._write(step, await current.call_on_loop())
-                if _needs_reference(data):
-                    stored = await asyncio.to_thread(self._upload, step, data)
-                self._hand_in(step, data, stored)
+                try:
+                    result = await current.call_on_loop()
+                finally:
+                    if timer:
+                        timer.cancel()
+                if not current.has_timed_out:
+                    data = self._write(step, result)
+                    self._hand_in(step, data, await self.run.upload_aside(step.subject(), data))
             except BaseException as error:  # a SystemExit would stop the loop
-                self._end(step, error)
+                if not current.has_timed_out:
+                    self._end(step, error)
 
-        def end_if_never_begun(task: asyncio.Task[None]) -> None:
-            if task.cancelled():
+        def time_out() -> None:
+            self._end(step, current.time_out())
+            task.cancel()
+
+        def end_if_never_begun(_: object) -> None:
+            if task.cancelled() and not current.has_timed_out:
                 self._end(step, asyncio.CancelledError())
 
-        self.run.has_run_step, current = True, _Try(step)
-        self.run.check_goes_on()
-        context = (step.context or contextvars.copy_context()).copy()
+        step = current.step
+        context = current.rest[1] if current.rest else (step.context or contextvars.copy_context()).copy()
         context.run(_current_try.set, current)
-        self._on_loop[step] = context.run(self.run.spawn_on_loop, attempt(), not step.is_shielded)
-        self._on_loop[step].add_done_callback(end_if_never_begun)
+        task = self._on_loop[step] = context.run(self.run.spawn_on_loop, attempt(), not step.is_shielded)
+        task.add_done_callback(end_if_never_begun)
 
     def _write(self, step: _Step, result: Any) -> bytes:
         try:
-            return step.write(result, f"step '{step.name}' has run, but its result")
+            return step.write(result)
         except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
             raise self.run.refuse(str(error)) from None
-
-    def _upload(self, step: _Step, data: bytes) -> bytes:
-        return self.run.upload(f"step '{step.name}' has run, but its result", data)
 
     def _hand_in(self, step: _Step, data: bytes, stored: bytes) -> None:
         step.fresh = data
@@ -389,16 +229,16 @@ class _Steps:
         if on_end := self.on_end:
             on_end()
 
-    def await_work(self, poll: float | None) -> None:
-        """Records the ends of steps. With `poll`, waits only so long, and reads events first."""
+    async def await_work(self, poll: float | None) -> None:
+        """Records the ends of steps. With `poll`, blocks only so long, and reads events first."""
         if self._done.empty():
-            self.history.flush()
+            await self.history.flush()
         try:
             end = self._done.get(timeout=poll)
         except queue.Empty:
             end = None
         if poll:
-            self.history.refresh()  # events during a step come before that step's end
+            await self.history.refresh()  # events during a step come before that step's end
         if end:
             self._record(*end)
         self.record_ends()
@@ -407,10 +247,9 @@ class _Steps:
         while not self._done.empty():
             self._record(*self._done.get())
 
-    def drain(self) -> None:
-        """Records the ends of all wanted steps that work now, so that a retry finds them."""
-        while any(it.is_wanted or it.is_drained for it in self.running):
-            self.await_work(None)
+    def needs_drain(self) -> bool:
+        """Returns whether a step works whose end a retry of the task should find."""
+        return any(it.is_wanted or it.is_drained for it in self.running)
 
     def _record(self, step: _Step, outcome: bytes | BaseException) -> None:
         del self.running[step]

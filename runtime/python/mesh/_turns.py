@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable
+from typing import Any, Awaitable, Callable
 
 from ._cancellation import _Cancellation
 from ._entries import _EntryKind, _kind_of, _turn_entry
@@ -12,7 +12,8 @@ from ._old_releases import _Feature
 from ._pending import Pending, _entries_of
 from ._run import _BEGUN
 from ._signals import _Signal, _Signals
-from ._steps import _Failure, _Step, _Steps
+from ._steps import _Steps
+from ._tries import _Failure, _Step
 from ._values import T
 
 _MAX_AWAITED = 100
@@ -59,14 +60,16 @@ class _Host:
         finally:
             turns.open.clear()
 
-    async def blocking(self, work: Callable[..., T], *args: Any) -> T:
-        return work(*args)
+    async def perform(self, request: Awaitable[T]) -> T:
+        """Awaits a request that a call of the handler makes."""
+        return await request
 
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
+        await self.turns.steps.history.flush()
         self.turns.steps.start(due, awaited == due)
 
     async def await_work(self, poll: float | None) -> None:
-        self.turns.steps.await_work(poll)
+        await self.turns.steps.await_work(poll)
 
 
 class _Turns:
@@ -89,6 +92,10 @@ class _Turns:
         self._contested = 0  # the turns at which several waits were open
         self._crossed: set[_Wait] = set()  # the waits that have crossed the border since the last turn
         self._noted = ("", 0)  # the call and the turn of the latest note
+
+    def close(self) -> None:
+        self._crossed.clear()
+        del self._begin_new
 
     # -- positions
 
