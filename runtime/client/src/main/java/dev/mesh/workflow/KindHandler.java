@@ -18,6 +18,9 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
     /** Switches to these rules. Call this before the first step. */
     void follow(Kind<?, ?> kind);
 
+    /** Awaits the work that the handler has returned, and returns its value. */
+    Object valueOf(Object returned) throws Exception;
+
     /** Shows a warning on the task, and logs it. */
     void warn(String warning);
   }
@@ -37,7 +40,7 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
         Values.isJson(type) && !Values.isPlainText(bytes, type) && !Values.isAbsent(bytes, type)
             ? run.payloadAs(type)
             : Values.read(bytes, type);
-    Object result = Returned.valueOf(handler.run(payload, run));
+    Object result = run.valueOf(handler.run(payload, run));
     return CompletableFuture.completedStage(
         run.resultAs(result, Returned.typeOfValue(kind.resultType.getType())));
   }

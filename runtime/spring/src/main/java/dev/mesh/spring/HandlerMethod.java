@@ -58,6 +58,10 @@ record HandlerMethod(
   /** Registers the annotated methods of all beans, after checking all. Returns their schedules. */
   static List<Schedule> register(ConfigurableListableBeanFactory beans, HandlerRegistry registry) {
     HandlerRun.guardSteps(RollbackGuard::obstacleToStep);
+    HandlerRun.guardThreads(new SpringThreads());
+    if (Transactions.canBeWatched()) {
+      RunTransactions.watch(beans);
+    }
     Map<String, HandlerMethod> handlers = new HashMap<>();
     List<Schedule> schedules = new ArrayList<>();
     for (String name : beans.getBeanNamesForType(Object.class)) {
@@ -89,6 +93,7 @@ record HandlerMethod(
         }
       }
     }
+    handlers.values().forEach(it -> HandlerCall.watch(it.bean));
     handlers.forEach((kind, it) -> it.registerAt(registry, kind));
     return schedules;
   }
@@ -158,25 +163,39 @@ record HandlerMethod(
 
   @Override
   public CompletionStage<byte[]> handle(TaskContext task) throws Exception {
-    if (task instanceof HandlerRun run) {
-      guard.watch(run);
-      warningOfAsync().ifPresent(run::warn);
-    }
     Object[] arguments =
         Stream.of(method.getParameters())
             .map(it -> isPayload(it) ? read(task, it) : task)
             .toArray();
+    if (task instanceof HandlerRun run) {
+      guard.watch(run);
+      Optional<String> unawaited = warningOfAsync();
+      unawaited.ifPresent(run::warn);
+      Object result =
+          unawaited.isPresent()
+              ? invoke(arguments)
+              : new HandlerCall(run, method).during(() -> invoke(arguments));
+      return completedStage(write(task, run.valueOf(result)));
+    }
+    Object result = invoke(arguments);
+    CompletionStage<?> stage =
+        result instanceof CompletionStage<?> it
+            ? it
+            : completedStage(Returned.valueOf(result, new Returned.Watcher() {}));
+    return stage.thenApply(value -> write(task, value));
+  }
+
+  private Object invoke(Object[] arguments) throws Exception {
     try {
-      Object result = method.invoke(bean, arguments);
-      CompletionStage<?> stage =
-          result instanceof CompletionStage<?> it ? it : completedStage(Returned.valueOf(result));
-      return stage.thenApply(
-          value ->
-              value instanceof byte[] raw ? raw : ResultWriter.write(task, value, resultType()));
+      return method.invoke(bean, arguments);
     } catch (InvocationTargetException e) {
       ReflectionUtils.rethrowException(e.getCause()); // also the Error with which a step waits
       throw e;
     }
+  }
+
+  private byte[] write(TaskContext task, Object value) {
+    return value instanceof byte[] raw ? raw : ResultWriter.write(task, value, resultType());
   }
 
   private Optional<String> warningOfAsync() {

@@ -24,6 +24,10 @@ final class Transactions {
   private static final int STATUS_ROLLED_BACK = 1;
   private static final Optional<Class<?>> MANAGER = find("TransactionSynchronizationManager");
   private static final Optional<Class<?>> CALLBACK = find("TransactionSynchronization");
+  private static final boolean HAS_LISTENERS =
+      ClassUtils.isPresent(
+          "org.springframework.transaction.TransactionExecutionListener",
+          Transactions.class.getClassLoader());
 
   private Transactions() {}
 
@@ -33,6 +37,11 @@ final class Transactions {
     return ClassUtils.isPresent(name, loader)
         ? Optional.of(ClassUtils.resolveClassName(name, loader))
         : Optional.empty();
+  }
+
+  /** Returns whether {@link RunTransactions} has the classes that it needs. */
+  static boolean canBeWatched() {
+    return HAS_LISTENERS;
   }
 
   /** Returns whether an annotation of a method, or else of its class, begins one that may write. */

@@ -114,6 +114,10 @@ final class CallGate {
     return caller.compareAndSet(null, Thread.currentThread());
   }
 
+  boolean isClosed() {
+    return isClosed;
+  }
+
   /** Returns whether the handler's own code runs now, outside all calls and steps. */
   boolean isBetweenCalls() {
     return caller.get() == null && !steps.isOnStepThread();

@@ -3,8 +3,10 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.Task;
 import dev.mesh.task.usercode.Fingerprint;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +29,8 @@ final class CallNames {
 
   /** The thread of the latest call, by its name and fingerprint. */
   private final Map<String, Thread> threads = new HashMap<>();
+
+  private final List<String> children = new ArrayList<>();
 
   CallNames(RunEnd end, Supplier<HandlerRules> rules, Namesakes namesakes, RunWarnings warnings) {
     this.end = end;
@@ -56,7 +60,19 @@ final class CallNames {
               .formatted(entry));
     }
     latest.put(first, entry);
+    return noted(kind, entry);
+  }
+
+  private String noted(EntryKind kind, String entry) {
+    if (kind.isChild()) {
+      children.add(entry);
+    }
     return entry;
+  }
+
+  /** Returns the entries of the children that the handler has asked for. */
+  List<String> children() {
+    return children;
   }
 
   /** Steps aside where the handler's own name {@code NAME.2} meets the second use of a name. */
@@ -85,13 +101,17 @@ final class CallNames {
     warnings.add(why);
   }
 
-  private boolean isStrict() {
+  boolean isStrict() {
     return rules.get().policy().filter(it -> it.kind().isStrict()).isPresent();
   }
 
   /** Notes that the handler has asked for a timer or a signal. */
   void countWait() {
     namesakes.countWait();
+  }
+
+  int waits() {
+    return namesakes.waits();
   }
 
   /** Returns the entry of the latest use of a name; empty if the handler has not used it. */
@@ -102,7 +122,7 @@ final class CallNames {
 
   /** Returns the entry of the next call of a kind that has no name. */
   String next(EntryKind kind) {
-    return next(kind.entry());
+    return noted(kind, next(kind.entry()));
   }
 
   /** Returns a prefix with the number of its uses. */

@@ -15,6 +15,8 @@ import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.LogFields;
+import dev.mesh.task.usercode.ThreadContext;
+import dev.mesh.task.usercode.ThreadGuard;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Request;
@@ -23,15 +25,12 @@ import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -52,6 +51,8 @@ import java.util.function.UnaryOperator;
  *   <li>waits and notes: {@link Waits}; cancels: {@link Cancellation};
  *   <li>when a request leaves: {@link UnsentRequests};
  *   <li>parallel steps and their retries: {@link StepRunner}, with {@link UnseenFailures};
+ *   <li>the handler's threads: {@link RunThreads}; its futures: {@link ReturnedWork};
+ *   <li>retries of the application's own: {@link Repeats};
  *   <li>failures that the handler catches: {@link StoredFailures};
  *   <li>how the run ends: {@link RunReport}, with {@link FailureLog}.
  * </ul>
@@ -80,11 +81,12 @@ public final class HandlerRun implements KindHandler.Run {
   private final ChildCalls childCalls;
   private final OutputCalls outputCalls;
   private final RunReport report;
+  private final ThreadContext context;
+  private final RunThreads threads;
+  private final Repeats repeats;
+  private final ReturnedWork returned;
 
   private volatile HandlerRules rules = HandlerRules.UNTYPED;
-
-  /** The thread inside {@link #run}. Guarded by this run. */
-  private Optional<Thread> thread = Optional.empty();
 
   /** The task that this one cleans up after, or else this task. */
   private volatile String id;
@@ -103,7 +105,9 @@ public final class HandlerRun implements KindHandler.Run {
     warnings = new RunWarnings(task.kind(), host, unsent);
     failures = new StoredFailures(end, host, present, warnings);
     FailureLog log = new FailureLog(host, history, unsent);
-    steps = new StepRunner(history, unsent, host, failures, end, values, log);
+    context = new ThreadContext(task.id(), task.kind());
+    threads = new RunThreads(end, warnings, context);
+    steps = new StepRunner(history, unsent, host, failures, end, values, log, threads);
     cancels = new Cancellation(history, steps, end, present);
     ReadTypes types = new ReadTypes(history);
     namesakes = new Namesakes(history, host, end, warnings);
@@ -119,6 +123,8 @@ public final class HandlerRun implements KindHandler.Run {
     CallNames names = new CallNames(end, present, namesakes, warnings);
     Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
+    repeats = new Repeats(history, steps, failures, names, end, warnings);
+    returned = new ReturnedWork(end, gate, threads, repeats, warnings);
     stepCalls =
         new StepCalls(
             calls,
@@ -126,7 +132,9 @@ public final class HandlerRun implements KindHandler.Run {
             new Checkpoints(history, unsent, host, calls),
             cancels,
             present,
-            warnings);
+            context,
+            returned,
+            repeats);
     waitCalls = new WaitCalls(calls, history);
     childCalls =
         new ChildCalls(calls, history, cancels, values, new ChildChecks(history, host, end));
@@ -139,10 +147,8 @@ public final class HandlerRun implements KindHandler.Run {
 
   /** Calls the handler on this thread, and waits for its stage. */
   public RunOutput run(TaskHandler handler) {
-    LogFields.Scope fields =
-        LogFields.presentWith(Map.of(LogFields.TASK, task.id(), LogFields.KIND, task.kind()))
-            .enter();
-    enter();
+    LogFields.Scope fields = context.logFields().enter();
+    threads.enter();
     try {
       failures.loadClassesWith(
           Objects.requireNonNullElse(
@@ -153,9 +159,9 @@ public final class HandlerRun implements KindHandler.Run {
     } finally {
       steps.close();
       unsent.close();
-      stepCalls.context.clear();
+      context.clear();
       fields.leave();
-      leave();
+      threads.leave();
     }
   }
 
@@ -173,7 +179,13 @@ public final class HandlerRun implements KindHandler.Run {
           });
     }
     end.checkGoesOn();
-    byte[] value = await(handler.handle(this));
+    byte[] value;
+    try {
+      value = threads.guarded("the handler", () -> await(handler.handle(this)));
+    } finally {
+      threads.lingerUntil(() -> !threads.hasGuests());
+      end.throwFailure();
+    }
     if (value == null) {
       throw new PermanentFailure(
           "the handler of kind '%s' returned null as its result".formatted(kind()));
@@ -191,22 +203,7 @@ public final class HandlerRun implements KindHandler.Run {
       throw new PermanentFailure(
           "the handler of kind '%s' returned null in place of a stage".formatted(kind()));
     }
-    CountDownLatch ended = new CountDownLatch(1);
-    AtomicReference<byte[]> result = new AtomicReference<>();
-    AtomicReference<Throwable> error = new AtomicReference<>();
-    stage.whenComplete(
-        (value, failure) -> {
-          result.set(value);
-          error.set(failure);
-          ended.countDown();
-        });
-    if (ended.getCount() > 0) {
-      ended.await();
-    }
-    if (error.get() != null) {
-      throw error.get();
-    }
-    return result.get();
+    return returned.ofStage(stage);
   }
 
   /** Returns the report of a run that was stopped. Any thread may call this at any time. */
@@ -221,7 +218,7 @@ public final class HandlerRun implements KindHandler.Run {
     end.stop();
     steps.close();
     unsent.close();
-    thread.ifPresent(Thread::interrupt);
+    threads.interrupt();
   }
 
   public boolean isStopped() {
@@ -229,22 +226,12 @@ public final class HandlerRun implements KindHandler.Run {
   }
 
   /** Returns the thread that runs the handler now. */
-  public synchronized Optional<Thread> thread() {
-    return thread;
+  public Optional<Thread> thread() {
+    return threads.own();
   }
 
   private boolean isOnHandlerThread() {
     return thread().equals(Optional.of(Thread.currentThread()));
-  }
-
-  private synchronized void enter() {
-    thread = Optional.of(Thread.currentThread());
-  }
-
-  /** Frees the thread. Clears an interrupt that was meant for this run. */
-  private synchronized void leave() {
-    thread = Optional.empty();
-    Thread.interrupted();
   }
 
   // ---- for frameworks that call the handler
@@ -263,6 +250,38 @@ public final class HandlerRun implements KindHandler.Run {
    */
   public static void guardSteps(Supplier<Optional<String>> obstacle) {
     StepCalls.guard = obstacle;
+  }
+
+  /** Sets the guard of the threads of all handlers and steps in this JVM. */
+  public static void guardThreads(ThreadGuard guard) {
+    RunThreads.guard = guard;
+  }
+
+  /** Code of a handler. */
+  public interface Work<T, E extends Throwable> {
+    T call() throws E;
+  }
+
+  /** Runs the handler's code on this thread, to which a framework may have moved it. */
+  public <T, E extends Throwable> T onThisThread(Work<T, E> handler) throws E {
+    return threads.includeHandler(handler);
+  }
+
+  /**
+   * Returns if advice may call the handler once more in this run, and otherwise ends the attempt.
+   *
+   * @param failure how the previous call of the handler has ended
+   */
+  public void enterAgain(Throwable failure) {
+    if (!gate.isClosed()) {
+      end.checkGoesOn();
+      gate.quietRun(() -> repeats.checkEntry(failure, waitCalls.hasTakenSignal()));
+    }
+  }
+
+  @Override
+  public Object valueOf(Object work) throws Exception {
+    return returned.ofHandler(work);
   }
 
   @Override
@@ -311,6 +330,7 @@ public final class HandlerRun implements KindHandler.Run {
 
   @Override
   public byte[] resultAs(Object result, Optional<Type> type) {
+    returned.checkNoneIsLost("the handler", result);
     return payloads.writeResult(result, type).toArray();
   }
 
@@ -383,7 +403,7 @@ public final class HandlerRun implements KindHandler.Run {
     step(
         name,
         () -> {
-          stepCalls.valueOf(name, work.evaluate());
+          returned.ofStep(name, work.evaluate());
           return new byte[0];
         });
   }
@@ -400,12 +420,12 @@ public final class HandlerRun implements KindHandler.Run {
 
   @Override
   public void carry(ThreadLocal<?> variable) {
-    stepCalls.context.add(Objects.requireNonNull(variable));
+    context.add(Objects.requireNonNull(variable));
   }
 
   @Override
   public void carry(UnaryOperator<Callable<byte[]>> hook) {
-    stepCalls.context.add(Objects.requireNonNull(hook));
+    context.add(Objects.requireNonNull(hook));
   }
 
   @Override

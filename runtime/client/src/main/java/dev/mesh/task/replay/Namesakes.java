@@ -87,6 +87,10 @@ final class Namesakes {
     suspect = Optional.empty();
   }
 
+  int waits() {
+    return waits;
+  }
+
   /**
    * Returns the entry of the use that a call takes: {@code NAME}, {@code NAME.2} and so on.
    *

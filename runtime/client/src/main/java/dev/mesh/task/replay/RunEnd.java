@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The end of a run that was decided inside a call of its handler. Whatever the handler catches, all
@@ -16,6 +17,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class RunEnd {
   /** A handler that catches so many cancels in one run does so in a loop without end. */
   private static final int MAX_CANCELS = 100_000;
+
+  /** A handler that catches the end of its run so often does so in a loop without end. */
+  private static final int MAX_LEFT = 1_000;
 
   /** Takes the handler's thread out of the handler. */
   private static final class Left extends Error {
@@ -36,12 +40,41 @@ final class RunEnd {
   private volatile Optional<Decision> decision = Optional.empty();
   private volatile boolean isStopped;
   private final AtomicInteger cancels = new AtomicInteger();
+  private final AtomicInteger timesLeft = new AtomicInteger();
+
+  /** The failure that counts as the handler's own, whatever the handler returns or throws. */
+  private final AtomicReference<Throwable> failure = new AtomicReference<>();
+
+  /** The exception of the refusal that is the decision, which has the stack of its call. */
+  private volatile Optional<Throwable> refusal = Optional.empty();
 
   /** The wrong version that the latest call has thrown. */
   private volatile Optional<WrongVersion> unhandled = Optional.empty();
 
   Optional<Decision> decision() {
     return decision;
+  }
+
+  boolean isDecided() {
+    return decision.isPresent() || failure.get() != null;
+  }
+
+  Optional<Throwable> refusal() {
+    return refusal;
+  }
+
+  /** Ends the attempt as if the handler had thrown this failure, and returns what to throw. */
+  Error fail(Throwable thrown) {
+    failure.compareAndSet(null, thrown);
+    return left();
+  }
+
+  /** Throws the failure of {@link #fail} once, so that the report can make calls again. */
+  void throwFailure() throws Throwable {
+    Throwable thrown = failure.getAndSet(null);
+    if (thrown != null) {
+      throw thrown;
+    }
   }
 
   /** Notes that the result of the run is no longer wanted. */
@@ -103,17 +136,21 @@ final class RunEnd {
 
   /** Fails the task for good because the handler does what cannot work. Returns what to throw. */
   synchronized PermanentFailure refuse(String why) {
+    PermanentFailure thrown = new PermanentFailure(why);
     if (decision.filter(it -> it.outcome() == Outcome.PERMANENT_FAILURE).isEmpty()) {
       decision =
           Optional.of(
               new Decision(
                   Outcome.PERMANENT_FAILURE, Bytes.utf8(why), Optional.of(Thread.currentThread())));
+      refusal = Optional.of(thrown);
     }
-    return new PermanentFailure(why);
+    return thrown;
   }
 
+  /** Reactor's {@code retry()} repeats after any other error than a {@link LinkageError}. */
   private Error left() {
-    return new Left("this run of the handler has ended; do not catch this error");
+    String message = "this run of the handler has ended; do not catch this error";
+    return timesLeft.incrementAndGet() > MAX_LEFT ? new LinkageError(message) : new Left(message);
   }
 
   /** Notes that a call throws a cancel again, and ends a run that never lets it pass. */
@@ -127,11 +164,16 @@ final class RunEnd {
 
   /** Throws if the run has ended. */
   void checkGoesOn() {
+    checkNotStopped();
+    if (isDecided()) {
+      throw left();
+    }
+  }
+
+  void checkNotStopped() {
     if (isStopped) {
       countCancel();
       throw new CancellationException("the result of the task is no longer wanted");
-    } else if (decision.isPresent()) {
-      throw left();
     }
   }
 }

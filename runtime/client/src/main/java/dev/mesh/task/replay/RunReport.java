@@ -154,7 +154,7 @@ final class RunReport {
       if (outcome == Outcome.FAILURE && end.decision().isEmpty()) {
         prepareRetry(thrown.orElseThrow());
       }
-      noteStack(outcome, thrown.filter(any -> end.decision().isEmpty()));
+      noteStack(outcome, thrown.filter(any -> end.decision().isEmpty()).or(end::refusal));
       if (outcome.isFailure() && rules.get().policy().isPresent()) {
         addNotesOfKind(thrown.filter(any -> end.decision().isEmpty()));
       }

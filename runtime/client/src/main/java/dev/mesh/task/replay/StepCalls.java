@@ -10,20 +10,20 @@ import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.usercode.Fingerprint;
-import dev.mesh.task.usercode.Returned;
 import dev.mesh.task.usercode.ThreadContext;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Future;
 import java.util.function.Supplier;
 
 /** The calls of a handler that start and give up steps. {@link StepRunner} runs these steps. */
 final class StepCalls {
   /** Says where the step of a typed kind must not be, for all runs in this JVM. */
   static volatile Supplier<Optional<String>> guard = Optional::empty;
+
+  /** The start of the names of the library's own steps. */
+  private static final String DRAWN = "mesh.";
 
   /** The work of a step, which learns the name of its entry only when the step is added. */
   private interface Body {
@@ -35,8 +35,9 @@ final class StepCalls {
   private final Checkpoints checkpoints;
   private final Cancellation cancels;
   private final Supplier<HandlerRules> rules;
-  private final RunWarnings warnings;
-  final ThreadContext context = new ThreadContext();
+  private final ThreadContext context;
+  private final ReturnedWork returned;
+  private final Repeats repeats;
 
   StepCalls(
       Calls calls,
@@ -44,8 +45,12 @@ final class StepCalls {
       Checkpoints checkpoints,
       Cancellation cancels,
       Supplier<HandlerRules> rules,
-      RunWarnings warnings) {
-    this.warnings = warnings;
+      ThreadContext context,
+      ReturnedWork returned,
+      Repeats repeats) {
+    this.context = context;
+    this.returned = returned;
+    this.repeats = repeats;
     this.calls = calls;
     this.steps = steps;
     this.checkpoints = checkpoints;
@@ -68,22 +73,9 @@ final class StepCalls {
   <T> Pending<T> start(Step<T> given) {
     Step<T> step = rules.get().policy().map(it -> it.withRetries(given)).orElse(given);
     Body work =
-        (entry, checkpoint) -> bytesOf(entry, valueOf(entry, step.run(checkpoint)), step.type());
+        (entry, checkpoint) ->
+            bytesOf(entry, returned.ofStep(entry, step.run(checkpoint)), step.type());
     return calls.handles().typed(calls.gate().quietCall(() -> add(step, work)), step.type());
-  }
-
-  /**
-   * Awaits what the work of a step has returned. A plain {@code Future} is not awaited, because
-   * programs start work in the background like that.
-   */
-  Object valueOf(String step, Object returned) throws Exception {
-    if (returned instanceof Future && !(returned instanceof CompletionStage)) {
-      warnings.add(
-          "step '%s' has returned a Future, and counts as done whatever becomes of that work; wait for the Future inside the step"
-              .formatted(step));
-      return returned;
-    }
-    return Returned.valueOf(returned);
   }
 
   private byte[] bytesOf(String step, Object result, Type type) {
@@ -115,11 +107,15 @@ final class StepCalls {
             .quietCall(
                 () -> {
                   calls.names().checkThread(call, Fingerprint.NONE);
-                  String name = calls.names().next("mesh." + call + ".");
+                  String name = calls.names().next(DRAWN + call + ".");
                   return calls.valueOf(
                       add(Step.of(name, byte[].class, work), (entry, checkpoint) -> work.call()));
                 });
     return JsonValues.read(Bytes.wrap(json), JsonNode.class);
+  }
+
+  static boolean isDrawn(String entry) {
+    return entry.startsWith(DRAWN);
   }
 
   private StepWork add(Step<?> given, Body body) {
@@ -128,6 +124,7 @@ final class StepCalls {
     if (obstacle.isPresent()) {
       throw calls.end().refuse("the step '%s' is %s".formatted(given.name(), obstacle.get()));
     }
+    repeats.checkStep(given);
     String entry =
         calls
             .names()
@@ -142,6 +139,7 @@ final class StepCalls {
         new StepWork(entry, steps.hasResult(entry) ? work : context.wrap(entry, work), given);
     step.isShielded = cancels.isShielded();
     steps.add(step);
+    repeats.note(given, step);
     return step;
   }
 

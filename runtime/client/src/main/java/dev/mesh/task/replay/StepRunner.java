@@ -9,6 +9,7 @@ import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.task.transfer.ValueTransfers;
+import dev.mesh.task.usercode.Interrupter;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
 /**
@@ -55,6 +57,7 @@ final class StepRunner {
   private final FailureLog log;
   final UnseenFailures unseen;
   private final RunEnd runEnd;
+  private final RunThreads runThreads;
   private final ValueTransfers values;
   final ChunkSources sources = new ChunkSources();
   private final List<StepWork> all = new ArrayList<>();
@@ -65,7 +68,7 @@ final class StepRunner {
   private final BlockingQueue<Done> done = new LinkedBlockingQueue<>();
 
   /** The threads that do parallel work now. Guarded by this runner. */
-  private final Set<Thread> threads = new HashSet<>();
+  private final Set<Interrupter> threads = new HashSet<>();
 
   private volatile boolean isClosed;
 
@@ -78,7 +81,9 @@ final class StepRunner {
       StoredFailures failures,
       RunEnd runEnd,
       ValueTransfers values,
-      FailureLog log) {
+      FailureLog log,
+      RunThreads runThreads) {
+    this.runThreads = runThreads;
     this.log = log;
     this.values = values;
     this.history = history;
@@ -198,7 +203,7 @@ final class StepRunner {
 
   /** Does the work of a step on this thread. */
   void runHere(StepWork step) {
-    done.add(attempt(step));
+    done.add(runThreads.include(() -> attempt(step)));
   }
 
   void runInParallel(StepWork step) {
@@ -239,7 +244,9 @@ final class StepRunner {
 
   private byte[] tryOnce(StepWork step) throws Throwable {
     ChunkSources.Source source = new ChunkSources.Source(step.name);
-    Callable<byte[]> body = () -> advice.call(step.name, step.body);
+    Callable<byte[]> body =
+        () ->
+            runThreads.guarded("step '" + step.name + "'", () -> advice.call(step.name, step.body));
     Callable<byte[]> work = () -> host.inStep(step.name, () -> sources.during(source, body));
     try {
       return step.timeout.isEmpty()
@@ -256,14 +263,15 @@ final class StepRunner {
 
   /** Does the work on another thread, because a read of a socket ignores an interrupt. */
   private byte[] inTime(StepWork step, FutureTask<byte[]> work, Duration timeout) throws Throwable {
-
+    AtomicReference<Interrupter> worker = new AtomicReference<>();
     host.execute(
         () -> {
           if (isOnStepThread()) {
             work.run(); // a host that has no other thread
           } else if (enter()) {
+            worker.set(Interrupter.ofThisThread());
             work.run();
-            leave();
+            release(worker);
           } else {
             work.cancel(false);
           }
@@ -280,16 +288,29 @@ final class StepRunner {
           ? new OutcomeUnknown(why + "; find out whether it has had its effect")
           : new TimeoutException(why);
     } finally {
-      work.cancel(true);
+      abort(work, worker);
     }
   }
 
+  private synchronized void abort(FutureTask<byte[]> work, AtomicReference<Interrupter> worker) {
+    if (work.cancel(false) && worker.get() != null) {
+      worker.get().interrupt();
+    }
+  }
+
+  /** Frees the thread of a try with a time-out, so that no late interrupt reaches other work. */
+  private synchronized void release(AtomicReference<Interrupter> worker) {
+    worker.set(null);
+    Thread.interrupted();
+    leave();
+  }
+
   private synchronized boolean enter() {
-    return !isClosed && threads.add(Thread.currentThread());
+    return !isClosed && threads.add(Interrupter.ofThisThread());
   }
 
   private synchronized void leave() {
-    threads.remove(Thread.currentThread());
+    threads.remove(Interrupter.ofThisThread());
     if (isClosed) {
       Thread.interrupted();
     }
@@ -300,13 +321,13 @@ final class StepRunner {
   }
 
   synchronized boolean isOnStepThread() {
-    return !threads.isEmpty() && threads.contains(Thread.currentThread());
+    return !threads.isEmpty() && threads.contains(Interrupter.ofThisThread());
   }
 
   /** Interrupts the parallel steps, and lets no other start. Any thread may call this. */
   synchronized void close() {
     isClosed = true;
-    threads.forEach(Thread::interrupt);
+    threads.forEach(Interrupter::interrupt);
   }
 
   /** Something to do between the end of a step's work and its entry. */

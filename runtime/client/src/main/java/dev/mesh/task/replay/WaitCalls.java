@@ -74,6 +74,10 @@ final class WaitCalls {
 
   // ---- signals
 
+  boolean hasTakenSignal() {
+    return signalsTaken.values().stream().anyMatch(it -> it > 0);
+  }
+
   byte[] signal(String name) {
     return gate.quietCall(() -> calls.valueOf(next(name)));
   }

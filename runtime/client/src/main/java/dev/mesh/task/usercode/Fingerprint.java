@@ -56,20 +56,28 @@ public final class Fingerprint {
 
   /**
    * The fields of a record, and the captures of a lambda or an anonymous class. Of another class,
-   * the id counts, and the final fields if the class defines its equality.
+   * the key counts, and the final fields if the class defines its equality.
    */
   private static final ClassValue<List<Field>> FIELDS =
       new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
           try {
-            return fieldsOf(type)
-                .filter(it -> !Modifier.isStatic(it.getModifiers()) && it.trySetAccessible())
-                .sorted(Comparator.comparing(Field::getName))
-                .toList();
+            return readable(fieldsOf(type));
           } catch (LinkageError ofOptionalLibrary) {
             return List.of();
           }
+        }
+      };
+
+  /** The fields of a class that are its key as an entity. */
+  private static final ClassValue<List<Field>> KEYS =
+      new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+          return hasCaptures(type)
+              ? List.of()
+              : FIELDS.get(type).stream().filter(EntityKeys::isKey).toList();
         }
       };
 
@@ -103,11 +111,32 @@ public final class Fingerprint {
     } else if (value instanceof Map.Entry<?, ?> entry && ++fields <= MAX_FIELDS) {
       addValue(entry.getKey());
     } else if (value != null) {
-      for (Field field : FIELDS.get(value.getClass())) {
-        if (++fields <= MAX_FIELDS) {
+      EntityKeys.ofProxy(value).ifPresentOrElse(this::addKey, () -> addFields(value));
+    }
+  }
+
+  private void addFields(Object value) {
+    for (Field field : FIELDS.get(value.getClass())) {
+      if (++fields <= MAX_FIELDS) {
+        if (KEYS.get(value.getClass()).contains(field)) {
+          addKey(read(field, value));
+        } else {
           addValue(read(field, value));
           addIndexed(field, value);
         }
+      }
+    }
+  }
+
+  /** Adds the key of an entity. A composite key never changes, although its fields could. */
+  private void addKey(Object key) {
+    if (key == null || !EntityKeys.isComposite(key.getClass())) {
+      addValue(key);
+      return;
+    }
+    for (Field field : readable(Stream.of(key.getClass().getDeclaredFields()))) {
+      if (!Modifier.isTransient(field.getModifiers()) && ++fields <= MAX_FIELDS) {
+        addValue(read(field, key));
       }
     }
   }
@@ -138,15 +167,26 @@ public final class Fingerprint {
     return SIMPLE.contains(value.getClass()) || value instanceof Path;
   }
 
+  private static List<Field> readable(Stream<Field> fields) {
+    return fields
+        .filter(it -> !Modifier.isStatic(it.getModifiers()) && it.trySetAccessible())
+        .sorted(Comparator.comparing(Field::getName))
+        .toList();
+  }
+
+  private static boolean hasCaptures(Class<?> type) {
+    return type.isRecord() || type.isSynthetic() || type.isAnonymousClass();
+  }
+
   private static Stream<Field> fieldsOf(Class<?> type) {
-    if (type.isRecord() || type.isSynthetic() || type.isAnonymousClass()) {
+    if (hasCaptures(type)) {
       return Stream.of(type.getDeclaredFields()).filter(it -> Modifier.isFinal(it.getModifiers()));
     }
     return Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
         .flatMap(it -> Stream.of(it.getDeclaredFields()))
         .filter(
             it ->
-                it.getName().equals("id")
+                EntityKeys.isKey(it)
                     || (Modifier.isFinal(it.getModifiers()) && hasEquals(it.getDeclaringClass())));
   }
 

@@ -39,6 +39,12 @@ public final class LogFields {
     return new LogFields(fields);
   }
 
+  LogFields with(String name, String value) {
+    Map<String, String> more = new HashMap<>(fields);
+    more.put(name, value);
+    return new LogFields(more);
+  }
+
   private static Map<String, String> present() {
     Map<String, String> fields = HAS_MDC ? MDC.getCopyOfContextMap() : null;
     return fields == null ? Map.of() : fields;

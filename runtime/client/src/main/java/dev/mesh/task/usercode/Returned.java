@@ -1,45 +1,90 @@
 package dev.mesh.task.usercode;
 
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.stream.Stream;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Awaits the work that a handler or a step has returned in place of a value: a stage, a {@code
- * Future}, or Reactor's {@code Mono} or {@code Flux}. Reactor is known by its names alone.
+ * Future}, or Reactor's {@code Mono} or {@code Flux}.
  */
 public final class Returned {
-  private static final String MONO = "reactor.core.publisher.Mono";
-  private static final String FLUX = "reactor.core.publisher.Flux";
+  /** The time between two calls of {@link Watcher#check}. */
+  public static final long CHECK_MILLIS = 250;
+
+  /** Follows one wait, on the thread that waits. */
+  public interface Watcher {
+    /** Ends the wait by throwing. */
+    default void check() {}
+
+    /** Notes that the work is reactive, and starts again after a failure. */
+    default void expectRetries() {}
+
+    /** Gets a future whose work goes on although the wait was interrupted. */
+    default void abandon(Future<?> work) {}
+  }
 
   private Returned() {}
 
   /** Returns the value of such work, a list for a {@code Flux}, and any other object as it is. */
-  public static Object valueOf(Object returned) throws Exception {
-    if (returned instanceof CompletionStage<?> stage) {
-      return valueOf(await(stage.toCompletableFuture()));
-    } else if (returned instanceof Future<?> future) {
-      return valueOf(await(future));
-    }
-    Optional<Class<?>> reactive =
-        Optional.ofNullable(returned).flatMap(it -> reactiveBase(it.getClass()));
-    if (reactive.isEmpty()) {
+  public static Object valueOf(Object returned, Watcher watcher) throws Exception {
+    if (returned == null || !isWork(returned.getClass())) {
       return returned;
-    } else if (reactive.get().getName().equals(FLUX)) {
-      return valueOf(call(reactive.get(), "collectList", returned));
+    } else if (Reactor.isReactive(returned.getClass())) {
+      return valueOf(awaitReactive(returned, watcher), watcher);
     }
-    Future<?> subscription = (Future<?>) call(reactive.get(), "toFuture", returned);
+    Future<?> future =
+        returned instanceof CompletionStage<?> it ? it.toCompletableFuture() : (Future<?>) returned;
+    Object value;
     try {
-      return valueOf(await(subscription));
+      value = await(future, watcher::check);
+    } catch (InterruptedException e) {
+      watcher.abandon(future);
+      throw e;
+    }
+    return valueOf(value, watcher);
+  }
+
+  private static Object awaitReactive(Object work, Watcher watcher) throws Exception {
+    if (Reactor.retries(work)) {
+      watcher.expectRetries();
+    }
+    AtomicReference<Error> fatal = new AtomicReference<>();
+    Future<?> subscription = Reactor.subscribe(work, fatal::set);
+    try {
+      return await(
+          subscription,
+          () -> {
+            if (fatal.get() != null) {
+              throw fatal.get();
+            }
+            watcher.check();
+          });
     } finally {
       subscription.cancel(true);
     }
+  }
+
+  private static Object await(Future<?> future, Runnable check) throws Exception {
+    while (true) {
+      try {
+        return future.get(CHECK_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException notYet) {
+        check.run();
+      } catch (ExecutionException e) {
+        throw causeOf(e);
+      }
+    }
+  }
+
+  static Exception causeOf(Exception wrapper) {
+    return wrapper.getCause() instanceof Exception cause ? cause : wrapper;
   }
 
   /** Returns the type of {@link #valueOf} for a declared type; empty if that leaves it open. */
@@ -48,7 +93,7 @@ public final class Returned {
     if (!(raw instanceof Class<?> type) || !isWork(type)) {
       return Optional.of(declared);
     }
-    return declared instanceof ParameterizedType it && !type.getName().equals(FLUX)
+    return declared instanceof ParameterizedType it && !Reactor.isFlux(type)
         ? Optional.of(it.getActualTypeArguments()[0])
             .filter(value -> value instanceof Class || value instanceof ParameterizedType)
             .flatMap(Returned::typeOfValue)
@@ -58,32 +103,6 @@ public final class Returned {
   private static boolean isWork(Class<?> type) {
     return CompletionStage.class.isAssignableFrom(type)
         || Future.class.isAssignableFrom(type)
-        || reactiveBase(type).isPresent();
-  }
-
-  private static Optional<Class<?>> reactiveBase(Class<?> type) {
-    return Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
-        .filter(it -> it.getName().equals(MONO) || it.getName().equals(FLUX))
-        .findFirst();
-  }
-
-  private static Object call(Class<?> base, String method, Object target) throws Exception {
-    try {
-      return base.getMethod(method).invoke(target);
-    } catch (InvocationTargetException e) {
-      throw causeOf(e);
-    }
-  }
-
-  private static Object await(Future<?> future) throws Exception {
-    try {
-      return future.get();
-    } catch (ExecutionException e) {
-      throw causeOf(e);
-    }
-  }
-
-  private static Exception causeOf(Exception wrapper) {
-    return wrapper.getCause() instanceof Exception cause ? cause : wrapper;
+        || Reactor.isReactive(type);
   }
 }

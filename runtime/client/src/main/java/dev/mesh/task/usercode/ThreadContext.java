@@ -11,6 +11,17 @@ public final class ThreadContext {
   private final List<UnaryOperator<Callable<byte[]>>> hooks = new CopyOnWriteArrayList<>();
   private final List<ThreadLocal<?>> variables = new CopyOnWriteArrayList<>();
 
+  private final Map<String, String> ofTask;
+
+  public ThreadContext(String task, String kind) {
+    ofTask = Map.of(LogFields.TASK, task, LogFields.KIND, kind);
+  }
+
+  /** Returns the fields of this thread, with those of the task. */
+  public LogFields logFields() {
+    return LogFields.presentWith(ofTask);
+  }
+
   public void add(UnaryOperator<Callable<byte[]>> hook) {
     hooks.add(hook);
   }
@@ -42,7 +53,7 @@ public final class ThreadContext {
     for (UnaryOperator<Callable<byte[]>> hook : hooks) {
       wrapped = hook.apply(wrapped);
     }
-    return withFields(LogFields.presentWith(Map.of(LogFields.STEP, step)), wrapped);
+    return withFields(logFields().with(LogFields.STEP, step), wrapped);
   }
 
   private static Callable<byte[]> withFields(LogFields fields, Callable<byte[]> work) {

@@ -1,0 +1,136 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.task.usercode.Interrupter;
+import dev.mesh.task.usercode.LogFields;
+import dev.mesh.task.usercode.ThreadContext;
+import dev.mesh.task.usercode.ThreadGuard;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The threads that are in a handler's code: the worker's own, and <i>guests</i>. A guest is a
+ * thread of the application that does a step, or that a framework runs the handler on. A stop
+ * interrupts them all, and the worker's thread leaves last, so that a clean-up waits for the
+ * guests, too. {@link StepRunner} has the threads of parallel steps. Thread-safe.
+ */
+final class RunThreads {
+  /** Clears the threads of all runs in this JVM. */
+  static volatile ThreadGuard guard = ThreadGuard.NONE;
+
+  /** The longest wait for the work of a stopped run. A clean-up does not wait longer either. */
+  private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private static final long POLL_MILLIS = 10;
+
+  private final RunEnd end;
+  private final RunWarnings warnings;
+  private final ThreadContext context;
+  private final Set<Interrupter> guests = new HashSet<>();
+  private Optional<Interrupter> own = Optional.empty();
+
+  RunThreads(RunEnd end, RunWarnings warnings, ThreadContext context) {
+    this.end = end;
+    this.warnings = warnings;
+    this.context = context;
+  }
+
+  synchronized void enter() {
+    own = Optional.of(Interrupter.ofThisThread());
+  }
+
+  /** Frees the worker's thread. Clears an interrupt that was meant for this run. */
+  synchronized void leave() {
+    own = Optional.empty();
+    Thread.interrupted();
+  }
+
+  synchronized Optional<Thread> own() {
+    return own.map(Interrupter::thread);
+  }
+
+  synchronized boolean hasGuests() {
+    return !guests.isEmpty();
+  }
+
+  synchronized void interrupt() {
+    guests.forEach(Interrupter::interrupt);
+    own.ifPresent(Interrupter::interrupt);
+  }
+
+  /** Does work on this thread as a part of the run, unless the run was stopped. */
+  <T, E extends Throwable> T include(HandlerRun.Work<T, E> work) throws E {
+    Interrupter thread = Interrupter.ofThisThread();
+    if (!admit(thread)) {
+      return work.call();
+    }
+    try {
+      return work.call();
+    } finally {
+      dismiss(thread);
+    }
+  }
+
+  /** Works like {@link #include} for the whole handler, which gets the context of its task. */
+  <T, E extends Throwable> T includeHandler(HandlerRun.Work<T, E> handler) throws E {
+    if (has(Interrupter.ofThisThread())) {
+      return handler.call();
+    }
+    LogFields.Scope fields = context.logFields().enter();
+    try {
+      return include(() -> guarded("the handler", handler));
+    } finally {
+      context.clear();
+      fields.leave();
+    }
+  }
+
+  private synchronized boolean has(Interrupter thread) {
+    return own.equals(Optional.of(thread)) || guests.contains(thread);
+  }
+
+  private synchronized boolean admit(Interrupter thread) {
+    if (has(thread)) {
+      return false;
+    }
+    end.checkNotStopped();
+    return guests.add(thread);
+  }
+
+  private synchronized void dismiss(Interrupter thread) {
+    guests.remove(thread);
+    if (end.isStopped()) {
+      Thread.interrupted(); // the thread goes back to its pool
+    }
+  }
+
+  /** Does work, and then lets the framework clear what that work has left on this thread. */
+  <T, E extends Throwable> T guarded(String who, HandlerRun.Work<T, E> work) throws E {
+    ThreadGuard.Scope scope = guard.enter();
+    try {
+      return work.call();
+    } finally {
+      scope.leave().ifPresent(it -> warnings.add(who + " " + it));
+    }
+  }
+
+  /** Keeps this thread in a stopped run until some work has ended, in spite of interrupts. */
+  void lingerUntil(BooleanSupplier hasEnded) {
+    long startNanos = System.nanoTime();
+    boolean wasInterrupted = false;
+    while (end.isStopped()
+        && !hasEnded.getAsBoolean()
+        && System.nanoTime() - startNanos < LINGER_NANOS) {
+      try {
+        Thread.sleep(POLL_MILLIS);
+      } catch (InterruptedException e) {
+        wasInterrupted = true;
+      }
+    }
+    if (wasInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

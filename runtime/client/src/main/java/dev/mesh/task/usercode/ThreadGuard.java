@@ -1,0 +1,18 @@
+package dev.mesh.task.usercode;
+
+import java.util.Optional;
+
+/** A framework's care for the state that a handler or a step leaves on its thread. */
+@FunctionalInterface
+public interface ThreadGuard {
+  ThreadGuard NONE = () -> Optional::empty;
+
+  /** The time that one thread spends in a handler or in a step. Scopes may be nested. */
+  @FunctionalInterface
+  interface Scope {
+    /** Clears the thread. Returns a warning without its subject, like "has left X open". */
+    Optional<String> leave();
+  }
+
+  Scope enter();
+}
