@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
+import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
@@ -26,19 +27,21 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /**
  * Draws handlers that fetch a token for each user, in an order and on threads that differ between
- * runs, and kills their worker. Each task ends with the tokens and the effects of a run without a
- * crash, or fails with a reason. {@code mesh.sim.seeds} sets the number of seeds.
+ * runs, and kills their worker. Some have a retry of their own around them. Each task ends with the
+ * tokens and the effects of a run without a crash, or fails with a reason. {@code mesh.sim.seeds}
+ * sets the number of seeds.
  */
 class OrdinaryCodeSimulationTest {
   private static final int SEEDS = 600;
   private static final List<String> USERS = List.of("ada", "bob", "eve", "joe");
-  private static final Kind<Void, String[]> JOB = Kind.of("job", Void.class, String[].class);
+  private static final Kind<Void, Object> JOB = Kind.of("job", Void.class, Object.class);
   private static final Kind<String, String> TOKEN = Kind.of("token", String.class, String.class);
   private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
 
@@ -56,6 +59,13 @@ class OrdinaryCodeSimulationTest {
     CHILD,
     FINAL,
     AT_MOST_ONCE
+  }
+
+  /** A retry that the application has put around the handler, whose lookup then fails once. */
+  private enum Retry {
+    NONE,
+    ADVICE,
+    OPERATOR
   }
 
   /** An argument that says nothing about the user. */
@@ -108,7 +118,7 @@ class OrdinaryCodeSimulationTest {
         ends.add(trial.judge(trial.play()));
       } catch (AssertionError e) {
         throw new AssertionError(
-            "seed %d fails: %s %s".formatted(seed, trial.loops, trial.starts), e);
+            "seed %d fails: %s %s %s".formatted(seed, trial.retry, trial.loops, trial.starts), e);
       }
     }
     assertEquals(
@@ -118,6 +128,7 @@ class OrdinaryCodeSimulationTest {
   private static final class Trial {
     private final Random random;
     private final List<Loop> loops;
+    private final Retry retry;
     private final KillingLedger ledger = new KillingLedger();
     private final WorkflowKit kit = new WorkflowKit(ledger, false, 1_000_000);
 
@@ -127,6 +138,7 @@ class OrdinaryCodeSimulationTest {
     private final Set<String> tenants = new TreeSet<>();
     private int crashes;
     private int runs;
+    private boolean hasLookupFailed;
 
     Trial(Random random) {
       this.random = random;
@@ -135,11 +147,19 @@ class OrdinaryCodeSimulationTest {
               .limit(1 + random.nextInt(2))
               .map(it -> Loop.draw(it, random))
               .toList();
+      // An operator only gets a warning for a step that may be repeated.
+      boolean isGuarded =
+          loops.get(0).call() == Call.AT_MOST_ONCE
+              && loops.get(0).order() == Order.FIXED
+              && loops.get(0).noise() == Noise.NONE
+              && loops.get(0).failing().isEmpty();
+      this.retry =
+          isGuarded ? Retry.OPERATOR : oneOf(List.of(Retry.NONE, Retry.NONE, Retry.ADVICE), random);
     }
 
     TaskView play() {
       kit.workflows().handle(TOKEN, (work, steps) -> work(work, false));
-      kit.workflows().handle(isStrict() ? JOB.strict() : JOB, (none, steps) -> handle(steps));
+      kit.workflows().handle(isStrict() ? JOB.strict() : JOB, (none, steps) -> enter(steps));
       kit.workflows().start(JOB.task(null).id("t"));
       kit.runFor(Duration.ofDays(10));
       return kit.view("t");
@@ -150,10 +170,22 @@ class OrdinaryCodeSimulationTest {
       return loops.stream().anyMatch(it -> it.order() != Order.FIXED && it.sleeps());
     }
 
-    private String[] handle(Steps steps) throws Exception {
+    private Object enter(Steps steps) throws Exception {
       runs++;
       steps.carry(TENANT);
       assertNull(TENANT.get(), "the context of an earlier run");
+      if (retry == Retry.OPERATOR) {
+        return Mono.fromCallable(() -> handle(steps)).retry(2);
+      }
+      try {
+        return handle(steps);
+      } catch (TimeoutException lookup) {
+        ((HandlerRun) steps).enterAgain(lookup);
+        return handle(steps);
+      }
+    }
+
+    private List<String> handle(Steps steps) throws Exception {
       TENANT.set("acme");
       List<String> got = new ArrayList<>();
       for (Loop loop : loops) {
@@ -179,9 +211,13 @@ class OrdinaryCodeSimulationTest {
         for (Map.Entry<String, Pending<String>> it : started.entrySet()) {
           got.add(loop.name() + " " + it.getKey() + "=" + outcomeOf(it.getValue()));
         }
+        if (retry != Retry.NONE && !hasLookupFailed) {
+          hasLookupFailed = true;
+          throw new TimeoutException("the lookup is slow");
+        }
         steps.sleep(Duration.ofHours(1));
       }
-      return got.toArray(String[]::new);
+      return got;
     }
 
     private Pending<String> startOnThread(Steps steps, Loop loop, String user) throws Exception {
@@ -275,8 +311,9 @@ class OrdinaryCodeSimulationTest {
         return "stopped";
       }
       Map<String, String> got = new HashMap<>();
-      for (String line : kit.workflows().task(JOB, "t").result()) {
-        got.put(line.split("=", 2)[0], line.split("=", 2)[1]);
+      for (Object line : (List<?>) kit.workflows().task(JOB, "t").result()) {
+        String[] parts = line.toString().split("=", 2);
+        got.put(parts[0], parts[1]);
       }
       for (Loop loop : loops) {
         USERS

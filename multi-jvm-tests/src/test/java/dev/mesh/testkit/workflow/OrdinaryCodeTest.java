@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.task.TasksException;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
@@ -18,6 +19,7 @@ import dev.mesh.workflow.TaskHandle;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.slf4j.MDC;
@@ -285,6 +288,116 @@ class OrdinaryCodeTest extends KitFixture {
             });
     assertEquals("later", task.result());
     assertContains("step 'forgotten' has returned a Future", task.view().warnings().toString());
+  }
+
+  @Test
+  void workInAResultGetsAWarning() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              steps.step("monos", () -> List.of(Mono.just("never")));
+              steps.step("open", () -> Map.of("ada", new CompletableFuture<String>()));
+              steps.step("ended", () -> List.of(CompletableFuture.completedFuture("sent")));
+              Callable<String> work = () -> "never";
+              steps.step("lazy", () -> work);
+              return "done";
+            });
+    assertEquals("done", task.result());
+    assertEquals(
+        List.of(
+            "step 'monos' has returned a container with a Mono",
+            "step 'open' has returned a container with a Future",
+            "step 'lazy' has returned a Callable"),
+        task.view().warnings().stream().map(it -> it.split(",", 2)[0]).toList());
+  }
+
+  @Test
+  void aWaitGoesOnAlthoughReactorLosesOrRetriesItsError() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              Mono<String> waiting =
+                  Mono.fromCallable(
+                      () -> {
+                        steps.sleep(HOUR);
+                        steps.sleep(HOUR);
+                        return "awake";
+                      });
+              return runs.get() == 1 ? waiting.onErrorResume(e -> Mono.never()) : waiting.retry();
+            });
+    assertEquals("awake", task.result());
+    assertEquals(3, runs.get());
+  }
+
+  @Test
+  void aFatalErrorOnAThreadOfReactorFailsTheAttempt() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) ->
+                Mono.delay(Duration.ofMillis(1))
+                    .map(
+                        tick -> {
+                          if (runs.get() == 1) {
+                            throw new NoClassDefFoundError("some/Library");
+                          }
+                          return "linked";
+                        }));
+    assertEquals("linked", task.result());
+    assertEquals(2, runs.get());
+  }
+
+  // ---- retries of the application's own
+
+  private Mono<String> payAndLookUp(Steps steps, UnaryOperator<Step<String>> policy) {
+    AtomicInteger lookups = new AtomicInteger();
+    return Mono.fromCallable(() -> steps.step(policy.apply(failing("pay", 0))))
+        .filter(any -> runs.get() > 1 || lookups.incrementAndGet() > 1)
+        .single();
+  }
+
+  @Test
+  void aRetryOperatorDoesNotRepeatAStepThatStartsAtMostOnce() {
+    TaskHandle<Object> task =
+        start((none, steps) -> payAndLookUp(steps, Step::atMostOnce).retry(2));
+    assertEquals("pay", task.result());
+    assertEffects("pay");
+    assertEquals(2, runs.get());
+  }
+
+  @Test
+  void aRetryOperatorThatRepeatsAPlainStepGetsAWarning() {
+    TaskHandle<Object> task = start((none, steps) -> payAndLookUp(steps, it -> it).retry(2));
+    assertEquals("pay", task.result());
+    assertContains("under a retry operator", task.view().warnings().toString());
+  }
+
+  @Test
+  void aHiddenRetryOfAStepThatStartsAtMostOnceGetsAWarning() {
+    TaskHandle<Object> task =
+        start((none, steps) -> payAndLookUp(steps, Step::atMostOnce).retry(2).block());
+    assertEquals("pay", task.result());
+    assertContains("calls it again with the same arguments", task.view().warnings().toString());
+  }
+
+  @Test
+  void aSecondEntryThatAnEarlierRunHasMadeIsReplayed() {
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              effect(steps, "pay");
+              try {
+                steps.step(failing("ship", 1).retries(0));
+              } catch (IOException e) {
+                if (runs.get() > 1) { // the first run stands for a release without the check
+                  ((HandlerRun) steps).enterAgain(e);
+                }
+                effect(steps, "pay");
+              }
+              steps.sleep(HOUR);
+              return "done";
+            });
+    assertEquals("done", task.result());
+    assertEquals(2, runs.get());
   }
 
   // ---- context

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
 import dev.mesh.cli.client.Ports;
+import dev.mesh.client.worker.RemoteWorker;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.persistence.store.StoreException;
 import dev.mesh.task.Task;
@@ -30,8 +31,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -103,6 +108,49 @@ class WorkflowsTest {
                         "rest", Integer.class, () -> workflows.start(sum.task(last - 1)).result()));
 
     assertEquals(3, workflows.start(sum.task(2)).result(TIMEOUT));
+  }
+
+  @Test
+  void outsideWorkersOfTwoKindsEndACycleOfWaits() throws Exception {
+    Workflows workflows = doors.get("outside");
+    Kind<Integer, String> ping = Kind.of("ping", Integer.class, String.class).concurrency(1);
+    Kind<Integer, String> pong = Kind.of("pong", Integer.class, String.class).concurrency(1);
+    workflows.handle(
+        ping, (left, steps) -> left == 0 ? "out" : workflows.start(pong.task(left)).result());
+    workflows.handle(pong, (left, steps) -> workflows.start(ping.task(left - 1)).result());
+
+    assertEquals("out", workflows.start(ping.task(2)).result(TIMEOUT));
+  }
+
+  @Test
+  void anOutsideWorkerLogsAWaitThroughAnotherThread() throws Exception {
+    Workflows workflows = doors.get("outside");
+    Kind<Boolean, String> nest = Kind.of("nest", Boolean.class, String.class).concurrency(1);
+    workflows.handle(
+        nest,
+        (isOuter, steps) -> {
+          FutureTask<String> inner =
+              new FutureTask<>(() -> workflows.start(nest.task(false).id("inner")).result());
+          if (isOuter) {
+            new Thread(inner).start();
+          }
+          return isOuter ? inner.get() : "done";
+        });
+    CompletableFuture<String> logged = new CompletableFuture<>();
+    Logger log = Logger.getLogger(RemoteWorker.class.getName());
+    log.setFilter(
+        record -> {
+          String text = new SimpleFormatter().formatMessage(record);
+          return !text.contains("another thread waits") || logged.complete(text);
+        });
+    TaskHandle<String> outer = workflows.start(nest.task(true));
+    try {
+      String text = logged.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      assertTrue(text.contains("task 'inner', which needs a slot"), text);
+    } finally {
+      log.setFilter(null);
+      outer.cancel();
+    }
   }
 
   @ParameterizedTest

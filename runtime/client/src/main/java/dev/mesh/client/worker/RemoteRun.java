@@ -132,11 +132,14 @@ final class RemoteRun implements RunHost {
     handlerRun.stop();
   }
 
-  /** Returns the tasks that the handler waits for, if none of its threads works. */
+  /** Returns whether none of the handler's threads works. */
+  boolean isBlocked() {
+    return threads.stream().noneMatch(it -> it.getState() == Thread.State.RUNNABLE);
+  }
+
+  /** Returns the tasks that the handler waits for, if it is blocked. */
   List<String> awaitedTasks() {
-    return threads.stream().anyMatch(it -> it.getState() == Thread.State.RUNNABLE)
-        ? List.of()
-        : waits.ids();
+    return isBlocked() ? waits.ids() : List.of();
   }
 
   /** Stops the handler, and fails its task for good. */

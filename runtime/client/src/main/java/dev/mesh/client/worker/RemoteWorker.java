@@ -44,6 +44,7 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   private final Slots slots;
   private final Sessions sessions;
   private final Claims claims;
+  private final NestedWaits nestedWaits;
 
   /** Has as many threads as {@link Slots} and the limit of parallel steps allow. */
   private final ExecutorService pool = Executors.newCachedThreadPool(daemons("mesh-worker-"));
@@ -60,7 +61,8 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
     Supervisor supervisor = new Supervisor(client, slots, sessions, pool);
     repeat(supervisor::askMesh);
     repeat(supervisor::abandonStuck);
-    repeat(new NestedWaits(client, slots, claims)::check);
+    this.nestedWaits = NestedWaits.open(client, slots, claims);
+    repeat(nestedWaits::check);
   }
 
   /** Creates a worker with {@link WorkerOptions#DEFAULT}. */
@@ -124,6 +126,7 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
     slots.alive().forEach(run -> pool.execute(run::abandon));
     wasInterrupted |= !completes(() -> slots.awaitReports(ANSWER_TIMEOUT));
     sessions.closeAll();
+    nestedWaits.close();
     checks.shutdownNow();
     pool.shutdown();
     if (wasInterrupted) {

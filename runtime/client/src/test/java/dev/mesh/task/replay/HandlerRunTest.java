@@ -110,7 +110,7 @@ class HandlerRunTest {
 
     @Override
     public String describe(Throwable failure) {
-      return failure.getMessage();
+      return String.valueOf(failure.getMessage());
     }
 
     @Override
@@ -171,6 +171,64 @@ class HandlerRunTest {
 
     assertThrows(PermanentFailure.class, () -> run.step("late", () -> {}));
     assertTrue(warnings.get(0).contains("after its handler had ended"), warnings::toString);
+  }
+
+  @Test
+  void aStopInterruptsAStepOnAnotherThreadAndWaitsForIt() throws Exception {
+    Semaphore mayLeave = new Semaphore(0);
+    Callable<String> slowToLeave =
+        () -> {
+          try {
+            return hang();
+          } finally {
+            mayLeave.acquireUninterruptibly();
+          }
+        };
+    Future<RunOutput> end =
+        begin(
+            steps -> threads.submit(() -> steps.step("reserve", String.class, slowToLeave)).get());
+    await(hanging, 1);
+    run.stop();
+    await(interrupted, 1);
+
+    assertThrows(TimeoutException.class, () -> end.get(200, TimeUnit.MILLISECONDS));
+    mayLeave.release();
+    assertEquals(Outcome.STEP, endOf(end).outcome());
+  }
+
+  @Test
+  void aStoppedStepLastsAsLongAsTheWorkOfItsStage() throws Exception {
+    CompletableFuture<String> work = new CompletableFuture<>();
+    Future<RunOutput> end =
+        begin(
+            steps ->
+                steps.step(
+                    "reserve",
+                    Object.class,
+                    () -> {
+                      hanging.release();
+                      return work;
+                    }));
+    await(hanging, 1);
+    run.stop();
+
+    assertThrows(TimeoutException.class, () -> end.get(200, TimeUnit.MILLISECONDS));
+    work.complete("reserved");
+    assertEquals(Outcome.STEP, endOf(end).outcome());
+  }
+
+  @Test
+  void aWaitEndsTheRunAlthoughTheHandlersStageNeverEnds() throws Exception {
+    Future<RunOutput> end =
+        threads.submit(
+            () ->
+                run.run(
+                    steps -> {
+                      assertThrows(Error.class, () -> steps.sleep(Duration.ofHours(1)));
+                      return new CompletableFuture<>();
+                    }));
+
+    assertEquals(Outcome.SUSPENDED, endOf(end).outcome());
   }
 
   private Future<RunOutput> begin(Script script) {
