@@ -197,6 +197,7 @@ class HandlerRunTest {
   }
 
   @Test
+  @SuppressWarnings("FutureReturnValueIgnored") // the step awaits it
   void aStoppedStepLastsAsLongAsTheWorkOfItsStage() throws Exception {
     CompletableFuture<String> work = new CompletableFuture<>();
     Future<RunOutput> end =
