@@ -18,11 +18,18 @@ from ._errors import _text_of
 from ._flow import _Flow
 from ._hints import _is_record
 from ._json_forms import _write_json
+from ._modes import _finish
 from ._old_releases import _Feature
 from ._packing import _Place
 from ._routes import _tag_value
 from ._typed import _is_beyond_json
 from ._values import _MAX_STATE_BYTES
+
+
+def _default_and_hint(default: Any, hint: Any) -> tuple[Any, Any]:
+    if hint is Any and (inspect.isclass(default) or typing.get_origin(default)):
+        return None, default
+    return default, type(default) if hint is Any and _is_beyond_json(type(default)) else hint
 
 
 class _BaseTask:
@@ -61,15 +68,20 @@ class _BaseTask:
         """The payload as its type. Without one: as JSON, or else as text, or else as bytes."""
         with self._payload_lock:
             if self._payload is _UNSET:
-                flow, known = self._flow, self._flow.values.choices.defaults_of("its payload")
-                self._payload = flow.values.read("its payload", self.raw_payload, flow.payload_type)
-                if flow.values.choices.defaults_of("its payload") != known and not _running_loop():
-                    flow.history.unsent.send_ahead()  # a handler without steps acts on a generated default at once
+                if self._read_payload() and not _running_loop():
+                    _finish(self._flow.history.unsent.send_ahead())
             return self._payload
 
     @payload.setter
     def payload(self, payload: Any) -> None:
         self._payload = payload
+
+    def _read_payload(self) -> bool:
+        """Returns whether that has generated defaults. These must leave now, because a handler may act on them."""
+        values = self._flow.values
+        known = values.choices.defaults_of("its payload")
+        self._payload = values.read("its payload", self.raw_payload, self._flow.payload_type)
+        return values.choices.defaults_of("its payload") != known
 
     @property
     def attempt(self) -> int:
@@ -122,9 +134,7 @@ class _BaseTask:
         default: a type in its place, as in key_state(int), names the type, and the default is None
         type: by default that of a default which is no plain JSON, such as a dataclass
         """
-        if type is Any and (inspect.isclass(default) or typing.get_origin(default)):
-            default, type = None, default
-        hint = default.__class__ if type is Any and _is_beyond_json(default.__class__) else type
+        default, hint = _default_and_hint(default, type)
         with self._flow.call() as flow:
             state = flow.key_state()
             flow.key_state_type = flow.key_state_type if hint is Any else hint
@@ -140,6 +150,13 @@ class _BaseTask:
             stored = flow.key_state()  # refuses a task without a key
             flow.next_key_state = b"" if state is None else flow.values.write_key_state(
                 state, flow.key_state_type, stored)
+
+    def checkpoint(self, default: Any = None, *, type: Any = Any) -> Any:
+        """Returns the value that the calling step has saved last, in any try, or else the default.
+
+        The arguments are those of key_state().
+        """
+        return self._flow.checkpoints.load(self._flow.own_try().step.name, *_default_and_hint(default, type))
 
     def version(self, name: str) -> bool:
         """Returns False for a task that older code has taken beyond this point, and else True."""
