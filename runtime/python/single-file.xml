@@ -8,12 +8,13 @@
           _typed.py _tagger.py _packing.py _state_parts.py _unknown_fields.py _kinds.py
           _entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py _failures.py
           _routes.py _modes.py _connections.py _transport.py
-          _large.py _streams.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py _locks.py
-            _client.py
+          _large.py _streams.py _key_order.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py
+            _locks.py _client.py
           _background.py _waiting.py _leases.py _reports.py _run.py
           _rules.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py
           _namesakes.py _names.py
-          _pending.py _signals.py _tries.py _steps.py _checkpoints.py _caught.py _cancellation.py _branches.py
+          _pending.py _signals.py _tries.py _steps.py _checkpoints.py _caught.py _cancellation.py _key_state.py
+            _branches.py
           _turns.py _flow.py _execution.py
           _replies.py _votes.py _step_calls.py _base_task.py _task.py
           _loop_host.py _awaiting.py _async_task.py

@@ -163,6 +163,16 @@ class AsyncTask(_BaseTask):
         """Starts the task ID:name, whether it is awaited or not. See Task.child()."""
         return self._begun(self._plain.child(name, kind, payload, **fields))
 
+    @overload
+    def winner(self, kind: Kind[Any, R], task_id: str) -> AsyncPending[R]: ...
+
+    @overload
+    def winner(self, kind: str, task_id: str) -> AsyncPending[Any]: ...
+
+    def winner(self, kind: Any, task_id: str) -> AsyncPending[Any]:
+        """Waits for the task that has superseded a child. See Task.winner()."""
+        return self._begun(self._plain._start_winner(kind, task_id))
+
     def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int,
              within: Seconds) -> AsyncPending[Verdict]:
         """Starts a vote, which ends when `needed` voters approve, too many reject, or the time is over."""

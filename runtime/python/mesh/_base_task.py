@@ -136,20 +136,17 @@ class _BaseTask:
         """
         default, hint = _default_and_hint(default, type)
         with self._flow.call() as flow:
-            state = flow.key_state()
-            flow.key_state_type = flow.key_state_type if hint is Any else hint
-            return flow.values.read_key_state(state, hint) if state else default
+            return flow.key_state.read(default, hint)
 
     def set_key_state(self, state: Any) -> None:
         """Sets the state of the task's key, of at most 256 KiB; None removes it.
 
-        The mesh stores the state with the result or with continue_as_new(). A failure or a cancel changes nothing.
+        The mesh stores the state with the result or with continue_as_new(). A failure changes nothing.
+        A cancelled task stores it if its work is done, as docs/keys.md says.
         Fields of the stored state that its type does not know stay.
         """
         with self._flow.call() as flow:
-            stored = flow.key_state()  # refuses a task without a key
-            flow.next_key_state = b"" if state is None else flow.values.write_key_state(
-                state, flow.key_state_type, stored)
+            flow.key_state.write(state)
 
     def checkpoint(self, default: Any = None, *, type: Any = Any) -> Any:
         """Returns the value that the calling step has saved last, in any try, or else the default.

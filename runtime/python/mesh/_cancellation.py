@@ -32,6 +32,7 @@ class _Cancellation:
         self._steps = steps
         self._wants_sticky = wants_sticky
         self.is_seen = False
+        self.has_started_since = False  # whether the handler has started anything after the cancel
         self._repeats = 0
 
     @property
@@ -85,6 +86,7 @@ class _Cancellation:
                 raise self._steps.run.refuse(f"the handler has caught its cancel {self.MAX_REPEATS} times, and goes on;"
                                              " let Cancelled leave the loop")
             raise Cancelled(self.MESSAGE)
+        self.has_started_since = self.is_seen
 
     def may_await(self, pending: Pending[Any]) -> bool:
         """Lets a sticky clean-up ask only for outcomes from before the cancel, such as a booking."""

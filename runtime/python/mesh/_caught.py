@@ -59,6 +59,8 @@ class _CaughtFailures:
             self._caught[name] = pending.failure
         elif name not in self._caught:
             ended = NotCompleted(history.text(_EntryKind.ENDED.entry(name)))
+            if winner := history.text(_EntryKind.WINNER.entry(name)):
+                ended.superseded_by = winner
             frozen = self._cause_of(name) or self._values.freeze(ended, f"the failure of '{name}'")
             self._caught[name] = _Failure(history.position(_EntryKind.ENDED.entry(name)), _thaw(frozen), frozen)
         return self._caught[name].error

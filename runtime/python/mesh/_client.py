@@ -99,6 +99,7 @@ class AsyncClient(_Calls, _AsyncTransport):
     """A Client for asyncio: await its calls, and use `async for` and `async with`.
 
     Each waiting call has a connection, and no thread. A cancel ends the call, but not its task.
+    The tasks of a key reach the mesh in the order in which their calls begin, as in asyncio.gather().
     """
 
     @overload

@@ -43,6 +43,7 @@ class _EntryKind(enum.Enum):
     POLICY = "note:policy", _REPLACING
     LAST_FAILURE = "note:failure", _REPLACING
     NEXT_KEY_STATE = "note:key", _REPLACING
+    STATE_COUNTS = "note:counts", _REPLACING
     TYPES = "note:types", _REPLACING
     WARNINGS = "note:warnings", _REPLACING
     STACK = "note:stack", _REPLACING
@@ -66,6 +67,7 @@ class _EntryKind(enum.Enum):
     ENDED = "ended:", _EVENT
     AFTER = "after:"
     CAUSE = "cause:"
+    WINNER = "winner:"
     UNKEPT = "unkept:"
     KEY_STATE = "key:"
     RETRIED = "retried:"

@@ -38,6 +38,7 @@ class NotCompleted(Exception):
 
     __module__ = _LIBRARY
     stack = ""  # from result(): the traceback of the handler's latest exception
+    superseded_by = ""  # the id of the task that runs in place of a debounced task or a singleton; see Task.winner()
 
 
 class NoReply(Exception):

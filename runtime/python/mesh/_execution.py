@@ -164,9 +164,8 @@ class _Execution:
             self.flow.steps.stacks.show(self._thrown)
         history.add_tags()
         history.add_state()
-        state = self.flow.next_key_state
-        if state is not None and state != history.key_state() and not end.keys() & {"error", "waitFor"}:
-            history.unsent.add(_storing(_EntryKind.NEXT_KEY_STATE.entry(), state))
+        if not end.keys() & {"error", "waitFor"}:
+            self.flow.key_state.add_requests()
         if timed_out and is_withdrawn:
             history.unsent.add(_storing(_EntryKind.NOTE.entry(), timed_out.encode()))
         elif "error" in end and (self.run.has_run_step or self._has_undone):

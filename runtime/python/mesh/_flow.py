@@ -12,6 +12,7 @@ from ._checkpoints import _Checkpoints
 from ._entries import _EntryKind, _kind_of, _WaitNote
 from ._errors import WrongVersion, _Left, _log
 from ._history import _OLD_WAY, _History
+from ._key_state import _KeyState
 from ._large import _LONGEST_REFERENCE, _needs_reference, _reference_in
 from ._modes import _finish
 from ._names import _CallNames
@@ -61,14 +62,13 @@ class _Flow:
         self.names = _CallNames(self.history, rules.numbers_repeated_names, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
         self.cancels = _Cancellation(self.history, self.steps, rules.has_sticky_cancel)
+        self.key_state = _KeyState(self.history, self.values, self.cancels)
         self.turns = _Turns(self.steps, self.signals, self.cancels, self.begin_new)
         self.host = _Host(self.turns)
         self.has_branches = False  # whether several asyncio tasks make calls
         self.has_result = False  # whether the handler has returned, so that its calls come too late
         self.knows_attempt = False
         self.unhandled: WrongVersion | None = None  # raised by the latest wait
-        self.next_key_state: bytes | None = None  # leaves only with the end of the run
-        self.key_state_type: Any = Any  # as the handler has read it
         self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
         self._thread = None if run.is_async else threading.current_thread()
         self._is_in_call = False
@@ -209,12 +209,6 @@ class _Flow:
             return False
         self.begin_new(start)
         return True
-
-    def key_state(self) -> bytes:
-        if (state := self.history.key_state()) is None:
-            raise self.run.refuse("the handler uses the state of a key, but its task has no key;"
-                                  " submit the task with one")
-        return state if self.next_key_state is None else self.next_key_state
 
     def version(self, mark: str) -> bool:
         history = self.history

@@ -16,6 +16,8 @@ _BUILT_IN_KINDS = ("echo", "sleep", "sha256", "wordcount", "exec", "agree", "not
 # The kinds for which this process has a handler; None if that handler has only the name.
 _handled_kinds: dict[str, Kind[Any, Any] | None] = {}
 
+_WINNER_KIND = "mesh.winner"  # built in: waits for the task whose id is its payload, and ends as that task does
+
 
 def _valid_name(name: str) -> str:
     if not isinstance(name, str) or not re.fullmatch(r"[A-Za-z0-9._-]{1,100}", name):

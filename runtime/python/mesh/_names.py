@@ -120,15 +120,15 @@ class _CallNames:
         return entry
 
     def _check_swap(self, uses: _Namesakes, is_strict: bool) -> None:
-        """Stops a suspect run when it extends a series. A finished series may only have other arguments."""
+        """Stops a suspect run when a series has work to do. A finished series may only have other arguments."""
         shows_swap, uses.shows_swap = uses.shows_swap, False
         if self._suspect_pauses != self.pauses:
             self._suspect = None
         if shows_swap:
-            if is_strict:
+            if is_strict or uses.has_work(uses.latest) or uses.has_loose_use():
                 raise uses.stop()
             self._suspect, self._suspect_pauses = self._suspect or uses, self.pauses
-        if self._suspect and uses.latest > 1 and not self._history.has_trace(uses.entry_of(uses.latest)):
+        if self._suspect and uses.latest > 1 and uses.has_work(uses.latest):
             raise self._suspect.stop()
         if shows_swap:
             uses.warn_of_difference()

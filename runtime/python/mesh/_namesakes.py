@@ -39,6 +39,7 @@ class _Namesakes:
         self._lowest = 1
         self._called: set[str] = set()
         self._displaced: set[str] = set()  # firm parts and whole fingerprints whose outcomes other calls have got
+        self._doubtful: dict[int, _Use] = {}  # become loose if the name gets another outcome
         self._skipped: set[int] = set()  # the uses that a call has passed over because of its soft part
         self._containers: dict[int, list[object]] = {}
         self._has_changing_container = False
@@ -50,6 +51,12 @@ class _Namesakes:
 
     def entry_of(self, number: int) -> str:
         return self._entry if number == 1 else f"{self._entry}.{number}"
+
+    def has_work(self, number: int) -> bool:
+        return self._history.is_open_step(self.entry_of(number))
+
+    def has_loose_use(self) -> bool:
+        return any(it.mark == _LOOSE for it in self.noted.values())
 
     def match(self, call: _Fingerprint, is_next_round: bool) -> tuple[int, dict[int, _Use]]:
         """Returns the number of a call's use, and the changes that the note needs.
@@ -64,7 +71,11 @@ class _Namesakes:
                 self._check_not_displaced(call.text)
             changes[number] = _Use(_SHIFTING if self._has_changing_container else _EXACT, [call.text])
         elif use := self._take_traced(number, call.text, is_next_round):
-            changes[number] = use
+            (self._doubtful if use.mark == _LOOSE else changes)[number] = use
+        # The uses of a finished loop stay exact, so that any order of the same calls still matches.
+        if self._doubtful and (is_next_round or self.has_work(number)):
+            changes.update(self._doubtful)
+            self._doubtful.clear()
         if is_next_round:
             changes.update({at: _Use(_LOOSE, it.owners) for at, it in {**self.noted, **changes}.items()
                             if at <= number and it.mark != _LOOSE})
@@ -103,7 +114,7 @@ class _Namesakes:
 
     def _take_traced(self, number: int, call: str, is_next_round: bool) -> _Use | None:
         """Returns the new form of a use that has begun, if it has one, and looks for the signs of a swap."""
-        history, firm = self._history, _firm_part(call)
+        firm = _firm_part(call)
         mark, owners = self.noted.get(number, (_EXACT, []))
         others = [it for it in owners if it != call]
         strangers = {_firm_part(it) for it in others} - {firm}
@@ -119,7 +130,7 @@ class _Namesakes:
             self.warn_of_difference()
         self._displaced.update(strangers, (it for it in others if it != firm))
         self.has_shifted, self.has_loosened = True, self.has_loosened or bool(strangers)
-        joins = call not in owners and history.is_open_step(self.entry_of(number))  # the outcome may yet be this call's
+        joins = call not in owners and self.has_work(number)  # the outcome may yet be this call's
         return _Use(_LOOSE if strangers or mark == _LOOSE else _SHIFTING, owners + [call] * joins)
 
     def _check_not_displaced(self, call: str, is_alike: bool = False) -> None:

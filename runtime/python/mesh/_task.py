@@ -13,7 +13,7 @@ from ._classes import _UNSET
 from ._entries import _EntryKind, _signal_entry
 from ._errors import _Left
 from ._fingerprints import _fingerprint
-from ._kinds import Kind, P, R, Signal
+from ._kinds import _WINNER_KIND, Kind, P, R, Signal
 from ._old_releases import _Feature
 from ._packing import _Place
 from ._pending import Pending
@@ -189,6 +189,30 @@ class Task(_BaseTask):
             kind, hint = (kind.name, kind.result) if isinstance(kind, Kind) else (kind, Any)
             flow.start_child(entry, {**fields, "kind": kind}, detached, data)
             return Pending(flow, entry, hint)
+
+    @overload
+    def winner(self, kind: Kind[Any, R], task_id: str) -> R: ...
+
+    @overload
+    def winner(self, kind: str, task_id: str) -> Any: ...
+
+    def winner(self, kind: Kind[Any, Any] | str, task_id: str) -> Any:
+        """Waits without a slot for the task that has superseded a child, or for the one that runs in the end.
+
+        Returns the result of that task, or fails as it does. task_id: the superseded_by of the child's NotCompleted
+        """
+        return self._start_winner(kind, task_id).get()
+
+    def _start_winner(self, kind: Kind[Any, Any] | str, task_id: str) -> Pending[Any]:
+        self._flow.check_call()
+        run = self._flow.run
+        if not isinstance(task_id, str) or not task_id:
+            raise run.refuse(f"the winner {task_id!r:.120} is no id of a task; pass the exception's superseded_by")
+        if not run.has(_Feature.WINNERS):
+            raise run.refuse(f"the handler waits for the winner '{task_id}', for which all peers need release 0.5;"
+                             " finish the upgrade, and retry this task")
+        name = _WINNER_KIND if self._flow.rules.numbers_repeated_names else self._flow.names.next_step(_WINNER_KIND)
+        return Pending(self._flow, self.child(name, _WINNER_KIND, task_id)._entry(), getattr(kind, "result", Any))
 
     def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int, within: Seconds) -> Verdict:
         """Waits without a slot until `needed` voters approve, too many reject, or the time is over."""

@@ -10,9 +10,10 @@ from typing import Any, AsyncGenerator, Awaitable, Callable, Container, ContextM
 
 from ._additions import _split_additions
 from ._errors import MeshError, NoReply, NotCompleted
+from ._key_order import _submit_in_turn
 from ._kinds import Kind, Signal
-from ._large import _load_large, _reference_in, _store_large
-from ._modes import _call, _calls, _written
+from ._large import _load_large, _needs_reference, _reference_in, _store_large
+from ._modes import _Async, _call, _calls, _written
 from ._packing import _is_repetition, _pack_at_client
 from ._routes import _id_with_key, _in_camel_case, _path, _query, _route, _task_fields, _with_time_fields
 from ._streams import StreamEvent, _events_of
@@ -43,7 +44,7 @@ class _TaskCalls(_Peers):
         debounce: whether the task replaces the debounced task of its key and kind that has not started
         singleton: whether the task is cancelled at once while a singleton of its key and kind is open
         key_ttl: how long the state of the idle key is kept; for ever by default
-        key_wait: how long a child waits for its key while an ancestor holds another; 60 seconds by default
+        key_wait: how long a child waits for its key while its open parent holds another; no bound by default
         tenant, weight: waiting tasks are served in rounds, which take `weight` (1 to 100) tasks of each tenant
         limits: up to 4 of {"key": "api", "max": 10, "per": "1s"}; without "per", "max" tasks run at once
         tags: up to 16 names with values, by which tasks() finds the task and its children
@@ -54,8 +55,20 @@ class _TaskCalls(_Peers):
         return str((await self._submit(kind, payload, fields))["id"])
 
     async def _submit(self, kind: str | Kind[Any, Any], payload: Any, fields: Json, wait: float = 0) -> Json:
-        data = _payload_for(kind, payload)
-        task = await self._new_task(kind, data, fields)
+        data, task = _payload_for(kind, payload), _new_task(kind, fields)
+        if not (key := self._key_to_queue(task)):
+            return await self._post(kind, task, data, payload, wait)
+        # A wait for the end of this task would hold up the later ones.
+        await _submit_in_turn(self, key, None if _needs_reference(data) else {**task, **_field("payload", data)},
+                              lambda: self._post(kind, task, data, payload, 0))
+        return {"id": task["id"]}
+
+    def _key_to_queue(self, task: Json) -> str:
+        """Returns the key of a task whose caller may go on without an answer. A plain call blocks its caller."""
+        return str(task.get("serialKey") or "") if isinstance(self, _Async) else ""
+
+    async def _post(self, kind: str | Kind[Any, Any], task: Json, data: bytes, payload: Any, wait: float) -> Json:
+        task = await self._with_payload(task, data)
         call = _long_poll("POST", "/v1/tasks", wait) if wait else _Call("POST", "/v1/tasks")
         try:
             return await self._json(call._replace(body=task))
@@ -86,13 +99,8 @@ class _TaskCalls(_Peers):
                         **_field("payload", stored)}
         return None
 
-    async def _new_task(self, kind: str | Kind[Any, Any], payload: bytes, fields: Json) -> Json:
-        name = _name_in(kind)
-        task = {**_task_fields(kind, fields), "kind": name}
-        task["id"] = fields.get("id") or str(uuid.uuid4())  # a repeated request adds no second task
-        if "serialKey" in task:
-            task["id"] = _id_with_key(task)  # a peer of 0.3 refuses this id; it would ignore the key
-        return {**task, **_field("payload", await _store_large(self, str(task["id"]), name, payload))}
+    async def _with_payload(self, task: Json, payload: bytes) -> Json:
+        return {**task, **_field("payload", await _store_large(self, str(task["id"]), task["kind"], payload))}
 
     @_call
     async def result(self, task_id: str, timeout: Seconds | None = None, *, type: Any = Any) -> Any:
@@ -192,7 +200,7 @@ class _TaskCalls(_Peers):
             path = _path(task_id, "signals", _name_in(name)) + _query(id=id)
             await self._fetch(_Call("POST", path, await _store_large(self, task_id, None, data)))
 
-        await _send_signal(send, name, value, is_strict)
+        await _send_signal(send, _signal_data(name, value, is_strict))
 
     @_call
     async def signal_or_start(self, /, task_id: str, name: str | Signal[Any], value: Any = None, *,
@@ -205,14 +213,23 @@ class _TaskCalls(_Peers):
         """
         if not task_id:
             raise ValueError(f"the id of the task is {task_id!r}; name the task that gets the signal")
-        task = await self._new_task(kind, _payload_for(kind, payload), {**fields, "id": task_id})
+        own, task = _payload_for(kind, payload), _new_task(kind, {**fields, "id": task_id})
         path = _path(task["id"], "signals", _name_in(name), "start") + _query(id=uuid.uuid4() if id is None else id)
 
-        async def send(data: bytes) -> str:
-            body = {"task": task, **_field("value", await _store_large(self, task["id"], task["kind"], data))}
-            return str((await self._json(_Call("POST", path, body)))["id"])
+        async def send() -> str:
+            stored = await self._with_payload(task, own)
 
-        return await _send_signal(send, name, value, getattr(kind, "strict", False))
+            async def post(data: bytes) -> str:
+                body = {"task": stored, **_field("value", await _store_large(self, task["id"], task["kind"], data))}
+                return str((await self._json(_Call("POST", path, body)))["id"])
+
+            return await _send_signal(post, packed)
+
+        packed = _signal_data(name, value, getattr(kind, "strict", False))
+        if not (key := self._key_to_queue(task)):
+            return await send()
+        await _submit_in_turn(self, key, None, send)
+        return str(task["id"])
 
     @_call
     async def ask(self, task_id: str, name: str | Signal[Any], value: Any = None, *, id: str | None = None,
@@ -228,7 +245,7 @@ class _TaskCalls(_Peers):
         request_id = str(uuid.uuid4()) if id is None else id
         with await self._spare_slot_for(task_id):
             return await _send_signal(lambda data: self._await_reply(task_id, name, data, request_id, timeout),
-                                      name, value, is_strict)
+                                      _signal_data(name, value, is_strict))
 
     async def _await_reply(self, task_id: str, name: str | Signal[Any], data: bytes, request_id: str,
                            timeout: Seconds | None) -> Any:
@@ -306,9 +323,20 @@ class _TaskCalls(_Peers):
         return list((await self._json(_Call("GET", "/v1/tenants")))["tenants"])
 
 
+def _new_task(kind: str | Kind[Any, Any], fields: Json) -> Json:
+    """Returns a task without its payload."""
+    task = {**_task_fields(kind, fields), "kind": _name_in(kind)}
+    task["id"] = fields.get("id") or str(uuid.uuid4())  # a repeated request adds no second task
+    if "serialKey" in task:
+        task["id"] = _id_with_key(task)  # a peer of 0.3 refuses this id; it would ignore the key
+    return task
+
+
 def _not_completed(task: Json) -> NotCompleted:
     reason = f": {task['error']}" if "error" in task else ""
     error = NotCompleted(f"task '{task['id']}' has ended as {task['status']}{reason}")
+    if task.get("supersededBy"):
+        error.superseded_by = task["supersededBy"]
     if task.get("stack"):
         error.stack = task["stack"]
         if hasattr(error, "add_note"):  # from Python 3.11 on
@@ -321,11 +349,13 @@ def _payload_for(kind: str | Kind[Any, Any], payload: Any) -> bytes:
     return _pack_at_client(payload, f"the payload of kind '{_name_in(kind)}'", hint, is_strict)
 
 
-async def _send_signal(send: Callable[[bytes], Awaitable[T]], name: str | Signal[Any], value: Any,
-                       is_strict: bool) -> T:
-    """Sends the value of a signal. After a conflict, it sends the bare JSON, which release 0.4 may have sent."""
+def _signal_data(name: str | Signal[Any], value: Any, is_strict: bool) -> bytes:
     hint = name.value if isinstance(name, Signal) else Any
-    data = _pack_at_client(value, f"the signal '{_name_in(name)}'", hint, is_strict)
+    return _pack_at_client(value, f"the signal '{_name_in(name)}'", hint, is_strict)
+
+
+async def _send_signal(send: Callable[[bytes], Awaitable[T]], data: bytes) -> T:
+    """Sends the value of a signal. After a conflict, it sends the bare JSON, which release 0.4 may have sent."""
     try:
         return await send(data)
     except MeshError as error:

@@ -140,8 +140,8 @@ class Kit(unittest.TestCase):
         self.assertRaisesRegex(NotImplementedError, "worker", self.kit.worker.run)
         self.assertRaisesRegex(mesh.MeshError, "'soon'", self.client.submit, "t", timeout="soon")
         self.assertRaises(ValueError, self.kit.run_for, -1)
-        self.start("parent", lambda task: task.child("c", "t", key="k", debounce=True).get())
-        self.assertRaisesRegex(NotImplementedError, "'serialMode'", self.kit.run_until_idle)
+        self.start("parent", lambda task: task.child("c", "t", key="k", key_ttl=60).get())
+        self.assertRaisesRegex(NotImplementedError, "'serialTtl'", self.kit.run_until_idle)
         self.start("blocker", lambda task: task.step("wait", self.client.result, task.id, retries=3))
         self.assertRaisesRegex(NotImplementedError, "while a handler runs", self.kit.run_until_idle)
 

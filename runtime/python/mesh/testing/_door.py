@@ -77,6 +77,8 @@ class _Door:
             view["warnings"] = warnings.decode().splitlines()
         if status != "completed" and (stack := task.history.get(_EntryKind.STACK.entry())):
             view["stack"] = stack.decode()
+        if task.superseded_by:
+            view["supersededBy"] = task.superseded_by
         if status == "completed":
             view.update(_field("result", task.result))
         elif task.error:
@@ -149,6 +151,7 @@ class _Door:
     def _signal_or_start(self, query: Json, body: Json, task_id: str, name: str) -> Json:
         _check_name("the name of a signal", name)
         old, new = self._ledger.tasks.get(task_id), _Record(body["task"], self._ledger.now)
+        _require(not new.mode, "serialMode", new.mode, "none to a task that a signal starts")
         if not old:
             self._ledger.accept(new)
         elif (name, query["id"]) not in old.signals:
@@ -173,7 +176,7 @@ class _Door:
         return {"mesh.value": name}
 
     def _key(self, query: Json, body: None, key: str) -> Json:
-        queue, state = self._ledger.queues[key], self._ledger.states.get(key)
+        queue, state = self._ledger.keys.queues[key], self._ledger.keys.states.get(key)
         view = {"key": key, "waiting": len(queue[1:]), "next": [it.id for it in queue[1:]],
                 "blocked": bool(queue and queue[0].end)}
         return {**view, **({"head": queue[0].id} if queue else {}), **(_field("state", state) if state else {})}

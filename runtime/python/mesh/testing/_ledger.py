@@ -6,17 +6,16 @@ import itertools
 import json
 import math
 import time
-from collections import defaultdict
-from typing import Iterator
 
 from .._entries import _EntryKind, _kind_of, _step_of_chunk
 from .._errors import _MAX_TEXT, MeshError
+from .._kinds import _WINNER_KIND
 from .._large import _LONGEST_REFERENCE
 from .._values import Json, _bytes_of, _dump
 from .._votes import _VOTE_KIND
+from ._keys import _key_held_for, _Keys
 from ._record import _MONTH, _check_name, _Record, _require, _unmodelled
 
-_KEY_WAIT_MILLIS = 60_000
 _CLEANUP_WAIT_MILLIS = 600_000
 _MAX_ENTRIES = 25_000
 _MAX_HISTORY_BYTES = 4 << 20
@@ -33,8 +32,9 @@ class _Ledger:
         self.now: float = round(1000 * time.time())
         self.tasks: dict[str, _Record] = {}
         self.open: dict[_Record, None] = {}  # in the order of their turns
-        self.queues: dict[str, list[_Record]] = defaultdict(list)  # by key; the first is the head
-        self.states: dict[str, bytes] = {}
+        self.keys = _Keys(self.tasks)
+        self._rivals: dict[object, _Record] = {}  # the latest debounced task or singleton of each key, kind and mode
+        self._followers: dict[_Record, None] = {}  # the open tasks that wait for a winner
         self._numbers = itertools.count(1)
 
     def find(self, task_id: str) -> _Record:
@@ -48,7 +48,27 @@ class _Ledger:
         return needless
 
     def accept(self, task: _Record) -> _Record:
+        """Adds a new task, which may replace its rival or give way to it."""
+        if not (task.key and task.mode):
+            return self._open(task)
+        self.tasks[task.id], place = task, (task.key, task.kind, task.mode)
+        rival = self._rivals.get(place)
+        if task.mode == "singleton" and rival and (not rival.end or rival in self.keys.queues[task.key]):
+            self._supersede(task, rival)
+            return task
+        self._rivals[place] = self._open(task)
+        if task.mode == "debounce" and rival and not rival.end and rival.attempt == 0:
+            self._supersede(rival, task)
+        return task
+
+    def _supersede(self, loser: _Record, winner: _Record) -> None:
+        loser.superseded_by = winner.id
+        self.stop(loser, "cancelled")
+
+    def _open(self, task: _Record) -> _Record:
         self.tasks[task.id], self.open[task] = task, None
+        if task.kind == _WINNER_KIND:
+            self._follow(task)
         self._update(task)
         return task
 
@@ -75,13 +95,14 @@ class _Ledger:
         elif task.kind == _VOTE_KIND and not task.timers:
             self._decide(task, "expired")
         elif task.key and task.not_before <= self.now:
-            queue = self.queues[task.key]
+            queue = self.keys.queues[task.key]
             if task not in queue:
                 queue.append(task)
-                if any(self._keys_above(task)):
-                    task.gives_up_at = self.now + _KEY_WAIT_MILLIS
-            elif task is not queue[0] and task.gives_up_at <= self.now:
-                self.fail(task, f"it has waited too long for the key '{task.key}'", is_permanent=True)
+                if task.parent:
+                    task.gives_up_at = self.now + task.key_wait
+                self._end_deadlock(task)
+            elif task is not queue[0] and task.parent and task.gives_up_at <= self.now:
+                self._check_key_wait(task, task.parent, queue[0])
 
     def obstacle(self, task: _Record) -> str:
         """Returns what an open task waits for; nothing if it can run."""
@@ -89,7 +110,7 @@ class _Ledger:
             return " or ".join(map(repr, task.awaited))
         if task.not_before > self.now:
             return "its time"
-        if task.key and (head := self.queues[task.key][0]) is not task:
+        if task.key and (head := self.keys.queues[task.key][0]) is not task:
             return f"the key '{task.key}', which task '{head.id}' {'blocks' if head.end else 'holds'}"
         if task.cleans_after and task.gives_up_at > self.now:
             return next((f"task '{it.id}'" for it in task.cleans_after if not it.end), "")
@@ -101,10 +122,10 @@ class _Ledger:
         self.open[task] = self.open.pop(task)
         task.token, task.awaited, task.gives_up_at = next(self._numbers), [], math.inf
         task.attempt, task.cleans_after = task.attempt + 1, []
-        for note in (_EntryKind.NEXT_KEY_STATE.entry(), _EntryKind.LAST_FAILURE.entry()):
-            task.history.pop(note, None)
+        for note in (_EntryKind.NEXT_KEY_STATE, _EntryKind.STATE_COUNTS, _EntryKind.LAST_FAILURE):
+            task.history.pop(note.entry(), None)
         if task.key:
-            task.history.setdefault(_EntryKind.KEY_STATE.entry(), self.states.get(task.key, b""))
+            task.history.setdefault(_EntryKind.KEY_STATE.entry(), self.keys.states.get(task.key, b""))
 
     def carry_out(self, task: _Record, requests: list[Json]) -> None:
         for request in requests:
@@ -144,6 +165,7 @@ class _Ledger:
                             " continue as new in time", is_permanent=True)
         elif "waitFor" in end:
             task.wait_for(end["waitFor"])
+            self._end_deadlock(task)
         elif "continueAsNew" in end:
             self._commit(task, token)
             task.start_afresh(_bytes_of(end["continueAsNew"], "payload"), end["continueAsNew"]["taken"])
@@ -155,15 +177,24 @@ class _Ledger:
             self.fail(task, end["error"], bool(end.get("permanent")),
                       may_retry=not (is_last or end.get("wrongVersion")))
         else:
-            self._commit(task, token)
-            self._end(task, "completed", _bytes_of(end, "result"))
+            has_outrun_cancel = self._commit(task, token) and _EntryKind.CANCELLED.entry() not in task.history
+            self._end(task, "completed", _bytes_of(end, "result"), has_outrun_cancel)
 
-    def _commit(self, task: _Record, token: int) -> None:
+    def _commit(self, task: _Record, token: int) -> bool:
+        """Returns whether the key has got a new state."""
         task.stream.finish(token, "")
         state = task.history.get(_EntryKind.NEXT_KEY_STATE.entry())
-        if task.key and state is not None and _EntryKind.CANCEL.entry() not in task.history:
-            self.states[task.key] = state
         self.release_key(task)
+        if not task.key or state is None:
+            return False
+        if self.keys.state_counts(task):
+            self.keys.states[task.key] = state
+            return True
+        warning = (f"\nthe state that the handler has set for the key '{task.key}' is not stored, because the cancelled"
+                   " task had passed its key on; compare that state with the effects of the task")
+        note = _EntryKind.WARNINGS.entry()
+        task.store(note, (task.history.get(note, b"") + warning.encode()).strip())
+        return False
 
     def fail(self, task: _Record, error: str, is_permanent: bool = False, may_retry: bool = True) -> None:
         retries, _, first, longest = task.policy()
@@ -176,16 +207,34 @@ class _Ledger:
             self.release_key(task)
         self._end(task, "failed")
 
-    def _end(self, task: _Record, status: str, result: bytes = b"") -> None:
+    def _end(self, task: _Record, status: str, result: bytes = b"", has_outrun_cancel: bool = False) -> None:
         task.end, task.result, task.token = status, result, 0
         self.open.pop(task, None)
-        if status == "completed":
+        self._followers.pop(task, None)
+        # The parent of a stopped child with a key hears of it after its clean-up, which may do all of its work.
+        if task.stopped and task.key:
+            self._tell_end(task.stopped, result if has_outrun_cancel else None)
+        elif not (task.key and task.cleanup):
+            self._tell_end(task, result if status == "completed" else None)
+        for follower in list(self._followers):
+            if follower.awaited == [task.id] and not follower.end:
+                self._follow(follower)
+
+    def _tell_end(self, task: _Record, result: bytes | None) -> None:
+        if result is not None:
             self._tell_parent(task, task.entry, result)
+            if task.key and task.parent and task.entry in task.parent.history:
+                task.parent.keyed_results.add(task.entry)
+                if task.parent.attempt == 0:
+                    task.parent.put_results_before_cancel()
             return
-        if status == "failed" and (cause := task.history.get(_EntryKind.LAST_FAILURE.entry())):
+        if task.end == "failed" and (cause := task.history.get(_EntryKind.LAST_FAILURE.entry())):
             self._tell_parent(task, _EntryKind.CAUSE.entry(task.entry), cause.partition(b" ")[2])
-        detail = f" ({task.error}); retry that task first" if status == "failed" else ""
-        why = f"task '{task.id}' has ended as {status}{detail}"
+        detail = f" ({task.error}); retry that task first" if task.end == "failed" else ""
+        if task.superseded_by:
+            self._tell_parent(task, _EntryKind.WINNER.entry(task.entry), task.superseded_by.encode())
+            detail = f", because task '{task.superseded_by}' runs in its place"
+        why = f"task '{task.id}' has ended as {task.end}{detail}"
         self._tell_parent(task, _EntryKind.ENDED.entry(task.entry), why.encode())
 
     def retry(self, task: _Record) -> None:
@@ -193,12 +242,12 @@ class _Ledger:
             return
         if task.key and task.is_attached:
             raise _unmodelled("the retry of a child with a key")
-        if task.key and task not in self.queues[task.key]:
+        if task.key and task not in self.keys.queues[task.key]:
             raise _conflict(f"task '{task.id}' has passed its key on; submit a new task")
         task.end, task.error, task.failures = "", "", 0
         task.append(_EntryKind.RETRIED.entry())
         self._tell_parent(task, _EntryKind.ENDED.entry(task.entry), b"")
-        self.accept(task)
+        self._open(task)
 
     # -- children and keys
 
@@ -210,11 +259,6 @@ class _Ledger:
         child.parent, child.entry, child.is_attached = parent, entry, not request.get("detached")
         tie = "attached" if child.is_attached else "detached"
         parent.store(_EntryKind.START.entry(entry), f"{child.id} {request['check']} {tie}".encode())
-        if child.key and child.key in self._keys_above(child):
-            why = (f"task '{child.id}' was not accepted: it needs the key '{child.key}', which one of its ancestors"
-                   " holds; start it detached, or leave the key out")
-            self._tell_parent(child, _EntryKind.ENDED.entry(entry), why.encode())
-            return
         parent.children.append(child)
         if child.kind == _VOTE_KIND:
             self._open_vote(child)
@@ -226,13 +270,34 @@ class _Ledger:
             if _EntryKind.FAILED.entry(child.entry) not in parent.history:
                 parent.append(entry, value)
 
-    def _keys_above(self, task: _Record) -> Iterator[str | None]:
-        while task.is_attached and task.parent and not task.parent.end:
-            task = task.parent
-            yield task.key
+    def _check_key_wait(self, task: _Record, parent: _Record, head: _Record) -> None:
+        """The bound holds while the parent is open, and keeps a key from others for this child."""
+        task.gives_up_at = math.inf
+        if (held := _key_held_for(parent)) and (task.is_attached or task in self.keys.awaited_children(parent)):
+            self.fail(task, f"it did not run: it has waited {task.key_wait} ms for the key '{task.key}', which task"
+                            f" '{head.id}' has, while its ancestors hold '{held}', which may be a deadlock; call both"
+                            " keys from a task without a key, or allow a longer wait", is_permanent=True)
+
+    def _end_deadlock(self, task: _Record) -> None:
+        if found := self.keys.find_deadlock(task):
+            self.fail(*found, is_permanent=True)
+
+    def _follow(self, task: _Record) -> None:
+        """Ends a task of the winners' kind as its winner has ended, or lets it wait."""
+        if not (winner := self.keys.winner_for(task)):
+            self.fail(task, f"the winner cannot be read: there is no task {task.payload.decode()}", is_permanent=True)
+        elif not winner.end:
+            task.awaited, self._followers[task] = [winner.id], None
+            self._end_deadlock(task)
+        elif winner.end == "completed":
+            self._end(task, "completed", winner.result)
+        else:
+            note, detail = _EntryKind.LAST_FAILURE.entry(), f": {winner.error}" if winner.end == "failed" else ""
+            task.store(note, winner.history.get(note, b"") if detail else b"")
+            self.fail(task, f"task '{winner.id}' has ended as {winner.end}{detail}", is_permanent=True)
 
     def release_key(self, task: _Record, *heir: _Record) -> None:
-        if task.key and task in (queue := self.queues[task.key]):
+        if task.key and task in (queue := self.keys.queues[task.key]):
             at = queue.index(task)
             queue[at:at + 1] = heir
 
@@ -244,25 +309,26 @@ class _Ledger:
         if task.end and not (task.end == "failed" and needs_cleanup):
             return [task.cleanup] if task.cleanup else []
         own = [self._cleanup_of(task)] if needs_cleanup else []
-        self._end(task, status)
+        task.cleanup = own[0] if own else None
         self.release_key(task, *own)
+        self._end(task, status)
         below = [it for child in task.children if child.is_attached and child.end != "failed"
                  for it in self.stop(child, "cancelled")]
         for cleanup in own:
             cleanup.cleans_after, cleanup.gives_up_at = below, self.now + _CLEANUP_WAIT_MILLIS
-            task.cleanup = self.accept(cleanup)
+            self._open(cleanup)
         return own + below
 
     def _cleanup_of(self, task: _Record) -> _Record:
-        if any(it.key and it.end == "completed" and it.entry in task.awaited and it.entry in task.history
-               for it in task.children):
-            raise _unmodelled("a cancel between the result of a child with a key and its parent's next run")
         cleanup = _Record({**task.fields, "id": self._free_id(task.id + ":cleanup"), "tags": task.tags,
                            "notBefore": None, "deadline": None}, self.now)
         # The handler has not seen the event that it waits for, so the cancel comes before that event.
         seen = itertools.takewhile(lambda it: it[0] not in task.awaited, task.history.items())
         cleanup.history = {**dict(seen), _EntryKind.CANCEL.entry(): task.id.encode(), **task.history}
         cleanup.payload, cleanup.timers, cleanup.signals = task.payload, task.timers, dict(task.signals)
+        cleanup.stopped, cleanup.keyed_results = task, set(task.keyed_results)
+        cleanup.has_inherited_key = bool(task.key and self.keys.queues[task.key][:1] == [task])
+        cleanup.put_results_before_cancel()
         for child in task.children:
             child.parent = cleanup
         return cleanup

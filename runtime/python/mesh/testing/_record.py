@@ -12,7 +12,8 @@ from .._entries import _EntryKind, _is_of_call, _kind_of, _signal_entry, _signal
 from .._errors import MeshError
 from .._values import Json, _bytes_of, _field, _millis
 
-_FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey fairTenant tags"
+_FIELDS = ("id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait"
+           " fairTenant tags")
 _MONTH = _millis("30d")
 _NAME = r"[A-Za-z0-9._-]{1,100}"
 
@@ -87,6 +88,11 @@ class _Record:
         self.id: str = fields["id"]
         self.kind: str = fields["kind"]
         self.key: str | None = fields.get("serialKey")
+        self.mode: str | None = fields.get("serialMode")
+        _require(self.mode in (None, "debounce", "singleton"), "serialMode", self.mode, "debounce or singleton")
+        self.key_wait = _duration("key_wait", fields["serialWait"], 1, _MONTH) if "serialWait" in fields else math.inf
+        _require(self.key or not fields.keys() & {"serialMode", "serialWait"}, "the key", self.key,
+                 "one to a task with debounce, singleton or key_wait")
         self.payload = _bytes_of(fields, "payload")
         self.retries: int = fields.get("retries", 0)
         _require(self.retries in range(101), "retries", self.retries, "0 to 100")
@@ -120,6 +126,10 @@ class _Record:
         self.is_attached = False
         self.children: list[_Record] = []
         self.cleanup: _Record | None = None
+        self.stopped: _Record | None = None  # in a clean-up
+        self.has_inherited_key = False  # whether the key has come straight from the stopped task
+        self.keyed_results: set[str] = set()  # the entries that have the results of children with keys
+        self.superseded_by = ""
         self.cleans_after: list[_Record] = []
         self.gives_up_at = math.inf  # ends the wait for those clean-ups, or for a key
         self.votes: dict[str, bool] = {}
@@ -203,11 +213,18 @@ class _Record:
         if sender:
             self.signals[sender], self.senders[entry] = value, sender
 
+    def put_results_before_cancel(self) -> None:
+        """Keeps a keyed child that has completed from passing for cancelled, because it has changed a state."""
+        for name in list(itertools.dropwhile(lambda it: it != _EntryKind.CANCEL.entry(), self.history)):
+            if name not in self.keyed_results:
+                self.append(name, self.history[name])
+
     def start_afresh(self, payload: bytes, last_taken: list[str]) -> None:
         old, senders, taking = self.history, self.senders, set(map(_signal_in, last_taken))
         self.history, self.senders, self.timers = {_EntryKind.NOTE.entry(): b""}, {}, {}
         self.payload, self.error, self.failures, self.has_begun = payload, "", 0, True
         self.stream.unfinished.clear()
+        self.keyed_results.clear()
         for entry, value in old.items():
             if entry in (_EntryKind.STATE.entry(), _EntryKind.WARNINGS.entry()):
                 self.history[entry] = value

@@ -19,9 +19,9 @@ export function stateCounts({ history, hasInheritedKey, keyedResults }: TaskReco
   return isWanted && Buffer.compare(bytesOf(history.get("key:") ?? ""), bytesOf(present)) === 0;
 }
 
-/** Returns the keys of a task, and of the ancestors that cannot end before it. */
-export function keysHeldFor(task: TaskRecord | undefined): string[] {
-  return task && !task.end ? [...keysHeldFor(task.isAttached ? task.parent : undefined), ...(task.key ? [task.key] : [])] : [];
+/** Returns the key of a task, or of the nearest ancestor that cannot end before it. */
+export function keyHeldFor(task: TaskRecord | undefined): string | undefined {
+  return task && !task.end ? (task.key ?? keyHeldFor(task.isAttached ? task.parent : undefined)) : undefined;
 }
 
 /** A detached child may well run after its parent, if a timer or a signal can end the wait. */

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { type Data, dataOf, sizeOf, textOf } from "../values/data.js";
 import { millis } from "../values/durations.js";
 import type { End, StepRequest } from "../workflow/run.js";
-import { awaitedChildren, findDeadlock, keysHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
+import { awaitedChildren, findDeadlock, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
 import { BY_HANDLER, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
 
@@ -119,12 +119,12 @@ export class Ledger {
 
   /** The bound holds while the parent is open, and keeps a key from others for this child. */
   #checkKeyWait(task: TaskRecord, parent: TaskRecord, head: TaskRecord): void {
-    const held = keysHeldFor(parent);
+    const held = keyHeldFor(parent);
     task.givesUpAt = Infinity;
-    if (held.length === 0 || !(task.isAttached || awaitedChildren(this, parent).includes(task))) return;
+    if (!held || !(task.isAttached || awaitedChildren(this, parent).includes(task))) return;
     const error =
       `it did not run: it has waited ${millis(task.fields.serialWait ?? 0)} ms for the key '${task.key}', which task '${head.id}' has,` +
-      ` while its ancestors hold '${held.join("', '")}', which may be a deadlock; call both keys from a task without a key, or allow a longer wait`;
+      ` while its ancestors hold '${held}', which may be a deadlock; call both keys from a task without a key, or allow a longer wait`;
     this.fail(task, { error, permanent: true });
   }
 
