@@ -45,7 +45,7 @@ type NewTask = [task: { id: string; kind: string }, payload: Data];
 /** Returns a task's whole id, so that a repeated request adds no second task, and a peer of 0.3 cannot ignore the key. */
 function idOf({ id = randomUUID(), key }: TaskOptions): string {
   if (typeof id !== "string") throw new InvalidValue(`the id ${String(id)} is no text; convert it with String()`);
-  taskFields({ key });
+  taskFields({ key }); // refuses a key that is no text
   return key === undefined || id.startsWith(`${key}~`) ? id : `${checkName(key)}~${id}`;
 }
 
