@@ -109,6 +109,8 @@ public enum Behaviour {
   KEY_ORDER_BY_CALL(LEVEL_3),
   /** An award ends the wait for a start time. Before, a clock that jumps back revives it. */
   AWARD_ENDS_START_TIME(LEVEL_3),
+  /** The ledger counts and lists the states of keys and the blocked heads. Before, it does not. */
+  KEY_SPACE(LEVEL_3),
   /** A retry that was logged behind a discard is stale. Before, it opens the emptied task. */
   NO_RETRY_AFTER_DISCARD(LEVEL_3),
   /** A cancelled workflow keeps a history that its previews would cut. Before, it may lose it. */

@@ -69,6 +69,10 @@ final class CallHandler {
     on(Call.GetKey.class, keys::get);
     on(Call.GetBacklogs.class, keys::getBacklogs);
     on(Call.Skip.class, keys::skip);
+    on(Call.GetKeySpace.class, (caller, it) -> keys.getSpace(caller, it, parts.shares()));
+    on(Call.ListKeys.class, keys::list);
+    on(Call.ListQueue.class, keys::listQueue);
+    on(Call.DeleteKeyState.class, keys::deleteState);
     on(Call.Get.class, this::get);
     on(Call.Cancel.class, (caller, it) -> cancel(caller, it, it.id()));
     on(Call.CancelIfOpen.class, (caller, it) -> cancel(caller, it, it.id()));

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
@@ -273,7 +274,21 @@ public final class Desk {
    * give way to them.
    */
   public void updateFreeDisk(long bytes) {
-    shares.updateFreeDisk(bytes + state.attachments().space().allKept() * ledger.count());
+    long ended = state.attachments().space().allKept() - state.blockedHeads().total().attachments();
+    shares.updateFreeDisk(bytes + ended * ledger.count());
+  }
+
+  /**
+   * Notes the feature level of the mesh. A ledger reaches a level only with an entry, so an idle
+   * one writes an entry if it has keys to count. Call this now and then.
+   */
+  public void updateLevel(int level) {
+    if (Behaviour.KEY_SPACE.isAt(level)
+        && !state.has(Behaviour.KEY_SPACE)
+        && drafts.isEmpty()
+        && state.hasUncountedKeys()) {
+      drafts.next();
+    }
   }
 
   // ---- entries

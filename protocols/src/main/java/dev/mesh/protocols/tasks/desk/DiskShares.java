@@ -62,6 +62,11 @@ final class DiskShares {
     return (long) share((double) capacity, kinds.total(Counter.OPEN_BYTES));
   }
 
+  /** Returns the space as it would be if some other stored bytes were not on the disk. */
+  long spaceWithout(long bytes) {
+    return capacity + (settings.maxOpenBytes() == DeskSettings.BY_DISK ? bytes / 2 : 0);
+  }
+
   /** Returns the space with the whole reserve. */
   long withReserve() {
     return (long) (capacity * 1.5);

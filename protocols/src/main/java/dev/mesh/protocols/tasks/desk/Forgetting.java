@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.Failures;
 import dev.mesh.protocols.tasks.table.KindTable;
+import dev.mesh.protocols.tasks.values.BlockedHeads;
 import dev.mesh.protocols.tasks.values.Space;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,6 +24,8 @@ import java.util.function.Predicate;
  * <p>Archived tasks, and the values and streams of failed ones, have the space that the open tasks
  * leave, and at least as much as the pages. Beyond it, the kind that takes most loses its oldest
  * tasks.
+ *
+ * <p>{@link BlockedHeads} cannot be dropped, so they count against neither space.
  */
 final class Forgetting {
   /**
@@ -148,10 +151,15 @@ final class Forgetting {
       drop(kind, Space.Shelf.PAGE, it -> !state.ended().isKept(it.page()));
       drop(kind, Space.Shelf.KIND, it -> it.at() <= overAt);
     }
-    excessBytes = space.allKept() - Math.max(maxBytes, shares.leftByOpenTasks());
+    BlockedHeads blocked = state.blockedHeads();
+    excessBytes =
+        excessOf(
+            space.allKept() - blocked.total().attachments(),
+            Math.max(maxBytes, shares.leftByOpenTasks()));
     if (excessBytes > 0) {
       List<String> kinds = new ArrayList<>(space.kept().keySet());
-      kinds.sort(Comparator.comparing(space.kept()::get, Comparator.reverseOrder()));
+      kinds.sort(
+          Comparator.comparingLong(it -> blocked.of(it).attachments() - space.kept().get(it)));
       for (int i = 0; i < kinds.size() && workLeft == lot; i++) {
         for (Space.Shelf shelf : Space.Shelf.values()) {
           drop(kinds.get(i), shelf, any -> excessBytes > 0);
@@ -159,6 +167,11 @@ final class Forgetting {
       }
     }
     return workLeft < lot;
+  }
+
+  /** No task makes room while the space of the blocked heads is still being counted. */
+  private long excessOf(long usedBytes, long spaceBytes) {
+    return state.blockedHeads().backfill().isUnderWay() ? 0 : usedBytes - spaceBytes;
   }
 
   private void drop(String kind, Space.Shelf shelf, Predicate<Space.Item> mustGo) {
@@ -193,7 +206,9 @@ final class Forgetting {
   /** Drops the oldest failed tasks if they are too old or take too much space. */
   private boolean dropFailed() {
     KindTable all = state.kinds();
-    long excess = all.total(Counter.FAILED_BYTES) - maxBytes;
+    long excess =
+        excessOf(
+            all.total(Counter.FAILED_BYTES) - state.blockedHeads().total().records(), maxBytes);
     boolean hasDropped = false;
     long work = state.bounds().lotBytes();
     for (Failures.Failure it :

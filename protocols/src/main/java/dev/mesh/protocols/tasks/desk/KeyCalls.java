@@ -3,15 +3,18 @@ package dev.mesh.protocols.tasks.desk;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.queues.KeyStates;
 import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.protocols.tasks.state.KeyLists;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.Optional;
 
-/** Handles the calls that read keys and tenants, or free a blocked key. */
+/** Handles the calls that read keys and tenants, free a blocked key, or delete a state. */
 record KeyCalls(Desk desk, LedgerState state, Replies replies) {
 
   void get(PeerId caller, Call.GetKey call) {
@@ -28,6 +31,78 @@ record KeyCalls(Desk desk, LedgerState state, Replies replies) {
             keys.blockedKeys(),
             keys.blockers(Answer.Backlogs.MAX),
             state.tenants().largest(Answer.Backlogs.MAX)));
+  }
+
+  void getSpace(PeerId caller, Call.GetKeySpace call, DiskShares shares) {
+    KeyStates states = state.keys().states();
+    long blockedBytes = state.blockedHeads().total().bytes();
+    replies.answer(
+        caller,
+        new Answer.KeySpace(
+            call.number(),
+            states.count(),
+            states.bytes(),
+            state.keys().blockedKeys(),
+            blockedBytes,
+            shares.spaceWithout(states.bytes() + blockedBytes),
+            state.hasUncountedKeys()));
+  }
+
+  void list(PeerId caller, Call.ListKeys call) {
+    replies.answer(caller, new KeyLists(state).list(call, desk.stamp()));
+  }
+
+  void listQueue(PeerId caller, Call.ListQueue call) {
+    replies.answer(caller, new KeyLists(state).list(call));
+  }
+
+  /** A key without a state is no error, so that the call may be repeated. */
+  void deleteState(PeerId caller, Call.DeleteKeyState call) {
+    if (state.keys().state(call.key()).isEmpty()) {
+      replies.answer(caller, new Answer.Taken(call.number()));
+      return;
+    }
+    Optional<String> obstacle = whyNoDelete(call);
+    if (obstacle.isPresent()) {
+      replies.refuse(caller, call, Answer.Reason.CONFLICT, obstacle.get());
+      return;
+    }
+    Draft draft = desk.draft();
+    draft.entry.add(new Change.DeleteKeyState(call.key(), call.version()));
+    draft.then(
+        verdict -> {
+          if (verdict == Verdict.DONE) {
+            replies.answer(caller, new Answer.Taken(call.number()));
+          } else {
+            deleteState(caller, call); // a task came first
+          }
+        });
+  }
+
+  private Optional<String> whyNoDelete(Call.DeleteKeyState call) {
+    KeyRows keys = state.keys();
+    String key = call.key();
+    Optional<String> head = keys.head(key);
+    if (keys.isBlocked(key)) {
+      return Optional.of(
+          "the state of key '%s' stays, because the failed task '%s' blocks the key; retry or skip that task first"
+              .formatted(key, head.orElseThrow()));
+    } else if (head.isPresent()) {
+      return Optional.of(
+          "the state of key '%s' stays, because task '%s' has the key; wait until the key is idle, or cancel its tasks"
+              .formatted(key, head.get()));
+    }
+    Optional<KeyStates.Size> size = keys.states().sizeOf(key);
+    if (size.isEmpty()) {
+      return Optional.of(
+          "the state of key '%s' has no version yet, because the mesh still counts the states of 0.4; try again in a moment"
+              .formatted(key));
+    }
+    return size.filter(it -> it.version() != call.version())
+        .map(
+            it ->
+                "the state of key '%s' stays, because its version is %s, not %s; look at the present state before you delete it"
+                    .formatted(key, it.version(), call.version()));
   }
 
   /** A task that has left its key is returned unchanged, so that the call may be repeated. */

@@ -144,7 +144,10 @@ public sealed interface Change {
   @Code(7)
   record Forget(int firstKept, int firstKnown) implements Nameless {}
 
-  /** Deletes some rows of task groups, limits and stopped runs that are over. */
+  /**
+   * Deletes some rows of task groups, limits and stopped runs that are over, and counts some keys
+   * from before level 3.
+   */
   @Code(17)
   record Sweep() implements Nameless {}
 
@@ -249,6 +252,12 @@ public sealed interface Change {
   /** Carries out an operator's repair, once for each {@code call}. */
   @Code(43)
   record RepairTask(String id, String call, Repair repair) implements OfTask {}
+
+  // ---- from level 3 on
+
+  /** Deletes the state of a key that has no head, if that state has this version. */
+  @Code(50)
+  record DeleteKeyState(String key, long version) implements Change {}
 
   // ---- only in the logs and backups of release 0.2
 

@@ -9,6 +9,8 @@ import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.forms.Code;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.Counts;
+import dev.mesh.protocols.tasks.ledger.KeyPlace;
+import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -202,6 +204,60 @@ public sealed interface Answer {
 
   @Code(32)
   record FoundKey(long call, KeyView key) implements Answer {}
+
+  /**
+   * The space of a ledger's keys.
+   *
+   * @param spaceBytes the space with which the two sizes are compared; they may exceed it
+   * @param isCounting whether states or heads from before level 3 may still be missing
+   */
+  @Code(50)
+  record KeySpace(
+      long call,
+      long states,
+      long stateBytes,
+      long blocked,
+      long blockedBytes,
+      long spaceBytes,
+      boolean isCounting)
+      implements Answer {}
+
+  /**
+   * The keys that match a {@link Call.ListKeys}.
+   *
+   * @param cutAfter the place after which more keys may follow
+   * @param isCounting see {@link KeySpace}
+   */
+  @Code(51)
+  record Keys(long call, List<KeySummary> keys, Optional<KeyPlace> cutAfter, boolean isCounting)
+      implements Answer {
+
+    /** Merges the answers of several ledgers. The list ends where the first cut answer ends. */
+    public static Keys merge(List<Keys> parts, boolean isBySize, int limit) {
+      Optional<KeyPlace> cut =
+          parts.stream().flatMap(it -> it.cutAfter.stream()).min(KeyPlace.ORDER);
+      List<KeySummary> all =
+          parts.stream()
+              .flatMap(it -> it.keys.stream())
+              .filter(
+                  it -> cut.isEmpty() || KeyPlace.ORDER.compare(it.place(isBySize), cut.get()) <= 0)
+              .sorted(Comparator.comparing(it -> it.place(isBySize), KeyPlace.ORDER))
+              .toList();
+      return new Keys(
+          0,
+          all.stream().limit(limit).toList(),
+          all.size() > limit ? Optional.of(all.get(limit - 1).place(isBySize)) : cut,
+          parts.stream().anyMatch(Keys::isCounting));
+    }
+  }
+
+  /**
+   * The ids of some tasks of a key, in their order.
+   *
+   * @param next where the next page begins; 0 on the last page
+   */
+  @Code(52)
+  record Queue(long call, List<String> tasks, long next) implements Answer {}
 
   /** A reply, or a piece of a large value. */
   @Code(34)

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.forms.Code;
+import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -128,6 +129,36 @@ public sealed interface Call {
   /** Asks for the blocked keys and the largest tenants. */
   @Code(36)
   record GetBacklogs(long number) implements Read {}
+
+  /** Asks for the space of the keys. This call and the next three need level 3. */
+  @Code(60)
+  record GetKeySpace(long number) implements Read {}
+
+  /**
+   * Lists the keys that begin with a prefix, and have a state or a head.
+   *
+   * @param isBySize whether to list only keys with states, largest first, in place of all by name
+   * @param limit at least 1
+   */
+  @Code(61)
+  record ListKeys(long number, String prefix, boolean isBySize, Optional<KeyPlace> after, int limit)
+      implements Read {}
+
+  /**
+   * Lists the tasks of a key in the order in which they get the key.
+   *
+   * @param from 0 to begin with the head, or {@link Answer.Queue#next}
+   * @param limit the most tasks behind the head, at least 1
+   */
+  @Code(62)
+  record ListQueue(long number, String key, long from, int limit) implements Read {}
+
+  /**
+   * Deletes the state of a key that has no head, unless that state has another version. The answer
+   * is {@link Answer.Taken}, also if there is no state.
+   */
+  @Code(63)
+  record DeleteKeyState(long number, String key, long version) implements SealedChange {}
 
   /**
    * Asks for the state of a task. The ledger answers when the task has ended, or after {@code

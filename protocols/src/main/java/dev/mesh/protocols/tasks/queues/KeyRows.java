@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.Stamp;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.RoundRobinJobs;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.List;
@@ -18,8 +19,10 @@ public final class KeyRows {
 
   private final BufferedRows rows;
   private final RoundRobinJobs blocked;
+  private final KeyStates states;
 
-  public KeyRows(BufferedRows rows) {
+  public KeyRows(BufferedRows rows, CurrentEntry entry) {
+    this.states = new KeyStates(rows, entry);
     this.rows = rows;
     this.blocked = new RoundRobinJobs(rows, Table.BLOCKED_KEYS);
   }
@@ -70,7 +73,11 @@ public final class KeyRows {
 
   /** Returns the state of a key; empty bytes if it has none. */
   public Bytes state(String key) {
-    return rows.get(Table.KEY_STATES.key().endingIn(key)).orElse(Bytes.EMPTY);
+    return states.get(key);
+  }
+
+  public KeyStates states() {
+    return states;
   }
 
   // ---- for the rules
@@ -105,15 +112,24 @@ public final class KeyRows {
   }
 
   public void writeState(String key, Bytes state) {
-    Key row = Table.KEY_STATES.key().endingIn(key);
-    if (state.isEmpty()) {
-      rows.delete(row);
-    } else {
-      rows.put(row, Bytes.wrap(state.toArray())); // a slice would keep a log entry in the heap
-    }
+    states.put(key, state);
   }
 
-  private static Key queueOf(String key) {
+  /** Deletes the state of an idle key, if that state has this version. */
+  public boolean deleteState(String key, long version) {
+    KeyQueue row = read(key);
+    boolean deletes =
+        row.phase() == KeyQueue.Phase.IDLE
+            && states.sizeOf(key).filter(it -> it.version() == version).isPresent();
+    if (deletes) {
+      writeState(key, Bytes.EMPTY);
+      write(key, row, KeyQueue.IDLE);
+    }
+    return deletes;
+  }
+
+  /** Returns the beginning of the rows of a queue, which end in their numbers. */
+  public static Key queueOf(String key) {
     return Table.KEY_QUEUES.key().plus(key);
   }
 
@@ -186,14 +202,12 @@ public final class KeyRows {
             afterEach.run();
           }
         });
-    for (Table table : List.of(Table.KEY_STATES, Table.KEY_QUEUES, Table.KEY_RIVALS)) {
+    states.copy(source.states, ledger, afterEach);
+    for (Table table : List.of(Table.KEY_QUEUES, Table.KEY_RIVALS)) {
       source.rows.forEach(
           table.key(),
           (row, value) -> {
-            if (ledger.keeps(
-                table == Table.KEY_STATES
-                    ? row.endingAfter(table.key(), 0)
-                    : row.partsAfter(table.key()).text())) {
+            if (ledger.keeps(row.partsAfter(table.key()).text())) {
               rows.put(row, value);
               afterEach.run();
             }

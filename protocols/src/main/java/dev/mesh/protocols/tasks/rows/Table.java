@@ -111,7 +111,17 @@ public enum Table {
    */
   COMPLETED(68),
   CANCELLED(69),
-  EXPIRED(70);
+  EXPIRED(70),
+  /** By key: the size and the version of its state. This table and the later ones need level 3. */
+  KEY_SIZES(80),
+  /** By size and key: the keys with states, largest first. */
+  KEYS_BY_SIZE(81),
+  /** By id: the size of a head that blocks its key. */
+  BLOCKED_SIZES(82),
+  /** By kind and name: how often such heads use a large value. */
+  BLOCKED_VALUES(83),
+  /** By kind: the space of such heads. */
+  BLOCKED_BYTES(84);
 
   private final byte code;
 

@@ -45,6 +45,7 @@ final class Invariants {
         (long) tasks.size());
     checkTokens();
     checkCounts();
+    new KeySpaceInvariants(state, tasks).check();
     checkGroups();
     checkLines();
     checkLimits();

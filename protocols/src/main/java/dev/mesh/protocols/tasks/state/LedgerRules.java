@@ -107,6 +107,9 @@ final class LedgerRules {
         .on(Change.SetRetention.class, this::setRetention)
         .on(Change.DropArchived.class, it -> doneIf(state.kept.drop(it.id(), it.order())))
         .on(Change.DropFailed.class, this::dropFailed)
+        .on(
+            Change.DeleteKeyState.class,
+            it -> doneIf(state.keyRows.deleteState(it.key(), it.version())))
         .always(Change.Forget.class, this::forget)
         .always(Change.Sweep.class, it -> sweep())
         .always(Change.EndPage.class, it -> state.ended.endPage(it.page()))
@@ -476,6 +479,8 @@ final class LedgerRules {
     state.limits.sweep(state.bounds.lot());
     state.holds.sweep();
     state.keys.sweep();
+    state.keyRows.states().countOld(state.bounds.backgroundBytes());
+    state.blockedHeads.countOld(state.bounds.backgroundBytes(), tasks);
   }
 
   // ---- the whole ledger

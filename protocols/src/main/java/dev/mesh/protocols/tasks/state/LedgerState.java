@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.queues.FirstLimits;
 import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.queues.KeyStates;
 import dev.mesh.protocols.tasks.queues.Limits;
 import dev.mesh.protocols.tasks.queues.Mail;
 import dev.mesh.protocols.tasks.queues.TenantTable;
@@ -33,6 +34,7 @@ import dev.mesh.protocols.tasks.table.TaskGroups;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskTable;
 import dev.mesh.protocols.tasks.values.Attachments;
+import dev.mesh.protocols.tasks.values.BlockedHeads;
 import dev.mesh.protocols.tasks.values.SharedResults;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.protocols.tasks.workflows.Children;
@@ -72,6 +74,8 @@ import java.util.function.Consumer;
  *       Signals};
  *   <li>keys: {@link Keys}, {@link ChildProxies}; tenants: {@link Rounds}; several limits: {@link
  *       FirstLimits};
+ *   <li>the space of keys: {@link KeyStates}, {@link BlockedHeads}; lists of keys: {@link
+ *       KeyLists};
  *   <li>cancels: {@link Cleanups}, {@link Holds};
  *   <li>large values, streams and tags: {@link Attachments}; ended tasks: {@link KeptTasks};
  *   <li>repairs: {@link RepairPlanner}, {@link Repairs};
@@ -117,6 +121,7 @@ public final class LedgerState {
   final TenantTable tenants;
   final FirstLimits firstLimits;
   final Attachments attachments;
+  final BlockedHeads blockedHeads;
   final KeptTasks kept;
   final Signals signals;
   final Release02 release02;
@@ -158,7 +163,8 @@ public final class LedgerState {
     mail = new Mail(rows, entry, attachments.values());
     limits = new Limits(rows, entry, lines, mail, bounds.shown());
     firstLimits = new FirstLimits(limits, entry);
-    keyRows = new KeyRows(rows);
+    keyRows = new KeyRows(rows, entry);
+    blockedHeads = new BlockedHeads(rows, entry, attachments.streams());
     tenants = new TenantTable(rows);
 
     WorkflowRules rules =
@@ -199,8 +205,13 @@ public final class LedgerState {
   }
 
   void raiseLevel(int level) {
+    boolean countedKeys = has(Behaviour.KEY_SPACE);
     if (entry.raiseLevel(level)) {
       rows.put(LEVEL, new BinaryWriter(Integer.BYTES).i32(level).done());
+    }
+    if (!countedKeys && has(Behaviour.KEY_SPACE)) {
+      keyRows.states().backfill().begin();
+      blockedHeads.backfill().begin();
     }
   }
 
@@ -337,6 +348,15 @@ public final class LedgerState {
     return keyRows;
   }
 
+  public BlockedHeads blockedHeads() {
+    return blockedHeads;
+  }
+
+  /** Returns whether the counts may lack states or blocked heads from before feature level 3. */
+  public boolean hasUncountedKeys() {
+    return keyRows.states().backfill().isPending() || blockedHeads.backfill().isPending();
+  }
+
   public TenantTable tenants() {
     return tenants;
   }
@@ -383,12 +403,14 @@ public final class LedgerState {
     return watchers.isStalled();
   }
 
-  /** Returns whether a {@link Change.Sweep} would delete something at this steady time. */
+  /** Returns whether a {@link Change.Sweep} would delete or count something at this steady time. */
   public boolean needsSweep(long now) {
     return !groups.over(1).isEmpty()
         || !limits.over(now, 1).isEmpty()
         || !holds.over(now, 1).isEmpty()
-        || !keyRows.over(now, 1).isEmpty();
+        || !keyRows.over(now, 1).isEmpty()
+        || keyRows.states().backfill().isUnderWay()
+        || blockedHeads.backfill().isUnderWay();
   }
 
   /** Sets the listener to the lines, and tells it the places of the tasks in the heap. */

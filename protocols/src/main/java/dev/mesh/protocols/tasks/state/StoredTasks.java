@@ -122,6 +122,7 @@ final class StoredTasks implements TaskStore {
     table.add(task);
     state.kinds.add(task.kind(), task.record());
     state.attachments.added(task);
+    state.blockedHeads.added(task);
   }
 
   /** Records in the last hour of its kind that a task is new, or is open again. */
@@ -139,6 +140,8 @@ final class StoredTasks implements TaskStore {
     table.replace(before, after);
     count(before, after);
     state.attachments.replaced(before, after);
+    state.blockedHeads.removed(before);
+    state.blockedHeads.added(after);
   }
 
   /** Replaces a task if it is there. A change without its task has come too late. */
@@ -185,6 +188,7 @@ final class StoredTasks implements TaskStore {
     state.children.forget(before);
     count(before, after);
     state.attachments.removed(before);
+    state.blockedHeads.removed(before);
   }
 
   @Override
@@ -196,6 +200,7 @@ final class StoredTasks implements TaskStore {
     state.groups.update(failed, -1, group -> group);
     state.kinds.remove(failed.kind(), failed.record());
     state.attachments.removed(failed);
+    state.blockedHeads.removed(failed);
     state.attachments.streams().of(failed.id()).forEach(EventLog::delete);
   }
 }

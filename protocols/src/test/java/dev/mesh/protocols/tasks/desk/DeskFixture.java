@@ -341,6 +341,7 @@ final class DeskFixture {
     monotonic += millis;
     desk.tick(new WorkerLiveness(live, Map.of(), stopped), moment())
         .ifPresent(latest -> sessions = latest);
+    desk.updateLevel(level);
     desk.forgetOld(moment());
     turn();
   }

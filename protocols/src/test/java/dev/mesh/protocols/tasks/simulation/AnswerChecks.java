@@ -59,6 +59,12 @@ final class AnswerChecks {
       assertTrue(model.repairs.contains(it.repair().by()), "a confirmed repair was not done");
     } else if (answer instanceof Answer.FoundKey it) {
       world.keys.checkView(it.key());
+    } else if (answer instanceof Answer.KeySpace it) {
+      new KeySpaceChecks(world, ledger).checkSpace(it);
+    } else if (answer instanceof Answer.Keys it) {
+      new KeySpaceChecks(world, ledger).checkList((Call.ListKeys) call, it);
+    } else if (answer instanceof Answer.Queue it) {
+      new KeySpaceChecks(world, ledger).checkQueue((Call.ListQueue) call, it);
     } else if (answer instanceof Answer.Backlogs it) {
       lists.checkBacklogs(it);
     } else if (answer instanceof Answer.Retentions it) {

@@ -43,9 +43,17 @@ final class KeyChecks {
 
     long usedAt;
 
+    /** The version that a list has shown for the present state; 0 if none has. */
+    long version;
+
+    /** The versions that lists have shown for earlier states. */
+    final Set<Long> oldVersions = new HashSet<>(Set.of(0L));
+
     void store(Bytes next) {
       state = next;
       otherState = next;
+      oldVersions.add(version);
+      version = 0;
     }
   }
 
@@ -213,6 +221,29 @@ final class KeyChecks {
     passOn(blocker, keyHeldBy(blocker).orElseThrow());
   }
 
+  // ---- the operator's view of states
+
+  Bytes stateOf(String key) {
+    return keys.get(key).state;
+  }
+
+  /** Checks that a list gives no state the version of an earlier one. */
+  void listed(String name, long version) {
+    ModelKey key = keys.get(name);
+    assertFalse(key.oldVersions.contains(version), () -> name + " has an old version again");
+    key.version = version;
+  }
+
+  /** Checks that a deletion meets no head, and no later state than the listed one. */
+  void deleted(String name, long version) {
+    ModelKey key = keys.get(name);
+    assertEquals(key.version, version, () -> "the deleted state of " + name);
+    assertTrue(
+        key.head == null || (key.head.isStopped() && !key.head.hasBegunWithSteps()),
+        () -> key.head + " loses its state");
+    key.store(Bytes.EMPTY);
+  }
+
   /** Gives the key of a stopped head to its clean-up. */
   void handOver(ModelTask stopped, ModelTask cleanup) {
     keyHeldBy(stopped).ifPresent(key -> key.head = cleanup);
@@ -242,7 +273,9 @@ final class KeyChecks {
   private void check(SimulatedLedger ledger, KeyView view) {
     ModelKey key = keys.get(view.key());
     if (view.state().equals(key.otherState)) {
-      key.store(key.otherState);
+      if (!key.otherState.equals(key.state)) {
+        key.store(key.otherState);
+      }
     } else if (view.state().isEmpty()
         && !key.state.isEmpty()
         && view.key().equals(Specs.FLEETING)) {

@@ -243,6 +243,7 @@ final class LogChecks implements LedgerEntry.Applier {
         it ->
             change(
                 it.id(), model.find(it.id()).filter(world.keys::isBlockedBy), world.keys::skipped));
+    on(Change.DeleteKeyState.class, it -> ifDone(() -> world.keys.deleted(it.key(), it.version())));
     on(Change.Reopen.class, it -> reopen(it.id()));
     on(Change.Signal.class, it -> signal(it.id(), it.signal(), Optional.empty()));
     on(Change.QueueSignal.class, it -> signal(it.id(), it.signal(), Optional.of(it.signalId())));

@@ -9,6 +9,8 @@ import dev.mesh.protocols.tasks.data.KindRetention.Source;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.data.RepairPlan;
+import dev.mesh.protocols.tasks.ledger.KeyPlace;
+import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
@@ -61,7 +63,7 @@ final class Operator {
 
   private void cancel(String id, Runnable then) {
     model.cancelledIds.add(id);
-    if (world.isAtLevel2() && world.scenario.highestLevel() > 2 && draws.chance(25)) {
+    if (world.isAtLevel3() && draws.chance(25)) {
       callers.call(id, number -> new Call.CancelIfOpen(number, id), answer -> then.run());
     } else {
       model.undoneIds.add(id);
@@ -116,6 +118,41 @@ final class Operator {
     model.assignedIds.add(id);
     callers.call(
         id, number -> new Call.Assign(number, id, draws.pick(world.peers).id), answer -> {});
+  }
+
+  // ---- the space of keys
+
+  /** Lists keys, and later deletes some of the states that the list has had, perhaps twice. */
+  void lookAfterKeys() {
+    if (!world.isAtLevel3()) {
+      return;
+    }
+    String key = draws.pick(Specs.KEYS);
+    boolean isBySize = draws.chance(50);
+    String prefix = draws.chance(70) ? "" : key.substring(0, 1);
+    Optional<KeyPlace> after = world.maybe(20, new KeyPlace(isBySize ? draws.below(20) : 0, "a"));
+    int limit = 1 + draws.below(3);
+    callers.call(key, Call.GetKeySpace::new, answer -> {});
+    callers.call(key, number -> new Call.ListQueue(number, key, 0, limit), answer -> {});
+    callers.call(
+        key,
+        number -> new Call.ListKeys(number, prefix, isBySize, after, limit),
+        answer -> ((Answer.Keys) answer).keys().forEach(this::deleteStateLater));
+  }
+
+  private void deleteStateLater(KeySummary key) {
+    for (int left = draws.below(3); left > 0; left--) {
+      world.events.after(
+          draws.below(1 + 300 * (left - 1)),
+          () -> {
+            if (world.hasFaults()) {
+              callers.call(
+                  key.key(),
+                  number -> new Call.DeleteKeyState(number, key.key(), key.version()),
+                  answer -> {});
+            }
+          });
+    }
   }
 
   // ---- kinds

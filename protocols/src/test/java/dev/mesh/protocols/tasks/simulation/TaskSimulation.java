@@ -153,7 +153,13 @@ public final class TaskSimulation {
     for (SimulatedLedger ledger : world.ledgers) {
       NavigableMap<Key, Bytes> rows = ledger.compareReplicas();
       for (Table table :
-          EnumSet.complementOf(EnumSet.of(Table.COUNTERS, Table.RETENTIONS, Table.KEY_STATES))) {
+          EnumSet.complementOf(
+              EnumSet.of(
+                  Table.COUNTERS,
+                  Table.RETENTIONS,
+                  Table.KEY_STATES,
+                  Table.KEY_SIZES,
+                  Table.KEYS_BY_SIZE))) {
         assertEquals(Map.of(), rows.subMap(table.key(), table.key().end()), () -> table + " leaks");
       }
       Key states = Table.KEY_STATES.key();

@@ -29,6 +29,7 @@ final class Workload {
     add(Feature.CANCELS, () -> operator.cancelAny(senders::sendToCleanup));
     add(Feature.FAILURES, () -> operator.retry(world.anyId(ModelTask::isFailed)));
     add(Feature.KEYS, operator::unblockAny);
+    add(Feature.KEYS, operator::lookAfterKeys);
     add(Feature.SIGNALS, senders::signalAny);
     add(Feature.REQUESTS, senders::signalOrStart);
     add(

@@ -87,6 +87,10 @@ final class World {
     return scenario.has(feature) && (feature.level == 1 || isAtLevel2());
   }
 
+  boolean isAtLevel3() {
+    return isAtLevel2() && scenario.highestLevel() > 2;
+  }
+
   boolean isAtLevel2() {
     return scenario.level2At() == 0 || ledgers.stream().allMatch(SimulatedLedger::isAtLevel2);
   }
