@@ -22,6 +22,13 @@ groups:
         annotations:
           summary: "The key {{ $labels.subject }} is blocked by a failed task."
           description: "`mesh status` names the task. Retry it, or skip it."
+      - alert: MeshKeysTakeMuchSpace
+        expr: max by (job) (mesh_alert{type="key-space"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The states of keys and the tasks that block keys take much of the space for tasks."
+          description: "`mesh status` has the sizes, and `mesh serial --largest` lists the keys. Delete states, or add space."
       - alert: MeshBacklog
         expr: max by (job, subject) (mesh_alert{type="backlog"})
         for: 5m

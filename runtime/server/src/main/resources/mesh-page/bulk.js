@@ -1,11 +1,12 @@
 // Cancels many tasks, or runs them again: the selected rows of a list, or all tasks of its filter.
 
+import { byKey, cancelOrder } from './cancels.js';
 import { form, number } from './dom.js';
 import { OPEN, cancel, cursorOf, describe, isOrderedById, list, parentOf, retry } from './taskapi.js';
 
 const ACTIONS = [
-  { words: what => `Cancel ${what}`, states: OPEN, change: cancel },
-  { words: what => `Run ${what} again`, states: ['failed'], change: retryUnlessHandled },
+  { words: what => `Cancel ${what}`, states: OPEN, change: cancel, order: cancelOrder, complete: withRestOfKeys },
+  { words: what => `Run ${what} again`, states: ['failed'], change: retryUnlessHandled, order: tasks => retryOrder(needsOf(tasks)) },
 ];
 const HANDLED = Symbol('a parent has gone on from the failure');
 const MAX_TASKS = 10_000;
@@ -24,13 +25,14 @@ export const forSelection = (selected, onDone) => ACTIONS.map(action =>
     return changeAll(tasks, action, report).finally(onDone);
   }));
 
-/** Makes the buttons for the tasks of a filter, on all pages. One click changes up to `max` tasks. */
+/** Makes the buttons for the tasks of a filter, on all pages. One click changes about `max` tasks at most. */
 export const forFilter = (filter, max = MAX_TASKS) => ACTIONS.map(action => {
   const states = action.states.filter(status => !filter.status || status === filter.status);
   return states.length > 0 && form(action.words(`all ${nameOf(states)}`), async (values, report) => {
     const found = await find(filter, states, max);
-    const tasks = found.slice(0, max);
-    const rest = found.length > max ? ' More tasks match; press the button again for them.' : '';
+    const isCut = found.length > max;
+    const tasks = isCut && action.complete ? await action.complete(found.slice(0, max), filter) : found.slice(0, max);
+    const rest = isCut ? ' More tasks match; press the button again for them.' : '';
     if (tasks.length === 0) return `No task of this filter is ${nameOf(states)}.`;
     if (!confirm(`${action.words(`${count(tasks, states)} ${scopeOf(filter)}`)}?${rest}`)) return '';
     return await changeAll(tasks, action, report) + rest;
@@ -63,6 +65,16 @@ async function find(filter, states, max) {
   return [...found.values()];
 }
 
+/** Adds the other waiting tasks that the filter has of the same keys. They would otherwise run before the next click. */
+async function withRestOfKeys(tasks, filter) {
+  const all = new Map(tasks.map(it => [it.id, it]));
+  for (const key of (filter.status || 'queued') === 'queued' ? byKey(tasks).keys() : []) {
+    const idPrefix = filter.idPrefix?.startsWith(`${key}~`) ? filter.idPrefix : `${key}~`;
+    (await find({ ...filter, idPrefix }, ['queued'], Infinity)).forEach(it => all.set(it.id, it));
+  }
+  return [...all.values()];
+}
+
 /** Leaves out a child whose parent has gone on from its failure, and the descendants of such a child. */
 async function retryUnlessHandled(id) {
   for (let next = id; parentOf(next) && !/:(cleanup(\.\d+)?|notify)$/.test(next); next = parentOf(next)) {
@@ -72,11 +84,11 @@ async function retryUnlessHandled(id) {
   return retry(id);
 }
 
-async function changeAll(tasks, { change }, report) {
+async function changeAll(tasks, { change, order }, report) {
   let changed = 0;
   let handled = 0;
   const progress = () => `${number(changed)} of ${number(tasks.length)}`;
-  for (const ids of batches(needsOf(tasks))) {
+  for (const ids of batches(await order(tasks))) {
     const outcomes = await Promise.allSettled(ids.map(change));
     changed += outcomes.filter(it => it.value === true).length;
     handled += outcomes.filter(it => it.value === HANDLED).length;
@@ -97,13 +109,20 @@ function needsOf(tasks) {
   return needs;
 }
 
-/** Yields the ids in batches. A task comes after the tasks that it needs, or it would fail again. */
-function* batches(needs) {
+/** Cuts each list of ids into batches. */
+function* batches(lists) {
+  for (const ids of lists) {
+    for (let i = 0; i < ids.length; i += AT_ONCE) yield ids.slice(i, i + AT_ONCE);
+  }
+}
+
+/** Yields lists of ids. A task comes after the tasks that it needs, or it would fail again. */
+function* retryOrder(needs) {
   const left = new Set(needs.keys());
   while (left.size > 0) {
     const free = [...left].filter(id => !needs.get(id).some(it => left.has(it)));
     const next = free.length > 0 ? free : [...left];
     next.forEach(id => left.delete(id));
-    for (let i = 0; i < next.length; i += AT_ONCE) yield next.slice(i, i + AT_ONCE);
+    yield next;
   }
 }

@@ -1,11 +1,18 @@
 package dev.mesh.multijvm.page;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.mesh.Mesh;
 import dev.mesh.multijvm.support.Browser;
 import dev.mesh.task.Task;
 import dev.mesh.workflow.Kind;
 import java.io.IOException;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
 
 /** Drives the views of keys, the facts of keyed tasks, and the tenants. */
 final class KeyViews extends Views {
@@ -30,6 +37,42 @@ final class KeyViews extends Views {
     browser.press("Skip");
     browser.confirm();
     browser.awaitText("idle", "No task waits for the key.");
+
+    look("keys?largestFirst=true", "largest-keys", "Size of the states", "cart");
+    browser.press("cart");
+    browser.awaitText("Delete the state");
+    browser.press("Delete the state");
+    browser.confirm();
+    browser.awaitText("The key has no state.");
+    aBulkCancelStartsNoTaskOfAKey();
+  }
+
+  /** The ids and the times of submission tell nothing of the order. */
+  private void aBulkCancelStartsNoTaskOfAKey() {
+    Queue<String> started = new ConcurrentLinkedQueue<>();
+    mesh.tasks()
+        .handle(
+            "drain",
+            task -> {
+              started.add(task.id());
+              return new CompletableFuture<byte[]>()
+                  .completeOnTimeout(new byte[0], task.id().equals("pipe~0") ? 600 : 0, SECONDS);
+            });
+    Task drain = Task.of("drain").key("pipe");
+    join(
+        mesh.tasks()
+            .enqueueAll(
+                IntStream.range(0, 120).mapToObj(i -> drain.id("" + i * 7 % 120)).toList()));
+    browser.open(page + "tasks?kind=drain&status=running");
+    browser.awaitText("pipe~0");
+    browser.run(
+        """
+        return import('./page/bulk.js').then(({ forFilter }) => document.querySelector('.actions')
+          .replaceChildren(...forFilter({ kind: 'drain' }).filter(Boolean)))""");
+    browser.press("Cancel all open");
+    browser.confirm();
+    browser.awaitText("Done: 120 of 120.");
+    assertEquals(List.of("pipe~0"), List.copyOf(started));
   }
 
   private void blockCart() {

@@ -13,6 +13,8 @@ import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.mcp.TestAgent;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import dev.mesh.task.KeyPage;
+import dev.mesh.task.KeySearch;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
@@ -179,6 +181,38 @@ abstract class KeyCases extends RemoteFixture {
     assertEquals("ab", workflows().task(kind, "skipped~b").result());
     assertEquals("a!b", workflows().task(kind, "retried~b").result());
     assertEquals("no key is blocked", node.run(0, "serial"));
+  }
+
+  @Test
+  void anOperatorFindsLargeStatesAndDeletesThem() {
+    Kind<String, String> kind = appending("stored", new AtomicBoolean());
+    for (int i = 1; i <= 5; i++) {
+      workflows().start(kind.task("x".repeat(10 * i)).key("shelf-" + i)).result();
+    }
+    KeySearch largest = KeySearch.all().prefix("shelf-").largestFirst().limit(3);
+    KeyPage first = mesh.keys(largest);
+    KeyPage last = mesh.keys(largest.after(first.after().orElseThrow()));
+
+    assertEquals(
+        List.of("shelf-5", "shelf-4", "shelf-3", "shelf-2", "shelf-1"),
+        Stream.concat(first.keys().stream(), last.keys().stream())
+            .map(KeyPage.Entry::key)
+            .toList());
+    assertEquals(Optional.empty(), last.after());
+    assertEquals(first, node.mesh().tasks().keys(largest).toCompletableFuture().join());
+    assertHas("add --after=shelf-2", node.run(0, "serial --prefix shelf- --limit 2"));
+    assertHas("no cursor of a list by size", node.run(1, "serial --largest --after shelf-2"));
+    until(() -> node.run(0, "status").contains("% of the space for tasks"));
+    assertHas(
+        "mesh_key_bytes{of=\"states\"}", new String(mesh.client().read("/metrics").body(), UTF_8));
+
+    long version = first.keys().get(0).stateVersion();
+    mesh.deleteKeyState("shelf-5", version);
+    assertEquals("new", workflows().start(kind.task("new").key("shelf-5")).result());
+    assertHas(
+        "its version is", node.run(1, "serial shelf-5 --delete-state --state-version " + version));
+    assertEquals("key shelf-5 has no state now", node.run(0, "serial shelf-5 --delete-state"));
+    assertEquals("no key matches", node.run(0, "serial --prefix shelf-5"));
   }
 
   @Test

@@ -132,6 +132,10 @@ final class WorkflowRoutes {
     report(claim(""), "result", "'steps':[{'name':'note:key','value':'7'}],'result':1").expect(200);
     assertTrue(peer.ok("GET /v1/serial-keys/{key=k}").has("expires"));
 
+    long version =
+        peer.ok("GET /v1/serial-keys?prefix=k&limit=1").at("/keys/0/stateVersion").asLong();
+    peer.ok("GET /v1/serial-keys?largestFirst=true&after=9~a");
+
     submit("{'id':'head','kind':'flow','serialKey':'k','serialMode':'singleton'}");
     submit("{'id':'dropped','kind':'flow','serialKey':'k','serialMode':'singleton'}");
     submit("{'id':'next','kind':'echo','serialKey':'k'}");
@@ -140,6 +144,11 @@ final class WorkflowRoutes {
     report(head, "result", "'error':'no'").expect(200);
     assertEquals("k~head", peer.ok("GET /v1/blocked-keys").at("/keys/0/head").asText());
     assertEquals("k~next", peer.ok("GET /v1/serial-keys/{key=k}").at("/next/0").asText());
+    assertEquals(
+        "k~next", peer.ok("GET /v1/serial-keys/{key=k}/queue?after=0").at("/tasks/1").asText());
+    assertTrue(peer.ok("GET /v1/serial-keys?prefix=k&limit=1").at("/keys/0/blocked").asBoolean());
+    peer.call("DELETE /v1/serial-keys/{key=k}/state?version=" + version).expect(409);
+    peer.ok("DELETE /v1/serial-keys/{key=unknown}/state?version=1");
     peer.call("POST /v1/tasks/{id=k~next}/skip").expect(409);
     peer.ok("POST /v1/tasks/{id=k~head}/skip");
     peer.call("POST /v1/tasks/{id=k~head}/retry").expect(409);

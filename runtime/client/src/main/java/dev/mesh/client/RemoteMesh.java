@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.KeyPage;
+import dev.mesh.task.KeySearch;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
@@ -287,6 +289,16 @@ public record RemoteMesh(MeshClient client) {
   /** Returns the state, the head and the queue of a key; see {@link Task#key}. */
   public KeyStatus key(String name) {
     return calls().key(name).value();
+  }
+
+  /** Returns a page of keys with the sizes of their states; see {@link Tasks#keys}. */
+  public KeyPage keys(KeySearch search) {
+    return calls().keys(search).value();
+  }
+
+  /** Deletes the state of an idle key; see {@link Tasks#deleteKeyState}. */
+  public void deleteKeyState(String key, long version) {
+    calls().deleteKeyState(key, version);
   }
 
   /** Returns the present state of a task, with its payload and its times. */

@@ -2,6 +2,8 @@ package dev.mesh.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.KeyPage;
+import dev.mesh.task.KeySearch;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskDetails;
@@ -221,6 +223,20 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   public Reply<KeyStatus> key(String name) {
     return Reply.of(
         client.get("/v1/serial-keys/" + Urls.encode(Task.checkKey(name))), KeyStatus.class);
+  }
+
+  public Reply<KeyPage> keys(KeySearch search) {
+    String query =
+        "?prefix=%s&largestFirst=%s&limit=%s"
+            .formatted(Urls.encode(search.prefix()), search.isLargestFirst(), search.limit());
+    return Reply.of(
+        client.get("/v1/serial-keys" + query + parameter("&after=", search.after())),
+        KeyPage.class);
+  }
+
+  public JsonNode deleteKeyState(String key, long version) {
+    return client.delete(
+        "/v1/serial-keys/%s/state?version=%s".formatted(Urls.encode(Task.checkKey(key)), version));
   }
 
   public Reply<Answers.BlockedKeys> blockedKeys() {

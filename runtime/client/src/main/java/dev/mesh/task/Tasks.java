@@ -109,6 +109,21 @@ public interface Tasks extends HandlerRegistry {
     return unsupported("key");
   }
 
+  /** Returns a page of keys with the sizes of their states. Needs feature level 3. */
+  default CompletionStage<KeyPage> keys(KeySearch search) {
+    return unsupported("keys");
+  }
+
+  /**
+   * Deletes the state of a key, if it has one. Repeating the call never deletes a later state.
+   * Fails with {@code CONFLICT} while the key has a head, or if the state has another version.
+   *
+   * @param version the {@link KeyPage.Entry#stateVersion} from {@link #keys}
+   */
+  default CompletionStage<Void> deleteKeyState(String key, long version) {
+    return unsupported("deleteKeyState");
+  }
+
   /**
    * Assigns a waiting task to the given peer, and returns the task. The assignment ignores the
    * task's placement, capabilities and start time. A task that is not waiting is left unchanged.

@@ -2,6 +2,7 @@ package dev.mesh.alerts;
 
 import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
+import dev.mesh.client.operator.KeySpaceText;
 import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
@@ -139,6 +140,20 @@ public final class AlertRules {
     List<Alert> first =
         blocked.keys().stream().limit(Alerts.MAX_OF_TYPE).map(AlertRules::blocked).toList();
     return new Alerts(first, (int) blocked.count() - first.size(), List.of());
+  }
+
+  /** Warns of states and blocked heads that take much of the disk. */
+  public static Alerts ofKeySpace(TaskCounts.Keys keys) {
+    if (keys.usedShare() < TaskCounts.Kind.NEARLY_FULL) {
+      return Alerts.NONE;
+    }
+    String remedy =
+        keys.stateBytes() >= keys.blockedBytes()
+            ? "delete states, give their tasks a keyTtl, or add space; 'mesh serial --largest' lists the keys"
+            : "retry or skip the failed tasks, or add space; 'mesh serial' lists them";
+    return Alerts.first(
+        List.of(
+            new Alert(Alert.KEY_SPACE, "keys", "the keys have " + KeySpaceText.of(keys), remedy)));
   }
 
   private static Alert blocked(Answers.BlockedKey it) {

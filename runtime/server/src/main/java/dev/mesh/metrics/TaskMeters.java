@@ -37,6 +37,12 @@ final class TaskMeters {
     FAILURES(
         "mesh_kind_attempts_failed_total",
         "Attempts that have failed at peers, or at workers outside the mesh."),
+    KEY_STATES("mesh_key_states", "Keys that have a state."),
+    KEY_BYTES(
+        "mesh_key_bytes", "Size of the states of keys, and of the failed tasks that block keys."),
+    KEY_SHARE(
+        "mesh_key_disk_share_used_ratio",
+        "Both sizes as a part of the space for open tasks. They refuse no work, so it may exceed 1."),
     RETENTION(
         "mesh_task_retention_seconds",
         "How long ended tasks, failed tasks and the ids of ended tasks are really kept.");
@@ -85,6 +91,14 @@ final class TaskMeters {
     put(Family.RETENTION, Tags.of("of", "ended"), seconds(counts.retention().ended().actual()));
     put(Family.RETENTION, Tags.of("of", "failed"), seconds(counts.retention().failed().actual()));
     put(Family.RETENTION, Tags.of("of", "ids"), seconds(counts.retention().ids().actual()));
+    counts.keys().ifPresent(this::addKeys);
+  }
+
+  private void addKeys(TaskCounts.Keys keys) {
+    put(Family.KEY_STATES, Tags.empty(), keys.states());
+    put(Family.KEY_BYTES, Tags.of("of", "states"), keys.stateBytes());
+    put(Family.KEY_BYTES, Tags.of("of", "blocked"), keys.blockedBytes());
+    put(Family.KEY_SHARE, Tags.empty(), keys.usedShare());
   }
 
   private void addGauges(Kind kind) {

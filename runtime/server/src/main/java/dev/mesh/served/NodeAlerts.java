@@ -42,7 +42,12 @@ final class NodeAlerts {
   /** Leaves all those types unchecked whose facts come from the ledgers. */
   static final Alerts WORK_UNKNOWN =
       Alerts.unknown(
-          Alert.UNHANDLED, Alert.BLOCKED_KEY, Alert.BACKLOG, Alert.LATE_SCHEDULE, Alert.FAILURES);
+          Alert.UNHANDLED,
+          Alert.BLOCKED_KEY,
+          Alert.KEY_SPACE,
+          Alert.BACKLOG,
+          Alert.LATE_SCHEDULE,
+          Alert.FAILURES);
 
   private record KindFacts(Map<String, KindActivity> activity, List<String> paused) {}
 
@@ -83,6 +88,7 @@ final class NodeAlerts {
         sample(tasks, counts).thenApply(it -> AlertRules.ofFailures(it, mesh.now()));
     return ifQuick(ofKinds(tasks, counts), Alert.UNHANDLED, Alert.BACKLOG)
         .thenCombine(ifQuick(ofKeys(counts), Alert.BLOCKED_KEY), Alerts::plus)
+        .thenApply(it -> it.plus(counts.keys().map(AlertRules::ofKeySpace).orElse(Alerts.NONE)))
         .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
         .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
   }

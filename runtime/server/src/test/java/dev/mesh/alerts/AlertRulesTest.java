@@ -168,4 +168,16 @@ class AlertRulesTest {
     FailureSample sample = new FailureSample(List.of(tasks), Map.of("mail", (long) tasks.length));
     return AlertRules.ofFailures(sample, NOW).listed().get(0).remedy();
   }
+
+  @Test
+  void keysThatTakeMuchSpaceAreAnAlert() {
+    assertEquals(
+        List.of(), AlertRules.ofKeySpace(new TaskCounts.Keys(1, 9, 0, 0, 0.79, false)).listed());
+    assertEquals(
+        "the keys have 300 states of 74 MiB and 1 blocked head of 97 KiB: 120% of the space for tasks",
+        AlertRules.ofKeySpace(new TaskCounts.Keys(300, 74 << 20, 1, 100_000, 1.2, false))
+            .listed()
+            .get(0)
+            .what());
+  }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.cli.client;
 
+import dev.mesh.client.operator.KeySpaceText;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.json.Answers;
 import java.time.Duration;
@@ -13,7 +14,7 @@ public final class BacklogText {
 
   private BacklogText() {}
 
-  /** Returns the sums over all kinds, and how long ended tasks are kept. */
+  /** Returns the sums over all kinds, the space of the keys, and how long ended tasks are kept. */
   public static List<String> summary(Answers.Counts counts) {
     TaskCounts.States all = counts.all().states();
     TaskCounts.Retention retention = counts.shown().retention();
@@ -21,6 +22,11 @@ public final class BacklogText {
     lines.add(
         "tasks   %s queued, %s running, %s completed, %s failed"
             .formatted(all.queued(), all.running(), all.completed(), all.failed()));
+    counts
+        .shown()
+        .keys()
+        .filter(it -> it.states() > 0 || it.blocked() > 0 || it.counting())
+        .ifPresent(it -> lines.add("keys    " + KeySpaceText.of(it)));
     lines.add("ids     protect from a second run for " + period(retention.ids()));
     addIfShortened("ended", retention.ended(), lines);
     addIfShortened("failed", retention.failed(), lines);

@@ -1,15 +1,20 @@
 package dev.mesh.cli.task;
 
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Table;
 import dev.mesh.client.Reply;
+import dev.mesh.task.KeyPage;
+import dev.mesh.task.KeySearch;
 import dev.mesh.task.KeyStatus;
+import dev.mesh.task.Task;
 import dev.mesh.task.json.Answers;
 import dev.mesh.wire.JsonFields;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -19,7 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "serial",
     description =
-        "Show the state, the head and the queue of a task's key. Without KEY: list the blocked keys.")
+        "Show the state, the head and the queue of a task's key. Without KEY: list the blocked keys, or the keys that the options select.")
 public final class SerialCommand implements Runnable {
 
   @Mixin private ClientOptions mesh;
@@ -30,15 +35,51 @@ public final class SerialCommand implements Runnable {
       description = "The key, as given to --serial-key.")
   private String key;
 
+  @Mixin private KeyListOptions list;
+
+  @Option(names = "--delete-state", description = "Delete the state of KEY, which must be idle.")
+  private boolean deletesState;
+
+  @Option(
+      names = "--state-version",
+      paramLabel = "N",
+      description = "With --delete-state: only if the state still has this version from a list.")
+  private Long version;
+
   @Override
   public void run() {
-    if (key == null) {
+    if (key != null && list.isGiven()) {
+      throw CliException.wrongUsage(
+          "the options of a list take no KEY; for keys that begin with it, give --prefix " + key);
+    } else if ((deletesState && key == null) || (version != null && !deletesState)) {
+      throw CliException.wrongUsage("to delete a state, give KEY and --delete-state");
+    } else if (deletesState) {
+      deleteState();
+    } else if (list.isGiven()) {
+      Reply<KeyPage> page = mesh.tasks().keys(list.toSearch());
+      mesh.print(page.json(), KeyListOptions.textOf(page.value()));
+    } else if (key == null) {
       Reply<Answers.BlockedKeys> blocked = mesh.tasks().blockedKeys();
       mesh.print(blocked.json(), textOf(blocked.value()));
     } else {
       Reply<KeyStatus> found = mesh.tasks().key(key);
       mesh.print(found.json(), textOf(found.value()));
     }
+  }
+
+  private void deleteState() {
+    long wanted = version != null ? version : presentVersion();
+    mesh.print(mesh.tasks().deleteKeyState(key, wanted), "key " + key + " has no state now");
+  }
+
+  /** A key is the first of those that begin with it. */
+  private long presentVersion() {
+    KeySearch first = KeySearch.all().prefix(Task.checkKey(key)).limit(1);
+    return mesh.tasks().keys(first).value().keys().stream()
+        .filter(it -> it.key().equals(key))
+        .mapToLong(KeyPage.Entry::stateVersion)
+        .findFirst()
+        .orElse(0);
   }
 
   private static String textOf(Answers.BlockedKeys blocked) {

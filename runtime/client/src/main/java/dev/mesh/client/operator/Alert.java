@@ -7,17 +7,19 @@ import java.util.List;
  * changes its verdict.
  *
  * @param type one of the {@link #TYPES}, unless a newer peer has sent the alert
- * @param subject the name of the kind, the key or the schedule, or the number of the ledger
+ * @param subject the name of the kind, the key or the schedule, or the number of the ledger; {@code
+ *     keys} for the space of all keys
  */
 public record Alert(String type, String subject, String what, String remedy) {
   public static final String STALLED_LEDGER = "stalled-ledger";
   public static final String UNHANDLED = "unhandled";
   public static final String BLOCKED_KEY = "blocked-key";
+  public static final String KEY_SPACE = "key-space";
   public static final String BACKLOG = "backlog";
   public static final String LATE_SCHEDULE = "late-schedule";
   public static final String FAILURES = "failures";
 
   /** The types of alerts, worst first. */
   public static final List<String> TYPES =
-      List.of(STALLED_LEDGER, UNHANDLED, BLOCKED_KEY, BACKLOG, LATE_SCHEDULE, FAILURES);
+      List.of(STALLED_LEDGER, UNHANDLED, BLOCKED_KEY, KEY_SPACE, BACKLOG, LATE_SCHEDULE, FAILURES);
 }

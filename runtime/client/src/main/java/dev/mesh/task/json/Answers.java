@@ -26,6 +26,13 @@ public final class Answers {
 
   public record BlockedKey(String key, String head) {}
 
+  /**
+   * The ids of some tasks of a key, in their order.
+   *
+   * @param after the cursor of the next page; empty on the last page
+   */
+  public record KeyQueue(List<String> tasks, Optional<Long> after) {}
+
   /** The tenants with the most open tasks, largest first. */
   public record Tenants(List<Tenant> tenants) {}
 

@@ -92,6 +92,7 @@ final class AuctionActor extends BatchingActor {
     } else if (message == RingChanged.NOW) {
       desk.updateRing(peer.ring().get());
     } else if (message == TaskMessage.Tidy.NOW) {
+      desk.updateLevel(peer.directory().get().levels().current());
       desk.forgetOld(now());
       host.updateFreeDisk();
       announce(false);

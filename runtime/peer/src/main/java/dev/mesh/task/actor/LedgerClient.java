@@ -25,6 +25,9 @@ import java.util.stream.IntStream;
 public final class LedgerClient {
   public static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
 
+  /** The releases, by the feature levels that they have brought. */
+  private static final List<String> RELEASES = List.of("0.2", "0.3", "0.4", "0.5");
+
   private final int count;
   private final Supplier<Optional<String>> readOnly;
   private final Supplier<FeatureLevels> levels;
@@ -61,7 +64,7 @@ public final class LedgerClient {
   }
 
   /**
-   * Makes calls that peers of 0.3 cannot read, or refuses them.
+   * Makes calls that the peers of an earlier release cannot read, or refuses them.
    *
    * @param feature what the calls are about, in the plural
    */
@@ -75,8 +78,11 @@ public final class LedgerClient {
                 .orElseGet(
                     () ->
                         new InvalidTaskException(
-                            "peers of 0.3 know no %s; finish the upgrade first, so that all peers have 0.4"
-                                .formatted(feature))));
+                            "peers of %s know no %s; finish the upgrade first, so that all peers have %s"
+                                .formatted(
+                                    RELEASES.get(behaviour.level() - 1),
+                                    feature,
+                                    RELEASES.get(behaviour.level())))));
   }
 
   /** Returns the numbers of all ledgers. */

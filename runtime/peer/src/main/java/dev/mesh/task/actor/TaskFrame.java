@@ -145,6 +145,10 @@ sealed interface TaskFrame {
     } else if (answer instanceof Answer.Planned planned) {
       return bytes(planned.plan().again(), String::length)
           + bytes(planned.plan().cancels(), String::length);
+    } else if (answer instanceof Answer.Keys keys) {
+      return bytes(keys.keys(), it -> it.key().length() + it.head().orElse("").length());
+    } else if (answer instanceof Answer.Queue queue) {
+      return bytes(queue.tasks(), String::length);
     } else if (answer instanceof Answer.FoundKey found) {
       return found.key().state().length() + bytes(found.key().next(), String::length);
     }

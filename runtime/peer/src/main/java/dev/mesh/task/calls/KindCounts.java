@@ -27,7 +27,10 @@ final class KindCounts {
   }
 
   CompletionStage<TaskCounts> get() {
-    return addAfter("", new ArrayList<>());
+    return addAfter("", new ArrayList<>())
+        .thenCombine(
+            new KeySpaceCalls(ledgers).space(),
+            (counts, keys) -> new TaskCounts(counts.kinds(), counts.retention(), keys));
   }
 
   CompletionStage<List<KindActivity>> activity(List<String> kinds) {

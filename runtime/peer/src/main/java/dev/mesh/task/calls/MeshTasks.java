@@ -11,6 +11,8 @@ import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.KeyPage;
+import dev.mesh.task.KeySearch;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
@@ -232,6 +234,16 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
             ledgers
                 .call(ledger, number -> new Call.GetKey(number, name), Duration.ZERO)
                 .thenApply(TaskViews::key));
+  }
+
+  @Override
+  public CompletionStage<KeyPage> keys(KeySearch search) {
+    return new KeySpaceCalls(ledgers).list(search);
+  }
+
+  @Override
+  public CompletionStage<Void> deleteKeyState(String key, long version) {
+    return new KeySpaceCalls(ledgers).deleteState(key, version);
   }
 
   @Override

@@ -166,6 +166,15 @@ public final class WorkLists {
                         .toList()));
   }
 
+  /**
+   * Returns a page of a key's tasks, in the order in which they get the key.
+   *
+   * @param after the cursor of the previous page; 0 to begin with the head
+   */
+  public CompletionStage<Answers.KeyQueue> queue(String key, long after) {
+    return new KeySpaceCalls(ledgers).queue(key, after);
+  }
+
   /** Adds up the largest tenants of each ledger. */
   public CompletionStage<Answers.Tenants> tenants() {
     return backlogs()

@@ -28,7 +28,7 @@ public final class CountsJson {
 
   private static Answers.Counts of(TaskCounts counts, List<Kind> shown, Optional<Integer> more) {
     Kind all = nameless(Backlog.sum(counts.kinds()));
-    return new Answers.Counts(all, new TaskCounts(shown, counts.retention()), more);
+    return new Answers.Counts(all, new TaskCounts(shown, counts.retention(), counts.keys()), more);
   }
 
   /** Returns counts that are written without the field {@code kind}. */
