@@ -202,6 +202,7 @@ abstract class KeyCases extends RemoteFixture {
     assertEquals(first, node.mesh().tasks().keys(largest).toCompletableFuture().join());
     assertHas("add --after=shelf-2", node.run(0, "serial --prefix shelf- --limit 2"));
     assertHas("no cursor of a list by size", node.run(2, "serial --largest --after shelf-2"));
+    assertTrue(mesh.keySpace().orElseThrow().stateBytes() >= 150);
     until(() -> node.run(0, "status").contains("% of the space for tasks"));
     assertHas(
         "mesh_key_bytes{of=\"states\"}", new String(mesh.client().read("/metrics").body(), UTF_8));

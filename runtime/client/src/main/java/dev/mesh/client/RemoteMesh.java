@@ -8,6 +8,7 @@ import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.KeyPage;
 import dev.mesh.task.KeySearch;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
@@ -21,6 +22,7 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.RefusedKeys;
 import dev.mesh.task.json.TransactionWarning;
@@ -289,6 +291,11 @@ public record RemoteMesh(MeshClient client) {
   /** Returns the state, the head and the queue of a key; see {@link Task#key}. */
   public KeyStatus key(String name) {
     return calls().key(name).value();
+  }
+
+  /** Returns the space of all states and blocked heads; empty below feature level 3. */
+  public Optional<KeySpace> keySpace() {
+    return Reply.of(client.get("/v1/counts"), Answers.Counts.class).value().keys();
   }
 
   /** Returns a page of keys with the sizes of their states; see {@link Tasks#keys}. */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A page of keys, see {@link Tasks#keys}. Immutable.
+ * A page of keys, see {@link Tasks#keys}. Immutable. Later releases may add components.
  *
  * @param after the cursor of the next page; empty on the last page. A page by size with a prefix
  *     may be short or empty although it is not the last
@@ -19,7 +19,8 @@ public record KeyPage(List<Entry> keys, Optional<String> after, @Wire.Sparse boo
   }
 
   /**
-   * A key without its state. {@link KeyStatus} explains the fields that both have.
+   * A key without its state. {@link KeyStatus} explains the fields that both have. Later releases
+   * may add components.
    *
    * @param stateVersion changes whenever the state is written, also with the same value; 0 if there
    *     is no state. {@link Tasks#deleteKeyState} needs it

@@ -3,42 +3,16 @@ package dev.mesh.task;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The numbers of tasks in the whole mesh. Immutable.
  *
  * @param kinds every kind of which a task is open or kept, in alphabetical order
- * @param keys the space of the keys; empty below feature level 3
  */
-public record TaskCounts(List<Kind> kinds, Retention retention, Optional<Keys> keys) {
+public record TaskCounts(List<Kind> kinds, Retention retention) {
   public TaskCounts {
     kinds = List.copyOf(kinds);
   }
-
-  /** Creates counts without the space of the keys. */
-  public TaskCounts(List<Kind> kinds, Retention retention) {
-    this(kinds, retention, Optional.empty());
-  }
-
-  /**
-   * The space of the keys, which no retention gives back.
-   *
-   * @param states the number of keys that have a state
-   * @param blocked the number of failed tasks that block a key
-   * @param blockedBytes their size, with their large values and streams
-   * @param usedShare both sizes as a part of the space for open tasks. They refuse no work, so the
-   *     part may exceed 1
-   * @param counting whether states or tasks from release 0.4 may be missing, shortly after an
-   *     upgrade
-   */
-  public record Keys(
-      long states,
-      long stateBytes,
-      long blocked,
-      long blockedBytes,
-      double usedShare,
-      @Wire.Sparse boolean counting) {}
 
   /**
    * The numbers of one kind of task.

@@ -109,6 +109,11 @@ public interface Tasks extends HandlerRegistry {
     return unsupported("key");
   }
 
+  /** Returns the space of all states and blocked heads; empty below feature level 3. */
+  default CompletionStage<Optional<KeySpace>> keySpace() {
+    return unsupported("keySpace");
+  }
+
   /** Returns a page of keys with the sizes of their states. Needs feature level 3. */
   default CompletionStage<KeyPage> keys(KeySearch search) {
     return unsupported("keys");

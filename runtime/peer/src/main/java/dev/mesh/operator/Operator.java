@@ -78,7 +78,8 @@ public class Operator {
     return ifQuick(tasks.map(Tasks::counts));
   }
 
-  private static <T> CompletionStage<Optional<T>> ifQuick(Optional<CompletionStage<T>> read) {
+  /** Returns the result of a read; empty if the read fails or is slow. */
+  public static <T> CompletionStage<Optional<T>> ifQuick(Optional<CompletionStage<T>> read) {
     return read.map(it -> it.handle((value, failure) -> Optional.ofNullable(value)))
         .orElse(CompletableFuture.completedStage(Optional.empty()))
         .toCompletableFuture()

@@ -3,6 +3,7 @@ package dev.mesh.http;
 import dev.mesh.groups.admin.GroupOperations.Outcome;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskCounts;
@@ -359,5 +360,10 @@ public final class FakeTasks implements Tasks {
     } catch (TasksException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  @Override
+  public CompletionStage<Optional<KeySpace>> keySpace() {
+    return CompletableFuture.completedStage(Optional.empty());
   }
 }

@@ -7,6 +7,7 @@ import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.schedule.rules.LateSchedule;
@@ -143,7 +144,7 @@ public final class AlertRules {
   }
 
   /** Warns of states and blocked heads that take much of the disk. */
-  public static Alerts ofKeySpace(TaskCounts.Keys keys) {
+  public static Alerts ofKeySpace(KeySpace keys) {
     if (keys.usedShare() < TaskCounts.Kind.NEARLY_FULL) {
       return Alerts.NONE;
     }

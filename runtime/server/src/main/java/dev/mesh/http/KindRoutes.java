@@ -32,7 +32,11 @@ final class KindRoutes {
         Route.get("/v1/kinds", call -> answer(tasks().paused())),
         Route.get(
             "/v1/counts",
-            call -> tasks().counts().thenApply(CountsJson::write).thenApply(JsonResponses::ok)),
+            call ->
+                tasks()
+                    .counts()
+                    .thenCombine(tasks().keySpace(), CountsJson::write)
+                    .thenApply(JsonResponses::ok)),
         Route.get("/v1/activity", call -> activity(call.parameter("prefix").orElse("")))
             .taking("prefix"),
         Route.post("/v1/kinds/{kind}/pause", call -> answer(tasks().pause(call.path("kind"))))

@@ -14,6 +14,7 @@ import dev.mesh.metrics.Prometheus;
 import dev.mesh.metrics.Report;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.served.ServedPeer;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.wire.JsonFields;
 import java.time.Duration;
@@ -64,9 +65,7 @@ final class MetricRoutes implements AutoCloseable {
             "/v1/metrics", Route.atOnce(call -> JsonResponses.ok(Metric.json(mesh.metrics())))),
         reportAs("/v1/history", Report::history),
         reportAs("/v1/report", report -> report.json(true)),
-        Route.get(
-            "/metrics",
-            call -> mesh.countsIfQuick().thenCombineAsync(mesh.alerts(), this::scrape, threads)));
+        Route.get("/metrics", call -> scrape()));
   }
 
   private Route reportAs(String path, Function<Report, JsonNode> form) {
@@ -87,8 +86,18 @@ final class MetricRoutes implements AutoCloseable {
     return mesh.report(timeframe);
   }
 
-  private Response scrape(Optional<TaskCounts> counts, Alerts alerts) {
-    return Response.of(200, TEXT, Bytes.utf8(prometheus().scrape(mesh.metrics(), counts, alerts)));
+  private CompletionStage<Response> scrape() {
+    CompletionStage<Optional<TaskCounts>> counts = mesh.countsIfQuick();
+    CompletionStage<Alerts> alerts = mesh.alerts();
+    return mesh.keySpaceIfQuick()
+        .thenCompose(
+            keys ->
+                counts.thenCombineAsync(alerts, (it, raised) -> scrape(it, keys, raised), threads));
+  }
+
+  private Response scrape(Optional<TaskCounts> counts, Optional<KeySpace> keys, Alerts alerts) {
+    return Response.of(
+        200, TEXT, Bytes.utf8(prometheus().scrape(mesh.metrics(), counts, keys, alerts)));
   }
 
   private synchronized Prometheus prometheus() {

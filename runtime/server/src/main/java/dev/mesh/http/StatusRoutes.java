@@ -9,7 +9,8 @@ import dev.mesh.http.json.CountsJson;
 import dev.mesh.http.route.Route;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.served.ServedPeer;
-import dev.mesh.task.TaskCounts;
+import dev.mesh.task.KeySpace;
+import dev.mesh.task.json.Answers;
 import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Optional;
@@ -45,19 +46,20 @@ final class StatusRoutes {
 
   private CompletionStage<Response> status() {
     CompletionStage<Alerts> alerts = mesh.alerts();
+    CompletionStage<Optional<KeySpace>> keys = mesh.keySpaceIfQuick();
     return mesh.diagnose()
         .thenCombine(
-            mesh.countsIfQuick(),
+            mesh.countsIfQuick()
+                .thenCombine(
+                    keys, (counts, space) -> counts.map(it -> CountsJson.brief(it, space))),
             (diagnosis, counts) -> alerts.thenApply(it -> status(diagnosis, counts, it)))
         .thenCompose(status -> status);
   }
 
-  private Response status(Diagnosis diagnosis, Optional<TaskCounts> counts, Alerts alerts) {
+  private Response status(Diagnosis diagnosis, Optional<Answers.Counts> counts, Alerts alerts) {
     Health own = mesh.health();
     Status.Findings findings = Status.Findings.of(diagnosis);
     return JsonResponses.ok(
-        Wire.write(
-            new Status(
-                findings, counts.map(CountsJson::brief), alerts, own.version(), own.commit())));
+        Wire.write(new Status(findings, counts, alerts, own.version(), own.commit())));
   }
 }

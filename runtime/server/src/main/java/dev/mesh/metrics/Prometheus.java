@@ -1,6 +1,7 @@
 package dev.mesh.metrics;
 
 import dev.mesh.client.operator.Alerts;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -70,8 +71,11 @@ public final class Prometheus implements AutoCloseable {
    * latest}.
    */
   public synchronized String scrape(
-      Map<Metric, Double> latest, Optional<TaskCounts> counts, Alerts raised) {
-    tasks.update(counts);
+      Map<Metric, Double> latest,
+      Optional<TaskCounts> counts,
+      Optional<KeySpace> keys,
+      Alerts raised) {
+    tasks.update(counts, keys);
     alerts.update(raised);
     values = latest;
     for (Metric metric : Metric.values()) {

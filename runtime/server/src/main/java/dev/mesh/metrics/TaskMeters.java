@@ -1,5 +1,6 @@
 package dev.mesh.metrics;
 
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskCounts.Kind;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -14,8 +15,8 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Exports the {@link TaskCounts} of the mesh. The {@value #MAX_KINDS} busiest kinds have series of
- * their own, and the others are added up. Not thread-safe.
+ * Exports the {@link TaskCounts} and the {@link KeySpace} of the mesh. The {@value #MAX_KINDS}
+ * busiest kinds have series of their own, and the others are added up. Not thread-safe.
  */
 final class TaskMeters {
   static final int MAX_KINDS = 100;
@@ -67,9 +68,10 @@ final class TaskMeters {
   }
 
   /** Sets the values for the next scrape. Without counts, the scrape has none of these series. */
-  void update(Optional<TaskCounts> counts) {
+  void update(Optional<TaskCounts> counts, Optional<KeySpace> keys) {
     values.clear();
     counts.ifPresent(this::add);
+    keys.ifPresent(this::addKeys);
     meters.forEach(
         (series, meter) -> {
           if (!values.containsKey(series)) {
@@ -91,10 +93,9 @@ final class TaskMeters {
     put(Family.RETENTION, Tags.of("of", "ended"), seconds(counts.retention().ended().actual()));
     put(Family.RETENTION, Tags.of("of", "failed"), seconds(counts.retention().failed().actual()));
     put(Family.RETENTION, Tags.of("of", "ids"), seconds(counts.retention().ids().actual()));
-    counts.keys().ifPresent(this::addKeys);
   }
 
-  private void addKeys(TaskCounts.Keys keys) {
+  private void addKeys(KeySpace keys) {
     put(Family.KEY_STATES, Tags.empty(), keys.states());
     put(Family.KEY_BYTES, Tags.of("of", "states"), keys.stateBytes());
     put(Family.KEY_BYTES, Tags.of("of", "blocked"), keys.blockedBytes());

@@ -84,11 +84,13 @@ final class NodeAlerts {
         schedules
             .get(client, () -> client.late(Alerts.MAX_OF_TYPE))
             .thenApply(it -> AlertRules.ofSchedules(it.first(), it.count()));
+    CompletionStage<Alerts> space =
+        mesh.keySpace(tasks).thenApply(it -> it.map(AlertRules::ofKeySpace).orElse(Alerts.NONE));
     CompletionStage<Alerts> failed =
         sample(tasks, counts).thenApply(it -> AlertRules.ofFailures(it, mesh.now()));
     return ifQuick(ofKinds(tasks, counts), Alert.UNHANDLED, Alert.BACKLOG)
         .thenCombine(ifQuick(ofKeys(counts), Alert.BLOCKED_KEY), Alerts::plus)
-        .thenApply(it -> it.plus(counts.keys().map(AlertRules::ofKeySpace).orElse(Alerts.NONE)))
+        .thenCombine(ifQuick(space, Alert.KEY_SPACE), Alerts::plus)
         .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
         .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
   }

@@ -33,6 +33,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.MeshTasks;
@@ -70,6 +71,8 @@ public class ServedPeer {
   private final ReadOnlyPeriods readOnlyPeriods = new ReadOnlyPeriods();
   private final NodeAlerts alerts;
   private final CachedRead<Diagnosis> diagnoses = new CachedRead<>(MAX_AGE, System::nanoTime);
+  private final CachedRead<Optional<KeySpace>> keySpaces =
+      new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<Optional<TaskCounts>> counts =
       new CachedRead<>(MAX_AGE, System::nanoTime);
 
@@ -295,6 +298,16 @@ public class ServedPeer {
   public CompletionStage<Optional<TaskCounts>> countsIfQuick() {
     Optional<Tasks> tasks = tasksIfStarted();
     return counts.get(tasks.isPresent(), () -> Operator.countsIfQuick(tasks));
+  }
+
+  /** Returns the recent space of the keys; empty below level 3, or without a quick answer. */
+  public CompletionStage<Optional<KeySpace>> keySpaceIfQuick() {
+    return Operator.ifQuick(tasksIfStarted().map(this::keySpace))
+        .thenApply(it -> it.flatMap(space -> space));
+  }
+
+  CompletionStage<Optional<KeySpace>> keySpace(Tasks tasks) {
+    return keySpaces.get(tasks, tasks::keySpace);
   }
 
   /** Returns a recent diagnosis, or a new one if this peer has noticed a change of the mesh. */

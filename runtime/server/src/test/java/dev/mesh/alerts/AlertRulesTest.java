@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.FakeTasks;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.schedule.rules.LateSchedule;
@@ -171,11 +172,10 @@ class AlertRulesTest {
 
   @Test
   void keysThatTakeMuchSpaceAreAnAlert() {
-    assertEquals(
-        List.of(), AlertRules.ofKeySpace(new TaskCounts.Keys(1, 9, 0, 0, 0.79, false)).listed());
+    assertEquals(List.of(), AlertRules.ofKeySpace(new KeySpace(1, 9, 0, 0, 0.79, false)).listed());
     assertEquals(
         "the keys have 300 states of 74 MiB and 1 blocked head of 97 KiB: 120% of the space for tasks",
-        AlertRules.ofKeySpace(new TaskCounts.Keys(300, 74 << 20, 1, 100_000, 1.2, false))
+        AlertRules.ofKeySpace(new KeySpace(300, 74 << 20, 1, 100_000, 1.2, false))
             .listed()
             .get(0)
             .what());

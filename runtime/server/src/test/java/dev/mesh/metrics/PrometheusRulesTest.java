@@ -40,7 +40,10 @@ class PrometheusRulesTest {
     Map<Metric, Double> metrics =
         Stream.of(Metric.values()).collect(Collectors.toMap(it -> it, it -> 1.0));
     return prometheus.scrape(
-        metrics, Optional.of(new TaskCounts(List.of(kind), FakeTasks.RETENTION)), alerts);
+        metrics,
+        Optional.of(new TaskCounts(List.of(kind), FakeTasks.RETENTION)),
+        Optional.empty(),
+        alerts);
   }
 
   private static List<String> find(String pattern, String text) {

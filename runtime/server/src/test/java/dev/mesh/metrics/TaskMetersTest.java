@@ -33,7 +33,10 @@ class TaskMetersTest {
       List<String> lines =
           prometheus
               .scrape(
-                  Map.of(), Optional.of(new TaskCounts(kinds, FakeTasks.RETENTION)), Alerts.NONE)
+                  Map.of(),
+                  Optional.of(new TaskCounts(kinds, FakeTasks.RETENTION)),
+                  Optional.empty(),
+                  Alerts.NONE)
               .lines()
               .toList();
       assertEquals(101, lines.stream().filter(it -> it.contains("state=\"queued\"")).count());
@@ -42,7 +45,9 @@ class TaskMetersTest {
           lines.contains("mesh_kind_attempts_failed_total{kind=\"k4\",worker=\"outside\"} 7.0"));
 
       assertFalse(
-          prometheus.scrape(Map.of(), Optional.empty(), Alerts.NONE).contains("mesh_kind_"));
+          prometheus
+              .scrape(Map.of(), Optional.empty(), Optional.empty(), Alerts.NONE)
+              .contains("mesh_kind_"));
     }
   }
 }

@@ -23,7 +23,6 @@ public final class BacklogText {
         "tasks   %s queued, %s running, %s completed, %s failed"
             .formatted(all.queued(), all.running(), all.completed(), all.failed()));
     counts
-        .shown()
         .keys()
         .filter(it -> it.states() > 0 || it.blocked() > 0 || it.counting())
         .ifPresent(it -> lines.add("keys    " + KeySpaceText.of(it)));

@@ -1,7 +1,7 @@
 package dev.mesh.client.operator;
 
 import dev.mesh.protocols.Plural;
-import dev.mesh.task.TaskCounts;
+import dev.mesh.task.KeySpace;
 
 /** Words the space of the keys, for the status and its alert. */
 public final class KeySpaceText {
@@ -9,7 +9,7 @@ public final class KeySpaceText {
   private KeySpaceText() {}
 
   /** Returns a text like {@code 300 states of 74 MiB: 12% of the space for tasks}. */
-  public static String of(TaskCounts.Keys keys) {
+  public static String of(KeySpace keys) {
     String blocked =
         " and %s of %s"
             .formatted(Plural.of(keys.blocked(), "blocked head"), size(keys.blockedBytes()));

@@ -1,6 +1,7 @@
 package dev.mesh.task.json;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.data.RetentionRule;
@@ -51,7 +52,10 @@ public final class Answers {
    * @param moreKinds only in a status, which has the busiest kinds: the number of the others
    */
   public record Counts(
-      TaskCounts.Kind all, @Wire.Flat TaskCounts shown, Optional<Integer> moreKinds) {}
+      TaskCounts.Kind all,
+      @Wire.Flat TaskCounts shown,
+      Optional<KeySpace> keys,
+      Optional<Integer> moreKinds) {}
 
   /** The record of a job's beginning or end, as far as its submitter reads it. */
   public record Milestone(Optional<String> warning) {}

@@ -4,13 +4,12 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Answer.KeySpace;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.KeyPage;
 import dev.mesh.task.KeySearch;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.Task;
-import dev.mesh.task.TaskCounts;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.json.Answers;
 import java.time.Duration;
@@ -32,25 +31,26 @@ record KeySpaceCalls(LedgerClient ledgers) {
   private static final Pattern SIZE_AND_KEY = Pattern.compile("([0-9]{1,9})~(.+)");
 
   /** Returns the space of all keys; empty below level 3. */
-  CompletionStage<Optional<TaskCounts.Keys>> space() {
+  CompletionStage<Optional<KeySpace>> space() {
     return !Behaviour.KEY_SPACE.isAt(ledgers.level())
         ? CompletableFuture.completedStage(Optional.empty())
         : ledgers
             .callAll(Call.GetKeySpace::new)
-            .thenApply(all -> Optional.of(sum(all.stream().map(KeySpace.class::cast).toList())));
+            .thenApply(
+                all -> Optional.of(sum(all.stream().map(Answer.KeySpace.class::cast).toList())));
   }
 
-  private static TaskCounts.Keys sum(List<KeySpace> parts) {
-    long stateBytes = parts.stream().mapToLong(KeySpace::stateBytes).sum();
-    long blockedBytes = parts.stream().mapToLong(KeySpace::blockedBytes).sum();
-    double spaceBytes = parts.stream().mapToDouble(KeySpace::spaceBytes).sum();
-    return new TaskCounts.Keys(
-        parts.stream().mapToLong(KeySpace::states).sum(),
+  private static KeySpace sum(List<Answer.KeySpace> parts) {
+    long stateBytes = parts.stream().mapToLong(Answer.KeySpace::stateBytes).sum();
+    long blockedBytes = parts.stream().mapToLong(Answer.KeySpace::blockedBytes).sum();
+    double spaceBytes = parts.stream().mapToDouble(Answer.KeySpace::spaceBytes).sum();
+    return new KeySpace(
+        parts.stream().mapToLong(Answer.KeySpace::states).sum(),
         stateBytes,
-        parts.stream().mapToLong(KeySpace::blocked).sum(),
+        parts.stream().mapToLong(Answer.KeySpace::blocked).sum(),
         blockedBytes,
         (stateBytes + blockedBytes) / Math.max(1, spaceBytes),
-        parts.stream().anyMatch(KeySpace::isCounting));
+        parts.stream().anyMatch(Answer.KeySpace::isCounting));
   }
 
   CompletionStage<KeyPage> list(KeySearch search) {

@@ -27,10 +27,7 @@ final class KindCounts {
   }
 
   CompletionStage<TaskCounts> get() {
-    return addAfter("", new ArrayList<>())
-        .thenCombine(
-            new KeySpaceCalls(ledgers).space(),
-            (counts, keys) -> new TaskCounts(counts.kinds(), counts.retention(), keys));
+    return addAfter("", new ArrayList<>());
   }
 
   CompletionStage<List<KindActivity>> activity(List<String> kinds) {

@@ -13,6 +13,7 @@ import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.KeyPage;
 import dev.mesh.task.KeySearch;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
@@ -234,6 +235,11 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
             ledgers
                 .call(ledger, number -> new Call.GetKey(number, name), Duration.ZERO)
                 .thenApply(TaskViews::key));
+  }
+
+  @Override
+  public CompletionStage<Optional<KeySpace>> keySpace() {
+    return new KeySpaceCalls(ledgers).space();
   }
 
   @Override

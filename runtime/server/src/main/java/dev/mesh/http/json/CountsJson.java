@@ -2,6 +2,7 @@ package dev.mesh.http.json;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.metrics.Backlog;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskCounts.Kind;
 import dev.mesh.task.json.Answers;
@@ -16,19 +17,20 @@ public final class CountsJson {
   private CountsJson() {}
 
   /** Writes all kinds, in alphabetical order. */
-  public static ObjectNode write(TaskCounts counts) {
-    return Wire.write(of(counts, counts.kinds(), Optional.empty()));
+  public static ObjectNode write(TaskCounts counts, Optional<KeySpace> keys) {
+    return Wire.write(of(counts, keys, counts.kinds(), Optional.empty()));
   }
 
   /** Returns the busiest kinds, and the number of the others. */
-  public static Answers.Counts brief(TaskCounts counts) {
+  public static Answers.Counts brief(TaskCounts counts, Optional<KeySpace> keys) {
     Backlog backlog = Backlog.of(counts, KINDS_IN_STATUS);
-    return of(counts, backlog.busiest(), Optional.of(backlog.others().size()));
+    return of(counts, keys, backlog.busiest(), Optional.of(backlog.others().size()));
   }
 
-  private static Answers.Counts of(TaskCounts counts, List<Kind> shown, Optional<Integer> more) {
+  private static Answers.Counts of(
+      TaskCounts counts, Optional<KeySpace> keys, List<Kind> shown, Optional<Integer> more) {
     Kind all = nameless(Backlog.sum(counts.kinds()));
-    return new Answers.Counts(all, new TaskCounts(shown, counts.retention(), counts.keys()), more);
+    return new Answers.Counts(all, new TaskCounts(shown, counts.retention()), keys, more);
   }
 
   /** Returns counts that are written without the field {@code kind}. */
