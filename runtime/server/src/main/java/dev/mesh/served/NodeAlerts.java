@@ -42,7 +42,12 @@ final class NodeAlerts {
   /** Leaves all those types unchecked whose facts come from the ledgers. */
   static final Alerts WORK_UNKNOWN =
       Alerts.unknown(
-          Alert.UNHANDLED, Alert.BLOCKED_KEY, Alert.BACKLOG, Alert.LATE_SCHEDULE, Alert.FAILURES);
+          Alert.UNHANDLED,
+          Alert.BLOCKED_KEY,
+          Alert.KEY_SPACE,
+          Alert.BACKLOG,
+          Alert.LATE_SCHEDULE,
+          Alert.FAILURES);
 
   private record KindFacts(Map<String, KindActivity> activity, List<String> paused) {}
 
@@ -79,10 +84,13 @@ final class NodeAlerts {
         schedules
             .get(client, () -> client.late(Alerts.MAX_OF_TYPE))
             .thenApply(it -> AlertRules.ofSchedules(it.first(), it.count()));
+    CompletionStage<Alerts> space =
+        mesh.keySpace(tasks).thenApply(it -> it.map(AlertRules::ofKeySpace).orElse(Alerts.NONE));
     CompletionStage<Alerts> failed =
         sample(tasks, counts).thenApply(it -> AlertRules.ofFailures(it, mesh.now()));
     return ifQuick(ofKinds(tasks, counts), Alert.UNHANDLED, Alert.BACKLOG)
         .thenCombine(ifQuick(ofKeys(counts), Alert.BLOCKED_KEY), Alerts::plus)
+        .thenCombine(ifQuick(space, Alert.KEY_SPACE), Alerts::plus)
         .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
         .thenCombine(ifQuick(failed, Alert.FAILURES), Alerts::plus);
   }

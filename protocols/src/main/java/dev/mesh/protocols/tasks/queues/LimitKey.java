@@ -13,7 +13,6 @@ import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
-import dev.mesh.protocols.tasks.table.Lines;
 import dev.mesh.protocols.tasks.table.PositionRows;
 import dev.mesh.protocols.tasks.table.Rounds;
 import java.util.ArrayDeque;
@@ -164,8 +163,8 @@ public final class LimitKey {
     return new PositionRows(rows, Table.LIMITED.key().plus(name).plus(line.toBytes()));
   }
 
-  /** Puts the first tasks into the ledger's lines, and writes the key's row. */
-  void save(Lines lines, CurrentEntry entry, int maxShown) {
+  /** Chooses the tasks that are {@link #shown}, and writes the key's row. */
+  void save(CurrentEntry entry, int maxShown) {
     Stamp now = entry.stamp();
     keepsRounds = entry.has(Behaviour.LANES);
     timed.headMap(now.steady(), true).clear();
@@ -175,7 +174,6 @@ public final class LimitKey {
     } else {
       queues.replaceAll((line, queue) -> show(line, queue, now, maxShown, next));
     }
-    lines.exchange(shown, next);
     shown = next;
     storedEnd.ifPresent(rows::delete);
     endKey().ifPresent(key -> rows.add(key, Bytes.EMPTY));

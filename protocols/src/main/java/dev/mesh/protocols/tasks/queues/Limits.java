@@ -24,10 +24,12 @@ import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskRow.Permit;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -337,9 +339,18 @@ public final class Limits {
   /** Writes the keys that the entry has used. */
   public void endEntry() {
     if (!used.isEmpty()) {
-      used.values().forEach(key -> key.save(lines, entry, maxShown));
+      // A task that has moved to another of its limits may have the same place there.
+      Set<Place> before = shownByUsed();
+      used.values().forEach(key -> key.save(entry, maxShown));
+      lines.exchange(before, shownByUsed());
       used.clear();
     }
+  }
+
+  private Set<Place> shownByUsed() {
+    Set<Place> shown = new LinkedHashSet<>();
+    used.values().forEach(key -> shown.addAll(key.shown()));
+    return shown;
   }
 
   /** Returns the first rows that mark a key as over. */

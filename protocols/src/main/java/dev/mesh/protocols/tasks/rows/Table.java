@@ -117,7 +117,17 @@ public enum Table {
   /** By name, rank, order and id: the other tasks of a lane. */
   LANE_TASKS(72),
   /** By name: the lanes whose first tasks have yet to get their rounds. */
-  UNSETTLED_LANES(73);
+  UNSETTLED_LANES(73),
+  /** By key: the size and the version of its state. This table and the later ones need level 3. */
+  KEY_SIZES(80),
+  /** By size and key: the keys with states, largest first. */
+  KEYS_BY_SIZE(81),
+  /** By id: the size of a head that blocks its key. */
+  BLOCKED_SIZES(82),
+  /** By kind and name: how often such heads use a large value. */
+  BLOCKED_VALUES(83),
+  /** By kind: the space of such heads. */
+  BLOCKED_BYTES(84);
 
   private final byte code;
 

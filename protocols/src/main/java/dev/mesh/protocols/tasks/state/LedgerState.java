@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.queues.FirstLimits;
 import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.queues.KeyStates;
 import dev.mesh.protocols.tasks.queues.Lanes;
 import dev.mesh.protocols.tasks.queues.LimitOrder;
 import dev.mesh.protocols.tasks.queues.Limits;
@@ -36,6 +37,7 @@ import dev.mesh.protocols.tasks.table.TaskGroups;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskTable;
 import dev.mesh.protocols.tasks.values.Attachments;
+import dev.mesh.protocols.tasks.values.BlockedHeads;
 import dev.mesh.protocols.tasks.values.SharedResults;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.protocols.tasks.workflows.Children;
@@ -44,8 +46,8 @@ import dev.mesh.protocols.tasks.workflows.Deadlocks;
 import dev.mesh.protocols.tasks.workflows.Dependencies;
 import dev.mesh.protocols.tasks.workflows.Holds;
 import dev.mesh.protocols.tasks.workflows.KeptTasks;
-import dev.mesh.protocols.tasks.workflows.KeyStates;
 import dev.mesh.protocols.tasks.workflows.Keys;
+import dev.mesh.protocols.tasks.workflows.NextStates;
 import dev.mesh.protocols.tasks.workflows.Release02;
 import dev.mesh.protocols.tasks.workflows.Release03;
 import dev.mesh.protocols.tasks.workflows.Signals;
@@ -77,6 +79,8 @@ import java.util.function.Consumer;
  *       Signals};
  *   <li>keys: {@link Keys}, {@link ChildProxies}; tenants: {@link Lanes}, {@link Rounds}; several
  *       limits: {@link FirstLimits};
+ *   <li>the space of keys: {@link KeyStates}, {@link BlockedHeads}; lists of keys: {@link
+ *       KeyLists};
  *   <li>cancels: {@link Cleanups}, {@link Holds};
  *   <li>large values, streams and tags: {@link Attachments}; ended tasks: {@link KeptTasks};
  *   <li>repairs: {@link RepairPlanner}, {@link Repairs};
@@ -117,7 +121,7 @@ public final class LedgerState {
   final Holds holds;
   final KeyRows keyRows;
   final Keys keys;
-  final KeyStates keyStates;
+  final NextStates nextStates;
   final Deadlocks deadlocks;
   final ChildProxies proxies;
   final Rounds rounds;
@@ -126,6 +130,7 @@ public final class LedgerState {
   final Lanes lanes;
   final LimitOrder limitOrder;
   final Attachments attachments;
+  final BlockedHeads blockedHeads;
   final KeptTasks kept;
   final Signals signals;
   final Release02 release02;
@@ -169,7 +174,8 @@ public final class LedgerState {
     firstLimits = new FirstLimits(limits, entry);
     lanes = new Lanes(rows, entry, bounds, tasks, rounds, limits);
     limitOrder = new LimitOrder(entry, tasks, lanes, limits);
-    keyRows = new KeyRows(rows);
+    keyRows = new KeyRows(rows, entry);
+    blockedHeads = new BlockedHeads(rows, entry, attachments.streams());
     tenants = new TenantTable(rows);
 
     WorkflowRules rules =
@@ -184,7 +190,7 @@ public final class LedgerState {
     dependencies = rules.dependencies;
     watchers = rules.watchers;
     keys = rules.keys;
-    keyStates = rules.keyStates;
+    nextStates = rules.nextStates;
     deadlocks = rules.deadlocks;
     kept = rules.kept;
     release02 = rules.release02;
@@ -212,8 +218,13 @@ public final class LedgerState {
   }
 
   void raiseLevel(int level) {
+    boolean countedKeys = has(Behaviour.KEY_SPACE);
     if (entry.raiseLevel(level)) {
       rows.put(LEVEL, new BinaryWriter(Integer.BYTES).i32(level).done());
+    }
+    if (!countedKeys && has(Behaviour.KEY_SPACE)) {
+      keyRows.states().backfill().begin();
+      blockedHeads.backfill().begin();
     }
   }
 
@@ -360,6 +371,15 @@ public final class LedgerState {
     return keyRows;
   }
 
+  public BlockedHeads blockedHeads() {
+    return blockedHeads;
+  }
+
+  /** Returns whether the counts may lack states or blocked heads from before feature level 3. */
+  public boolean hasUncountedKeys() {
+    return keyRows.states().backfill().isPending() || blockedHeads.backfill().isPending();
+  }
+
   public TenantTable tenants() {
     return tenants;
   }
@@ -407,12 +427,14 @@ public final class LedgerState {
     return watchers.isStalled();
   }
 
-  /** Returns whether a {@link Change.Sweep} would delete something at this steady time. */
+  /** Returns whether a {@link Change.Sweep} would delete or count something at this steady time. */
   public boolean needsSweep(long now) {
     return !groups.over(1).isEmpty()
         || !limits.over(now, 1).isEmpty()
         || !holds.over(now, 1).isEmpty()
-        || !keyRows.over(now, 1).isEmpty();
+        || !keyRows.over(now, 1).isEmpty()
+        || keyRows.states().backfill().isUnderWay()
+        || blockedHeads.backfill().isUnderWay();
   }
 
   /** Sets the listener to the lines, and tells it the places of the tasks in the heap. */

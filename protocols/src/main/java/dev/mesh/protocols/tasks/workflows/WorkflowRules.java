@@ -27,7 +27,7 @@ public final class WorkflowRules {
   public final Dependencies dependencies;
   public final Watchers watchers;
   public final Keys keys;
-  public final KeyStates keyStates;
+  public final NextStates nextStates;
   public final Deadlocks deadlocks;
   public final KeptTasks kept;
   public final Release02 release02;
@@ -56,7 +56,7 @@ public final class WorkflowRules {
     dependencies = new Dependencies(this, entry, bounds, rows, tasks, mail);
     watchers = new Watchers(this, entry, bounds, rows, tasks, ended, attachments, mail);
     keys = new Keys(this, entry, bounds, tasks, keyRows, groups);
-    keyStates = new KeyStates(entry, keyRows);
+    nextStates = new NextStates(entry, keyRows);
     deadlocks = new Deadlocks(this, entry, tasks, keyRows, mail);
     rivals = new Rivals(this, entry, tasks, keyRows);
     kept = new KeptTasks(this, entry, bounds, rows, tasks, ended, kinds, attachments, shared);

@@ -156,6 +156,6 @@ final class ReferenceScheduler {
    * different ones.
    */
   private static int boundInLane(Job job) {
-    return job.party.weight() - 1 + (job.caps.size() > 1 ? reserved(job.caps) : 0);
+    return 2 * (job.party.weight() - 1) + (job.caps.size() > 1 ? reserved(job.caps) : 0);
   }
 }

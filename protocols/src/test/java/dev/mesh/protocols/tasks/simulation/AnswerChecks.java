@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -59,6 +60,12 @@ final class AnswerChecks {
       assertTrue(model.repairs.contains(it.repair().by()), "a confirmed repair was not done");
     } else if (answer instanceof Answer.FoundKey it) {
       world.keys.checkView(it.key());
+    } else if (answer instanceof Answer.KeySpace it) {
+      new KeySpaceChecks(world, ledger).checkSpace(it);
+    } else if (answer instanceof Answer.Keys it) {
+      new KeySpaceChecks(world, ledger).checkList((Call.ListKeys) call, it);
+    } else if (answer instanceof Answer.Queue it) {
+      new KeySpaceChecks(world, ledger).checkQueue((Call.ListQueue) call, it);
     } else if (answer instanceof Answer.Backlogs it) {
       lists.checkBacklogs(it);
     } else if (answer instanceof Answer.Retentions it) {
@@ -196,8 +203,12 @@ final class AnswerChecks {
   private void checkPreviews(ModelTask task, List<HistoryEntry> previews) {
     // The previews of a task that no page has are made with the bounds of real peers.
     boolean isOnPage = !task.hasOwnRetention && !mayBeGone(task.id);
+    long counted =
+        previews.stream()
+            .filter(it -> !Set.of("note:warnings", "outran:").contains(it.name()))
+            .count();
     assertTrue(
-        !isOnPage || previews.size() <= world.scenario.bounds().previews(),
+        !isOnPage || counted <= world.scenario.bounds().previews(),
         () -> task + " shows " + previews);
     for (HistoryEntry preview : previews) {
       Bytes stored = task.generation.stored.getOrDefault(preview.name(), Bytes.EMPTY);

@@ -1,6 +1,7 @@
 package dev.mesh.task.json;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.data.RetentionRule;
@@ -26,6 +27,13 @@ public final class Answers {
 
   public record BlockedKey(String key, String head) {}
 
+  /**
+   * The ids of some tasks of a key, in their order.
+   *
+   * @param after the cursor of the next page; empty on the last page
+   */
+  public record KeyQueue(List<String> tasks, Optional<Long> after) {}
+
   /** The tenants with the most open tasks, largest first. */
   public record Tenants(List<Tenant> tenants) {}
 
@@ -44,7 +52,10 @@ public final class Answers {
    * @param moreKinds only in a status, which has the busiest kinds: the number of the others
    */
   public record Counts(
-      TaskCounts.Kind all, @Wire.Flat TaskCounts shown, Optional<Integer> moreKinds) {}
+      TaskCounts.Kind all,
+      @Wire.Flat TaskCounts shown,
+      Optional<KeySpace> keys,
+      Optional<Integer> moreKinds) {}
 
   /** The record of a job's beginning or end, as far as its submitter reads it. */
   public record Milestone(Optional<String> warning) {}

@@ -20,11 +20,11 @@ import java.util.Optional;
  *   <li>its library says that the state counts, as one does that was set after the cancel.
  * </ul>
  */
-public final class KeyStates {
+public final class NextStates {
   private final CurrentEntry entry;
   private final KeyRows keyRows;
 
-  KeyStates(CurrentEntry entry, KeyRows keyRows) {
+  NextStates(CurrentEntry entry, KeyRows keyRows) {
     this.entry = entry;
     this.keyRows = keyRows;
   }
