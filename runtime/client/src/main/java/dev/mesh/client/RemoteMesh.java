@@ -6,6 +6,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.KeyPage;
+import dev.mesh.task.KeySearch;
+import dev.mesh.task.KeySpace;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
@@ -19,6 +22,7 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.RefusedKeys;
 import dev.mesh.task.json.TransactionWarning;
@@ -287,6 +291,21 @@ public record RemoteMesh(MeshClient client) {
   /** Returns the state, the head and the queue of a key; see {@link Task#key}. */
   public KeyStatus key(String name) {
     return calls().key(name).value();
+  }
+
+  /** Returns the space of all states and blocked heads; empty below feature level 3. */
+  public Optional<KeySpace> keySpace() {
+    return Reply.of(client.get("/v1/counts"), Answers.Counts.class).value().keys();
+  }
+
+  /** Returns a page of keys with the sizes of their states; see {@link Tasks#keys}. */
+  public KeyPage keys(KeySearch search) {
+    return calls().keys(search).value();
+  }
+
+  /** Deletes the state of an idle key; see {@link Tasks#deleteKeyState}. */
+  public void deleteKeyState(String key, long version) {
+    calls().deleteKeyState(key, version);
   }
 
   /** Returns the present state of a task, with its payload and its times. */

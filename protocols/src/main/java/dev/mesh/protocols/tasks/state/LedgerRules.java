@@ -108,6 +108,9 @@ final class LedgerRules {
         .on(Change.SetRetention.class, this::setRetention)
         .on(Change.DropArchived.class, it -> doneIf(state.kept.drop(it.id(), it.order())))
         .on(Change.DropFailed.class, this::dropFailed)
+        .on(
+            Change.DeleteKeyState.class,
+            it -> doneIf(state.keyRows.deleteState(it.key(), it.version())))
         .always(Change.Forget.class, this::forget)
         .always(Change.Sweep.class, it -> sweep())
         .always(Change.EndPage.class, it -> state.ended.endPage(it.page()))
@@ -318,7 +321,7 @@ final class LedgerRules {
     }
     TaskRow last = how == Status.FAILED ? state.shared.withCopies(task) : withTimeOut(task, how);
     if (how == Status.COMPLETED) {
-      last = state.keyStates.marked(state.workflows.warnedOfRefusals(last));
+      last = state.nextStates.marked(state.workflows.warnedOfRefusals(last));
     }
     close(task, last, state.workflows.ended(last, end), end);
     countEnd(task, how, token != 0);
@@ -490,6 +493,8 @@ final class LedgerRules {
     state.limits.sweep(state.bounds.lot());
     state.holds.sweep();
     state.keys.sweep();
+    state.keyRows.states().countOld(state.bounds.backgroundBytes());
+    state.blockedHeads.countOld(state.bounds.backgroundBytes(), tasks);
   }
 
   // ---- the whole ledger

@@ -34,7 +34,7 @@ import java.util.Optional;
  *   <tr><td>is stopped otherwise</td><td>passes on when its run no longer works, see {@link Holds}</td></tr>
  * </table>
  *
- * <p>Only {@link #passOn} frees a key. {@link KeyStates} has the states, {@link Rivals} the
+ * <p>Only {@link #passOn} frees a key. {@link NextStates} has the states, {@link Rivals} the
  * debounced tasks and singletons, and {@link ChildProxies} and {@link Deadlocks} the children with
  * keys.
  */
@@ -245,10 +245,10 @@ public final class Keys {
       keyRows.write(key, row, owing.headedBy(lastRun, serialOf(task)).in(KeyQueue.Phase.STOPPING));
     } else {
       if (end.status() == Status.COMPLETED) {
-        if (rules.keyStates.hasOutrunCancel(task)) { // the caller must not undo that work
+        if (rules.nextStates.hasOutrunCancel(task)) { // the caller must not undo that work
           owing = owing.owing(owing.owed().map(it -> ChildProxies.withEnd(it, end)));
         }
-        rules.keyStates.store(task);
+        rules.nextStates.store(task);
       }
       passOn(key, row, owing);
     }
@@ -290,7 +290,7 @@ public final class Keys {
     if (!task.isHead()) {
       return task;
     }
-    rules.keyStates.store(task);
+    rules.nextStates.store(task);
     passOn(serialOf(task).key());
     return task.at(Seat.Stage.OUTSIDE);
   }

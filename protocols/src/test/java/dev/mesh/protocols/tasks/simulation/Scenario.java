@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param slots the number of handlers that each peer runs at once
  * @param faultMillis for how long faults happen and new work comes
  * @param level2At when the mesh leaves feature level 1: 0, a time of the faults, or {@link #NEVER}
+ * @param level3At when a mesh that begins at level 2 leaves that: 0, or a time of the faults
  * @param highestLevel the level to which it rises
  */
 record Scenario(
@@ -27,6 +28,7 @@ record Scenario(
     DeskSettings settings,
     long faultMillis,
     long level2At,
+    long level3At,
     int highestLevel) {
   static final long NEVER = Long.MAX_VALUE;
   static final long HOUR = 3_600_000;
@@ -58,6 +60,7 @@ record Scenario(
         settings(draws, features, ledgers),
         faultMillis,
         level2At,
+        level2At == 0 && draws.chance(20) ? draws.between(1, faultMillis) : 0,
         Build.LEVEL_3);
   }
 
@@ -102,17 +105,23 @@ record Scenario(
     Set<Feature> rest = EnumSet.copyOf(features);
     rest.remove(Feature.RESTORES);
     return new Scenario(
-        rest, ledgers, slots, LedgerBounds.DEFAULT, settings, faultMillis, NEVER, 1);
+        rest, ledgers, slots, LedgerBounds.DEFAULT, settings, faultMillis, NEVER, 0, 1);
   }
 
   /** Returns this scenario for a mesh that rises no higher than a level. */
   Scenario upTo(int level) {
-    return new Scenario(features, ledgers, slots, bounds, settings, faultMillis, level2At, level);
+    return new Scenario(
+        features, ledgers, slots, bounds, settings, faultMillis, level2At, level3At, level);
   }
 
   /** Returns whether all of the seed runs at level 3. */
   boolean isOfLevel3() {
-    return level2At == 0 && highestLevel >= Build.LEVEL_3;
+    return level2At == 0 && level3At == 0 && highestLevel >= Build.LEVEL_3;
+  }
+
+  /** Returns the level of a mesh that has left level 1. */
+  int levelAt(long now) {
+    return now >= level3At ? highestLevel : Math.min(Build.LEVEL_2, highestLevel);
   }
 
   boolean hasFewLines() {

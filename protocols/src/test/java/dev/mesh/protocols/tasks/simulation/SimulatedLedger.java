@@ -338,7 +338,7 @@ final class SimulatedLedger {
       }
       boolean isLevel2 = world.now() >= Math.max(world.scenario.level2At(), level1Until);
       proposals.add(
-          new Proposal(entry.get(), isLevel2 ? world.scenario.highestLevel() : 1, emptyAt));
+          new Proposal(entry.get(), isLevel2 ? world.scenario.levelAt(world.now()) : 1, emptyAt));
       proposedAt = world.now();
       committedAt =
           Math.max(Math.max(committedAt, slowUntil), world.now() + world.draws.between(2, 15));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.caller.CallQueues;
 import dev.mesh.protocols.tasks.caller.KnownLeader;
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -227,7 +228,7 @@ final class SimulatedPeer {
   }
 
   private void flush(SimulatedLedger ledger, PeerId leader) {
-    calls.updateLevel(world.isAtLevel2() ? world.scenario.highestLevel() : 1);
+    calls.updateLevel(world.isAtLevel3() ? Build.LEVEL_3 : world.isAtLevel2() ? Build.LEVEL_2 : 1);
     List<Call> next = calls.take(ledger.id.number(), world.now());
     if (!next.isEmpty()) {
       world.wire.sendCalls(id, leader, ledger, next);

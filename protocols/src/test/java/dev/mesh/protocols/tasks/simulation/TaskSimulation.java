@@ -101,8 +101,9 @@ public final class TaskSimulation {
     workload.releaseOrphans();
     await("the mesh does not rest", this::cancelLoopsAndRest);
     TaskChecks.checkRates(world);
-    if (world.scenario.highestLevel()
-        > 2) { // at level 2, a repeated task lets a later one overtake
+    if (world.scenario.highestLevel() > 2
+        && world.scenario.level3At()
+            == 0) { // at level 2, a repeated task lets a later one overtake
       workload.checkOrderOfSubmissions();
     }
     WorkflowChecks.checkCleanups(world.model);
@@ -153,7 +154,13 @@ public final class TaskSimulation {
     for (SimulatedLedger ledger : world.ledgers) {
       NavigableMap<Key, Bytes> rows = ledger.compareReplicas();
       for (Table table :
-          EnumSet.complementOf(EnumSet.of(Table.COUNTERS, Table.RETENTIONS, Table.KEY_STATES))) {
+          EnumSet.complementOf(
+              EnumSet.of(
+                  Table.COUNTERS,
+                  Table.RETENTIONS,
+                  Table.KEY_STATES,
+                  Table.KEY_SIZES,
+                  Table.KEYS_BY_SIZE))) {
         assertEquals(Map.of(), rows.subMap(table.key(), table.key().end()), () -> table + " leaks");
       }
       Key states = Table.KEY_STATES.key();

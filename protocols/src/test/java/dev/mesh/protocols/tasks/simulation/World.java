@@ -87,6 +87,10 @@ final class World {
     return scenario.has(feature) && (feature.level == 1 || isAtLevel2());
   }
 
+  boolean isAtLevel3() {
+    return scenario.isOfLevel3() || ledgers.stream().allMatch(SimulatedLedger::isAtLevel3);
+  }
+
   boolean isAtLevel2() {
     return scenario.level2At() == 0 || ledgers.stream().allMatch(SimulatedLedger::isAtLevel2);
   }
