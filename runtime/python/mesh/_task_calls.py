@@ -312,6 +312,26 @@ class _TaskCalls(_Peers):
         found.pop("stateBase64", None)
         return found
 
+    @_calls
+    async def keys(self, *, prefix: str | None = None, largest_first: bool = False,
+                   limit: int | None = None) -> AsyncGenerator[Json, None]:
+        """Lists the keys that have a state or a head, with "stateBytes" and "stateVersion".
+
+        largest_first: whether only keys with states are listed, by their sizes and not by their names
+        limit: the size of a page, which is read when it is needed
+        """
+        page: Json = {"after": None}
+        while "after" in page:
+            query = _query(prefix=prefix, largestFirst=largest_first or None, limit=limit, after=page["after"])
+            page = await self._json(_Call("GET", "/v1/serial-keys" + query))
+            for key in page["keys"]:
+                yield key
+
+    @_call
+    async def delete_key_state(self, key: object, version: int) -> None:
+        """Deletes the state of a key, unless the key has a head, or keys() would show another "stateVersion"."""
+        await self._fetch(_Call("DELETE", _route("serial-keys", str(key), "state") + _query(version=version)))
+
     @_call
     async def blocked_keys(self) -> Json:
         """Returns the "count" of the keys whose head has failed, and the first 100 as "keys"."""

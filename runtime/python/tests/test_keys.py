@@ -288,6 +288,19 @@ class AtPeer(Stories, unittest.TestCase):
     def pass_time(self) -> None:
         time.sleep(0.02)
 
+    def test_a_client_lists_keys_by_name_and_by_size_and_deletes_a_state_of_the_listed_version(self) -> None:
+        def listed(**order: Any) -> dict[str, Any]:
+            return {it["key"][-1]: it for it in self.client.keys(prefix=self.key, limit=2, **order)}
+
+        fill = self.handle(lambda task, size: task.set_key_state("x" * size))
+        for name, size in {"a": 10, "b": 30, "c": 20}.items():
+            self.client.run(fill, size, key=self.key + name)
+        version = listed()["b"]["stateVersion"]
+        self.assertRaises(mesh.MeshError, self.client.delete_key_state, self.key + "b", version + 1)
+        self.assertEqual(["abc", "bca"], ["".join(listed()), "".join(listed(largest_first=True))])
+        self.client.delete_key_state(self.key + "b", version)
+        self.assertEqual("ac", "".join(listed()))
+
     def gathered(self, calls: Callable[[mesh.AsyncClient], list[Any]], before: Any = None) -> list[Any]:
         """Returns the outcomes of calls that do not wait for each other. `before` sees each try of a request."""
         async def run() -> list[Any]:

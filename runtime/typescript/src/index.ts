@@ -1,7 +1,7 @@
 /** Begin with `kind`, `Client` and `Worker`. A handler gets a `Task`. */
 
 export type { Abortable } from "./client/arguments.js";
-export { Client, type StartOptions, type TaskFilter } from "./client/client.js";
+export { Client, type KeyFilter, type StartOptions, type TaskFilter } from "./client/client.js";
 export type { ClientOptions } from "./client/connect.js";
 export type { SignalOptions, TaskHandle } from "./client/handle.js";
 export type { Lock, LockOptions } from "./client/lock.js";

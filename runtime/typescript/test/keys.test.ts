@@ -6,7 +6,7 @@ import { z } from "zod";
 import { Cancelled, type Client, type ContextHandler, type Kind, kind, NotCompleted, PermanentFailure, signal, type TaskContext, Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { Ledger } from "./ledger.js";
-import { atPeer, direct, serve, through, unique, until } from "./peer.js";
+import { all, atPeer, direct, serve, through, unique, until } from "./peer.js";
 
 class OutOfStock extends Error {}
 
@@ -279,4 +279,17 @@ test("a refused or aborted call leaves the others of its key alone, but none ove
   assert.match((await Promise.all(first)).join("|"), /^ok\|.*1000.*\|stop\|.*colour.*\|ok$/);
   assert.match((await Promise.all([start("x".repeat(600_000)), start(6)])).join("|"), /^full\|the task was not sent/);
   assert.equal(await start(7), "ok");
+});
+
+test("a client lists keys by name and by size, and deletes a state of the listed version", atPeer, async (t) => {
+  const prefix = unique();
+  const [fill] = serve<number, unknown>(t, (size, task) => task.setKeyState("x".repeat(size)));
+  for (const [name, size] of Object.entries({ a: 10, b: 30, c: 20 })) await direct.run(fill, size, { key: prefix + name });
+  const listed = (largestFirst: boolean) => all(direct.keys({ prefix, largestFirst, pageSize: 2 }));
+  const [largest] = await listed(true);
+  assert.deepEqual([largest?.key, largest?.stateBytes], [`${prefix}b`, 32]);
+  await assert.rejects(direct.deleteKeyState(`${prefix}b`, largest!.stateVersion + 1), { status: 409 });
+  assert.deepEqual((await listed(false)).map((it) => it.key.slice(-1)), ["a", "b", "c"]);
+  await direct.deleteKeyState(`${prefix}b`, largest!.stateVersion);
+  assert.deepEqual((await listed(true)).map((it) => it.key.slice(-1)), ["c", "a"]);
 });

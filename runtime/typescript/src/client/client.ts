@@ -20,7 +20,7 @@ import { KeyOrder, type Submission } from "./key-order.js";
 import { acquire, type Lock, type LockOptions } from "./lock.js";
 import { Memory } from "./memory.js";
 import { Schedules } from "./schedules.js";
-import type { BlockedKeys, DecisionView, KeyView, TaskStatus, TaskView, TenantView } from "./views.js";
+import type { BlockedKeys, DecisionView, KeyView, ListedKey, TaskStatus, TaskView, TenantView } from "./views.js";
 
 /** An abort ends only the call. The task goes on. */
 export interface StartOptions extends TaskOptions, Abortable {}
@@ -37,6 +37,13 @@ export interface TaskFilter extends Abortable {
   readonly newestFirst?: boolean;
   /** Adds the published states. */
   readonly withState?: boolean;
+  readonly pageSize?: number;
+}
+
+export interface KeyFilter extends Abortable {
+  readonly prefix?: string;
+  /** Lists only keys with states, by their sizes and not by their names. */
+  readonly largestFirst?: boolean;
   readonly pageSize?: number;
 }
 
@@ -190,6 +197,21 @@ export class Client {
     const found = await this.#api.get<KeyView<string>>(route`/v1/serial-keys/${key}`);
     const data = dataOf(found, "state");
     return { ...found, state: data.length > 0 ? await decode(`the state of key '${key}'`, data, schema) : undefined };
+  }
+
+  /** Yields the keys that have a state or a head, and reads each page when it is needed. */
+  async *keys(filter: KeyFilter = {}): AsyncGenerator<ListedKey, void> {
+    const { prefix, largestFirst, pageSize, signal } = checked("keys()", filter, "prefix", "largestFirst", "pageSize");
+    let page: { keys: ListedKey[]; after?: string } | undefined;
+    do {
+      page = await this.#api.get<NonNullable<typeof page>>("/v1/serial-keys" + query({ prefix, largestFirst, limit: pageSize, after: page?.after }), signal);
+      yield* page.keys;
+    } while (page.after !== undefined);
+  }
+
+  /** Deletes the state of a key. The mesh refuses that while the key has a head, or if `keys` would show another `stateVersion`. */
+  async deleteKeyState(key: string, version: number): Promise<void> {
+    await this.#api.send({ method: "DELETE", path: route`/v1/serial-keys/${key}/state` + query({ version }) });
   }
 
   /** Returns the keys whose head has failed. */

@@ -57,6 +57,18 @@ export interface KeyView<T> {
   readonly expires?: string;
 }
 
+/** A key in a list. */
+export interface ListedKey {
+  readonly key: string;
+  readonly stateBytes: number;
+  /** Changes whenever the state is written; 0 without a state. */
+  readonly stateVersion: number;
+  readonly head?: string;
+  readonly blocked: boolean;
+  readonly waiting: number;
+  readonly expires?: string;
+}
+
 export interface BlockedKeys {
   readonly count: number;
   /** The first 100, each with the id of the task that has failed. */
