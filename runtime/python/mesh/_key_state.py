@@ -55,4 +55,5 @@ class _KeyState:
             return
         history.unsent.add(_storing(_EntryKind.NEXT_KEY_STATE.entry(), state))
         if is_after_cancel:
-            history.unsent.add(_storing(_EntryKind.STATE_COUNTS.entry()))
+            when = b"" if self._is_set_after_cancel else b"early"
+            history.unsent.add(_storing(_EntryKind.STATE_COUNTS.entry(), when))

@@ -32,6 +32,8 @@ class _Keys:
         history = task.history
         if _EntryKind.CANCEL.entry() not in history:
             return True
+        if history.get(_EntryKind.STATE_COUNTS.entry()) and task.stopped and task.stopped.parent:
+            return False  # the parent hears only of the cancel, and may compensate
         is_wanted = (_EntryKind.STATE_COUNTS.entry() in history if _EntryKind.CANCELLED.entry() in history
                      else task.has_inherited_key or bool(task.keyed_results))
         return is_wanted and history.get(_EntryKind.KEY_STATE.entry()) == self.states.get(task.key or "", b"")

@@ -191,7 +191,8 @@ class _Ledger:
             self.keys.states[task.key] = state
             return True
         warning = (f"\nthe state that the handler has set for the key '{task.key}' is not stored, because the cancelled"
-                   " task had passed its key on; compare that state with the effects of the task")
+                   " task had passed its key on, or its parent hears only of the cancel; compare that state with the"
+                   " effects of the task")
         note = _EntryKind.WARNINGS.entry()
         task.store(note, (task.history.get(note, b"") + warning.encode()).strip())
         return False

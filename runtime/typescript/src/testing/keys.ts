@@ -13,8 +13,10 @@ interface Tasks {
 }
 
 /** Returns whether the state that a task has sent is stored. That of a clean-up must match the effects. */
-export function stateCounts({ history, hasInheritedKey, keyedResults }: TaskRecord, present: Data = ""): boolean {
+export function stateCounts({ history, hasInheritedKey, keyedResults, stopped }: TaskRecord, present: Data = ""): boolean {
   if (!history.has("cancel:")) return true;
+  // The parent hears only of the cancel, and may compensate.
+  if (history.get("note:counts")?.length && stopped?.parent) return false;
   const isWanted = history.has("cancelled:") ? history.has("note:counts") : hasInheritedKey || keyedResults.size > 0;
   return isWanted && Buffer.compare(bytesOf(history.get("key:") ?? ""), bytesOf(present)) === 0;
 }

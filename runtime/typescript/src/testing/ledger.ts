@@ -228,8 +228,8 @@ export class Ledger {
     if (counts) this.states.set(key, state);
     else if (state !== undefined) {
       const warning =
-        `the state that the handler has set for the key '${key}' is not stored, because the cancelled task had passed its key on;` +
-        " compare that state with the effects of the task";
+        `the state that the handler has set for the key '${key}' is not stored, because the cancelled task had passed its key on,` +
+        " or its parent hears only of the cancel; compare that state with the effects of the task";
       task.store("note:warnings", `${task.text("note:warnings")}\n${warning}`.trim());
     }
     task.stream.finish(task.token, "");

@@ -229,7 +229,7 @@ class HandlerRun implements Execution {
   private addLastRequests(end: End, isOwnEnd: boolean): void {
     const { host } = this;
     const { history, lapsed, steps } = this.flow;
-    const { nextKeyState } = this.flow.values;
+    const { nextKeyState, isKeyStateEarly } = this.flow.values;
     const isError = end.error !== undefined;
     // If the last call has timed out, the mesh decides whether a signal has come after all.
     const isWithdrawn =
@@ -239,7 +239,7 @@ class HandlerRun implements Execution {
     history.addState();
     if (nextKeyState !== undefined && !isError && !end.waitFor) {
       history.outbox.add(storing("note:key", nextKeyState));
-      if (host.isAtLevel3 && this.flow.cancels.isSeen) history.outbox.add(storing("note:counts"));
+      if (host.isAtLevel3 && this.flow.cancels.isSeen) history.outbox.add(storing("note:counts", isKeyStateEarly ? "early" : ""));
     }
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
     if (isWithdrawn) history.outbox.add(storing("note:", lapsed.join(" ")));

@@ -30,6 +30,8 @@ export class HandlerValues {
   readonly rules: Rules;
   /** The key's state after the run, once `finishKeyState` has returned; undefined if it stays as it is. */
   nextKeyState: Data | undefined;
+  /** Whether the handler has set that state before it got a cancel. */
+  isKeyStateEarly = false;
   private written: Written | undefined;
   /** The latest state from inside `uncancellable`, or from after the cancel. */
   private writtenDespiteCancel: Written | undefined;
@@ -111,6 +113,7 @@ export class HandlerValues {
       );
     }
     this.nextKeyState = state;
+    this.isKeyStateEarly = !written.isAfterCancel;
   }
 
   private async withUnknownFields({ data, trace, isAfterRemoval }: Written): Promise<Data> {

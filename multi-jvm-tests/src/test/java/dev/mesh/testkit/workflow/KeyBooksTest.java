@@ -113,6 +113,63 @@ class KeyBooksTest extends KitFixture {
   }
 
   @Test
+  void aChildStoresNoEarlyStateIfItsParentHearsOfTheCancel() {
+    workflows.handle(
+        TEXT,
+        (text, steps) -> {
+          payOut(steps);
+          steps.step("mail", () -> effects.add("mail"));
+          return "receipt";
+        });
+    workflows.handle(PARENT, (none, steps) -> steps.run(TEXT.task("").key("k")));
+    TaskHandle<String> parent = workflows.start(PARENT.task(""));
+    kit.runFor(DAY.minusMinutes(1));
+    String child = kit.key("k").head().orElseThrow();
+    parent.cancel();
+    kit.runUntilIdle();
+    assertEquals(Optional.empty(), kit.key("k").stateAs(String.class));
+    assertContains(
+        "the parent hears only of the cancel", kit.view(child + ":cleanup").warnings().get(0));
+  }
+
+  @Test
+  void aFailureForGoodWarnsOfTheStateThatItDrops() {
+    workflows.handle(
+        TEXT,
+        (text, steps) -> {
+          payOut(steps);
+          throw new PermanentFailure("no receipt");
+        });
+    TaskHandle<String> task = workflows.start(TEXT.task("").key("k"));
+    kit.runUntilIdle();
+    assertContains("is not stored, because the task has failed", task.view().warnings().get(0));
+  }
+
+  @Test
+  void aCleanupDoesNotWaitForACompensationThatNeedsItsKey() {
+    handleTexts();
+    workflows.handle(
+        PARENT,
+        (text, steps) -> {
+          try {
+            return text.equals("outer")
+                ? steps.run(PARENT.task("inner"))
+                : steps.run(TEXT.task("slow"));
+          } catch (Cancelled e) {
+            if (text.equals("inner")) {
+              steps.uncancellable(() -> steps.run(TEXT.task("undone").key("k")));
+            }
+            throw e;
+          }
+        });
+    TaskHandle<String> parent = workflows.start(PARENT.task("outer").key("k"));
+    kit.runFor(HOUR);
+    parent.cancel();
+    kit.runFor(Duration.ofSeconds(1));
+    assertEffects("undone");
+  }
+
+  @Test
   void anUnawaitedChildRunsAfterAParentWithItsKey() {
     handleTexts();
     workflows.handle(

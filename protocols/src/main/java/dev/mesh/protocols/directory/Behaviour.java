@@ -123,6 +123,10 @@ public enum Behaviour {
   WARNING_OF_REFUSED_CHILD(LEVEL_3),
   /** The successors in a key hear of an end in the order of acceptance. Before, by their ids. */
   SUCCESSORS_IN_KEY_ORDER(LEVEL_3),
+  /** A task joins its key behind those whose times have come. Before, it may overtake them. */
+  DELAYS_IN_KEY_ORDER(LEVEL_3),
+  /** Only a task that has run sets the time to live of its key. Before, any head does. */
+  TTL_OF_RUN(LEVEL_3),
   /** A task that a bulk cancel includes cannot start with its key. Before, it may. */
   NO_START_IN_BULK_CANCEL(LEVEL_3),
   /** A debounced task has the rank of the one that it replaces. Before, it goes to the back. */

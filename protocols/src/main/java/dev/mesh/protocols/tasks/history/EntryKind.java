@@ -79,8 +79,11 @@ public enum EntryKind {
   CHECKPOINTS("note:checkpoints", 32 * 1024, EXACT, OF_LAST_RUN),
   /** The next state of the task's key. An empty value removes the state. */
   NEXT_KEY_STATE("note:key", History.MAX_VALUE_BYTES, EXACT, OF_LAST_RUN),
-  /** Says that the next state of the key counts, although the handler has got the cancel. */
-  STATE_COUNTS("note:counts", 0, EXACT, OF_LAST_RUN),
+  /**
+   * Says that the next state of the key counts, although the handler has got the cancel. The value
+   * is {@code early} if the handler has set that state before.
+   */
+  STATE_COUNTS("note:counts", 5, EXACT, OF_LAST_RUN),
   /** The warnings of the handler's library, one in each line. */
   WARNINGS("note:warnings", 4 * 1024, EXACT, SHOWN, SHOWN_WHOLE, OUTLIVES_RUNS),
   /** The class, the causes and the stack of the latest exception, as text. */

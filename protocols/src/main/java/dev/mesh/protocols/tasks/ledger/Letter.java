@@ -82,7 +82,7 @@ public sealed interface Letter {
   record Probe(String task, List<Queued> passed, int hops) implements Letter {}
 
   /**
-   * A task that waits for its key.
+   * A task that waits for its key, or a clean-up that has its key and waits for its children.
    *
    * @param expendability of the tasks in a deadlock, the one with the highest number fails
    */
@@ -92,7 +92,7 @@ public sealed interface Letter {
   record Overdue(String task, String caller) implements Letter {}
 
   /**
-   * Lets a task fail if it still waits for its key.
+   * Lets a task fail if it still waits for its key, or a clean-up begin without its children.
    *
    * @param keys the keys of its deadlock; none if its wait is over
    */

@@ -45,9 +45,14 @@ public record KeyQueue(
     return new KeyQueue(Phase.IDLE, "", 0, 0, 0, ttlMillis, until, Optional.empty());
   }
 
-  public KeyQueue headedBy(String id, Serial serial) {
+  public KeyQueue headedBy(String id) {
+    return new KeyQueue(Phase.BUSY, id, waiting, first, next, ttlMillis, 0, owed);
+  }
+
+  /** Returns the row with a task's time to live, if the task names one. */
+  public KeyQueue withTtlOf(Serial serial) {
     long ttl = serial.ttlMillis() == 0 ? ttlMillis : serial.ttlMillis();
-    return new KeyQueue(Phase.BUSY, id, waiting, first, next, ttl, 0, owed);
+    return new KeyQueue(phase, head, waiting, first, next, ttl, idleUntil, owed);
   }
 
   public KeyQueue in(Phase other) {

@@ -20,9 +20,11 @@ public final class KeyRows {
   private final BufferedRows rows;
   private final RoundRobinJobs blocked;
   private final KeyStates states;
+  private final KeyDelays delays;
 
   public KeyRows(BufferedRows rows, CurrentEntry entry) {
     this.states = new KeyStates(rows, entry);
+    this.delays = new KeyDelays(rows);
     this.rows = rows;
     this.blocked = new RoundRobinJobs(rows, Table.BLOCKED_KEYS);
   }
@@ -81,6 +83,10 @@ public final class KeyRows {
   }
 
   // ---- for the rules
+
+  public KeyDelays delays() {
+    return delays;
+  }
 
   public KeyQueue read(String key) {
     return rows.get(Table.KEYS.key().endingIn(key)).map(KeyQueue::fromBytes).orElse(KeyQueue.IDLE);

@@ -43,8 +43,14 @@ final class Lane {
    * A turn of the lane.
    *
    * @param task empty if the task has left without a start, until the lane is settled
+   * @param isAhead whether the round goes ahead of the tenant's other lanes, see {@link
+   *     Rounds#aheadOf}
    */
-  private record Slot(long round, Optional<Position> task) {}
+  private record Slot(long round, boolean isAhead, Optional<Position> task) {
+    Slot with(Optional<Position> next) {
+      return new Slot(round, isAhead, next);
+    }
+  }
 
   private final BufferedRows rows;
   private final Rounds rounds;
@@ -119,12 +125,12 @@ final class Lane {
     if (index < 0) {
       takeFromBehind(task);
     } else if (startsInTurn) {
-      long round = slots.remove(index).round();
-      tenant.ifPresent(it -> rounds.leave(line, it, round));
+      Slot used = slots.remove(index);
+      ownerOf(used).ifPresent(it -> rounds.leave(line, it, used.round()));
       starts++;
       setbacks = 0;
     } else {
-      slots.set(index, new Slot(slots.get(index).round(), Optional.empty()));
+      slots.set(index, slots.get(index).with(Optional.empty()));
     }
   }
 
@@ -175,23 +181,29 @@ final class Lane {
    * @param allStarts see {@link Rounds#join}
    */
   Map<String, Long> settle(long maxBytes, long allStarts) {
-    Map<Position, Long> before = new LinkedHashMap<>();
-    slots.forEach(slot -> slot.task().ifPresent(it -> before.put(it, slot.round())));
+    Map<Position, Slot> before = new LinkedHashMap<>();
+    slots.forEach(slot -> slot.task().ifPresent(it -> before.put(it, slot)));
     List<Position> chosen = choose(before.keySet(), maxBytes);
-    Deque<Long> free = new ArrayDeque<>();
-    slots.stream().filter(it -> !isFirm || it.task().isEmpty()).forEach(it -> free.add(it.round()));
+    Deque<Slot> free =
+        new ArrayDeque<>(slots.stream().filter(it -> !isFirm || it.task().isEmpty()).toList());
+    chosen.stream()
+        .filter(it -> !isFirm || !before.containsKey(it))
+        .findFirst()
+        .filter(it -> !before.containsKey(it))
+        .flatMap(best -> slotAhead(best, allStarts))
+        .ifPresent(free::addFirst);
     slots.clear();
     Map<String, Long> moved = new LinkedHashMap<>();
     for (Position task : chosen) {
-      Long old = before.remove(task);
+      Slot old = before.remove(task);
       if (old == null) {
         takeFromBehind(task);
       }
-      long round =
-          isFirm && old != null ? old : free.isEmpty() ? nextRound(allStarts) : free.remove();
-      slots.add(new Slot(round, Optional.of(task)));
-      if (old == null || old != round) {
-        moved.put(task.id(), round);
+      Slot slot =
+          isFirm && old != null ? old : free.isEmpty() ? newSlot(task, allStarts) : free.remove();
+      slots.add(slot.with(Optional.of(task)));
+      if (old == null || old.round() != slot.round()) {
+        moved.put(task.id(), slot.round());
       }
     }
     slots.sort(Comparator.comparingLong(Slot::round));
@@ -199,14 +211,26 @@ final class Lane {
       putBehind(task);
       moved.put(task.id(), 0L);
     }
-    tenant.ifPresent(
-        it ->
-            free.descendingIterator().forEachRemaining(round -> rounds.giveBack(line, it, round)));
+    free.descendingIterator()
+        .forEachRemaining(
+            slot -> ownerOf(slot).ifPresent(it -> rounds.giveBack(line, it, slot.round())));
     return moved;
   }
 
-  private long nextRound(long allStarts) {
-    return tenant.map(it -> rounds.join(line, it, allStarts)).orElse(NO_TENANT);
+  private Optional<Tenant> ownerOf(Slot slot) {
+    return slot.isAhead() ? tenant.map(Rounds::aheadOf) : tenant;
+  }
+
+  private Slot newSlot(Position task, long allStarts) {
+    long round = tenant.map(it -> rounds.join(line, it, allStarts, task.due())).orElse(NO_TENANT);
+    return new Slot(round, false, Optional.empty());
+  }
+
+  /** Returns an early slot for the best task, if its tenant has very many lanes. */
+  private Optional<Slot> slotAhead(Position best, long allStarts) {
+    return tenant
+        .filter(it -> rounds.mayGoAhead(line, it, best.due(), slots.size()))
+        .map(it -> new Slot(rounds.joinAhead(line, it, allStarts), true, Optional.empty()));
   }
 
   /** Returns the tasks that get the slots, and raises the floor to the first of the others. */
@@ -244,7 +268,7 @@ final class Lane {
 
   /** Visits the line and the tenant once for each slot that counts in {@link Rounds}. */
   void forEachRound(BiConsumer<Line, Tenant> visitor) {
-    tenant.ifPresent(it -> slots.forEach(slot -> visitor.accept(line, it)));
+    slots.forEach(slot -> ownerOf(slot).ifPresent(it -> visitor.accept(line, it)));
   }
 
   // ---- binary form
@@ -261,7 +285,9 @@ final class Lane {
               .i32(window)
               .i32(setbacks)
               .i32(permits));
-      out.list(slots, (it, to) -> to.i64(it.round()).optional(it.task(), Position::writeTo));
+      out.list(
+          slots,
+          (it, to) -> to.i64(it.round()).flag(it.isAhead()).optional(it.task(), Position::writeTo));
       rows.add(rowKey(), out.done());
     }
   }
@@ -275,6 +301,6 @@ final class Lane {
     setbacks = in.i32();
     permits = in.i32();
     floor = Position.readFrom(in);
-    slots.addAll(in.list(it -> new Slot(it.i64(), it.optional(Position::readFrom))));
+    slots.addAll(in.list(it -> new Slot(it.i64(), it.flag(), it.optional(Position::readFrom))));
   }
 }

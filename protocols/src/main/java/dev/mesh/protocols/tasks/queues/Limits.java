@@ -270,7 +270,7 @@ public final class Limits {
     long due =
         ask.asker()
             .tenant()
-            .map(it -> rounds.join(line, it, ask.ticket()))
+            .map(it -> rounds.join(line, it, ask.ticket(), 0))
             .orElse(Math.max(0, there.due() + (line.timing() == Line.Timing.WALL ? 0 : shift)));
     String id = ticketId(from, ask.ticket());
     Place here = new Place(line, new Position(due, there.order(), id, there.since() + shift, 0));

@@ -112,13 +112,15 @@ public enum Table {
   COMPLETED(68),
   CANCELLED(69),
   EXPIRED(70),
-  /** By name: the first tasks of a lane. This table and the next two need level 3. */
+  /** By name: the first tasks of a lane. This table and the later ones need level 3. */
   LANES(71),
   /** By name, rank, order and id: the other tasks of a lane. */
   LANE_TASKS(72),
   /** By name: the lanes whose first tasks have yet to get their rounds. */
   UNSETTLED_LANES(73),
-  /** By key: the size and the version of its state. This table and the later ones need level 3. */
+  /** By key, time and order: the tasks that wait for a time before they join the queue. */
+  KEY_DELAYS(74),
+  /** By key: the size and the version of its state. */
   KEY_SIZES(80),
   /** By size and key: the keys with states, largest first. */
   KEYS_BY_SIZE(81),

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Predecessors;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
@@ -80,7 +81,15 @@ final class EntryFrame implements LedgerEntry.Applier {
   }
 
   private Verdict byRule(Change change) {
-    return (entry.isStamped() ? rules : release02Rules).apply(change);
+    Verdict verdict = (entry.isStamped() ? rules : release02Rules).apply(change);
+    // A task whose predecessors have ended joins its key before the next task of the entry.
+    if (change instanceof Change.Submit it
+        && it.content().hasPredecessors()
+        && entry.has(Behaviour.SUCCESSORS_IN_KEY_ORDER)
+        && Serial.keyOf(it.id()).isPresent()) {
+      deliverToSelf();
+    }
+    return verdict;
   }
 
   private Verdict guarded(Supplier<Verdict> rule) {

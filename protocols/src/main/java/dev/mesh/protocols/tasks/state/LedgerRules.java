@@ -214,6 +214,7 @@ final class LedgerRules {
   }
 
   private Verdict revisit(Change.Revisit change) {
+    tasks.open(change.id()).ifPresent(state.keys::revisitDelayed);
     tasks.open(change.id()).ifPresent(state.limitOrder::revisit);
     return tasks.change(tasks.open(change.id()), task -> task);
   }

@@ -49,6 +49,10 @@ record QueueInvariants(LedgerState state, List<TaskRow> tasks) {
         "rows of queues",
         (long) state.rows.first(Table.KEY_QUEUES.key(), Integer.MAX_VALUE).size(),
         tasks.stream().filter(it -> it.seat().stage() == Seat.Stage.QUEUED).count());
+    Invariants.checkEqual(
+        "rows of delayed tasks",
+        (long) state.rows.first(Table.KEY_DELAYS.key(), Integer.MAX_VALUE).size(),
+        tasks.stream().filter(it -> it.seat().arrival().delayedUntil() != 0).count());
     for (Row rival : state.rows.first(Table.KEY_RIVALS.key(), Integer.MAX_VALUE)) {
       String id = rival.value().asUtf8();
       Invariants.require(

@@ -43,12 +43,18 @@ public final class Rounds {
    * The row of a tenant in a line, which goes with its last task.
    *
    * @param used how many of the tenant's tasks have got that round
+   * @param rank the rank of the task that has got it last, if that task has a lane; otherwise 0
    */
-  private record Last(long round, long used, long tasks) {
+  private record Last(long round, long used, long tasks, long rank) {
     static Optional<Last> read(BufferedRows rows, Key key) {
-      return rows.get(key).map(BinaryReader::new).map(in -> new Last(in.i64(), in.i64(), in.i64()));
+      return rows.get(key)
+          .map(BinaryReader::new)
+          .map(in -> new Last(in.i64(), in.i64(), in.i64(), in.hasMore() ? in.i64() : 0));
     }
   }
+
+  /** With more rounds than this in its other lanes, a tenant's best task may go ahead of these. */
+  private static final int MANY_ROUNDS = 32;
 
   private final BufferedRows rows;
   private final CurrentEntry entry;
@@ -99,7 +105,7 @@ public final class Rounds {
       return after;
     }
     was.ifPresent(line -> leave(line, tenant, after.record().isHeld() ? after.seat().round() : 0));
-    return after.with(after.seat().inRound(is.map(line -> join(line, tenant, 0)).orElse(0L)));
+    return after.with(after.seat().inRound(is.map(line -> join(line, tenant, 0, 0)).orElse(0L)));
   }
 
   /**
@@ -107,8 +113,9 @@ public final class Rounds {
    *
    * @param starts a number that grows with each start from the line. A line that was empty begins
    *     with a higher round than before, so that the leader sees that its last round is over
+   * @param rank the rank of the task in its lane; 0 without a lane
    */
-  public long join(Line line, Tenant tenant, long starts) {
+  public long join(Line line, Tenant tenant, long starts, long rank) {
     long first = entry.has(Behaviour.LANES) ? 2 * starts : 0;
     Present present = Present.read(rows, keyOf(line)).orElse(new Present(first, entry.steady(), 0));
     Key key = keyOf(line, tenant.name());
@@ -124,10 +131,41 @@ public final class Rounds {
         last.isPresent(),
         round,
         hasRoom ? last.get().used() + 1 : 1,
-        last.map(Last::tasks).orElse(0L) + 1);
+        last.map(Last::tasks).orElse(0L) + 1,
+        rank);
     write(
-        keyOf(line), present.tasks() > 0, present.round(), present.beganAt(), present.tasks() + 1);
+        keyOf(line),
+        present.tasks() > 0,
+        present.round(),
+        present.beganAt(),
+        present.tasks() + 1,
+        0);
     return round;
+  }
+
+  /** Returns the name under which the tasks of a tenant count that go ahead of its other lanes. */
+  public static Tenant aheadOf(Tenant tenant) {
+    return new Tenant(tenant.name() + " ahead", tenant.weight());
+  }
+
+  /**
+   * Returns whether a task would wait for many rounds of its tenant's other lanes, although it
+   * ranks well before the task that has got the last of them.
+   */
+  public boolean mayGoAhead(Line line, Tenant tenant, long rank, int ownRounds) {
+    return Last.read(rows, keyOf(line, tenant.name()))
+        .filter(
+            it ->
+                it.tasks() - ownRounds > MANY_ROUNDS
+                    && rank < it.rank() - Place.MILLIS_PER_PRIORITY / 2)
+        .isPresent();
+  }
+
+  /** Works like {@link #join} under {@link #aheadOf}. The tenant pays with a later round. */
+  public long joinAhead(Line line, Tenant tenant, long starts) {
+    join(line, tenant, starts, Last.read(rows, keyOf(line, tenant.name())).orElseThrow().rank());
+    leave(line, tenant, 0);
+    return join(line, aheadOf(tenant), starts, 0);
   }
 
   /**
@@ -139,13 +177,14 @@ public final class Rounds {
     Present present = Present.read(rows, keyOf(line)).orElseThrow();
     Key key = keyOf(line, tenant.name());
     Last last = Last.read(rows, key).orElseThrow();
-    write(key, true, last.round(), last.used(), last.tasks() - 1);
+    write(key, true, last.round(), last.used(), last.tasks() - 1, last.rank());
     write(
         keyOf(line),
         true,
         Math.max(served, present.round()),
         served > present.round() ? entry.steady() : present.beganAt(),
-        present.tasks() - 1);
+        present.tasks() - 1,
+        0);
   }
 
   /**
@@ -162,17 +201,19 @@ public final class Rounds {
           true,
           isEmpty ? round - 2 : round,
           isEmpty ? tenant.weight() : last.used() - 1,
-          last.tasks());
+          last.tasks(),
+          last.rank());
     }
     leave(line, tenant, 0);
   }
 
-  private void write(Key key, boolean exists, long round, long detail, long tasks) {
+  private void write(Key key, boolean exists, long round, long detail, long tasks, long rank) {
     if (exists) {
       rows.delete(key);
     }
     if (tasks > 0) {
-      rows.add(key, new BinaryWriter(3 * Long.BYTES).i64(round).i64(detail).i64(tasks).done());
+      BinaryWriter out = new BinaryWriter(4 * Long.BYTES).i64(round).i64(detail).i64(tasks);
+      rows.add(key, (rank == 0 ? out : out.i64(rank)).done());
     }
   }
 

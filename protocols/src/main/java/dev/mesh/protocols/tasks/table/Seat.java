@@ -58,12 +58,17 @@ public record Seat(
    * @param number orders the tasks that wait for predecessors by their acceptance; otherwise 0
    * @param overtakenUpTo the tasks with lower numbers in the queue have overtaken the first task
    *     that this one replaces; 0 if none has
+   * @param delayedUntil the time of the task's row among the delays of its key; 0 if it has none
    */
-  public record Arrival(long number, long overtakenUpTo) {
-    static final Arrival NONE = new Arrival(0, 0);
+  public record Arrival(long number, long overtakenUpTo, long delayedUntil) {
+    static final Arrival NONE = new Arrival(0, 0, 0);
 
     public Arrival overtakenUpTo(long next) {
-      return new Arrival(number, next);
+      return new Arrival(number, next, delayedUntil);
+    }
+
+    public Arrival delayedUntil(long next) {
+      return new Arrival(number, overtakenUpTo, next);
     }
   }
 
@@ -107,7 +112,8 @@ public record Seat(
   /** Returns the seat in a restored ledger, whose clock is so far ahead. */
   public Seat restored(long offset) {
     long joined = joinedAt == 0 && stage == Stage.QUEUED ? 0 : joinedAt + offset;
-    return new Seat(stage, number, joined, isUnwanted, 0, List.of(), arrival, LaneSeat.NONE);
+    return new Seat(
+        stage, number, joined, isUnwanted, 0, List.of(), arrival.delayedUntil(0), LaneSeat.NONE);
   }
 
   public int heldPermits() {
@@ -129,7 +135,8 @@ public record Seat(
     out.constant(stage).i64(number).i64(joinedAt).flag(isUnwanted).i64(round);
     out.list(permits, (it, to) -> to.i64(it.ticket()).flag(it.isHeld()).i64(it.at()));
     if (!arrival.equals(Arrival.NONE) || !lane.equals(LaneSeat.NONE)) {
-      lane.writeTo(out.i64(arrival.number()).i64(arrival.overtakenUpTo()));
+      lane.writeTo(
+          out.i64(arrival.number()).i64(arrival.overtakenUpTo()).i64(arrival.delayedUntil()));
     }
   }
 
@@ -141,7 +148,7 @@ public record Seat(
         in.flag(),
         in.i64(),
         in.list(it -> new TaskRow.Permit(it.i64(), it.flag(), it.i64(), false)),
-        in.hasMore() ? new Arrival(in.i64(), in.i64()) : Arrival.NONE,
+        in.hasMore() ? new Arrival(in.i64(), in.i64(), in.i64()) : Arrival.NONE,
         in.hasMore() ? LaneSeat.readFrom(in) : LaneSeat.NONE);
   }
 }

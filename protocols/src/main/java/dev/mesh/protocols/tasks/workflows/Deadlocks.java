@@ -30,10 +30,15 @@ import java.util.Optional;
  *   <tr><td>is a proxy</td><td>its child</td></tr>
  *   <tr><td>waits for children</td><td>one of them; the task waits again when that one has ended</td></tr>
  *   <tr><td>waits for predecessors</td><td>all of them, which share the probe's hops</td></tr>
+ *   <tr><td>was stopped</td><td>its clean-up</td></tr>
+ *   <tr><td>is a clean-up that waits for children</td><td>all of them; in a deadlock, it begins without them</td></tr>
  * </table>
  */
 public final class Deadlocks {
   private static final int MAX_HOPS = 1_000;
+
+  /** The expendability of a clean-up's wait for its children, whose end makes no task fail. */
+  private static final int WAIT_OF_CLEANUP = 3;
 
   private final WorkflowRules rules;
   private final CurrentEntry entry;
@@ -66,7 +71,8 @@ public final class Deadlocks {
   /** Looks for a deadlock through a task that has joined the queue of its key. */
   void joined(TaskRow task, String head) {
     if (entry.has(Behaviour.DEADLOCK_PROBES)
-        && tasks.findBrief(head).filter(Deadlocks::waitsForChild).isPresent()
+        && (rules.holds.on(head).isPresent()
+            || tasks.findBrief(head).filter(Deadlocks::waitsForChild).isPresent())
         && isAwaited(task)) {
       probe(task);
     }
@@ -103,16 +109,46 @@ public final class Deadlocks {
 
   public void receive(Letter.Probe probe) {
     entry.workOn(probe.task());
-    Optional<TaskRow> found =
-        tasks.findBrief(probe.task()).filter(it -> it.record().isOpen() && probe.hops() > 0);
-    if (found.filter(it -> it.seat().stage() == Seat.Stage.QUEUED).isPresent()) {
-      passKey(found.get(), probe);
-    } else {
-      List<String> awaited = found.map(this::awaitedBy).orElse(List.of());
-      awaited.forEach(
-          it ->
-              send(it, new Letter.Probe(it, probe.passed(), (probe.hops() - 1) / awaited.size())));
+    TaskRow task =
+        open(probe.task())
+            .or(() -> rules.holds.cleanupOf(probe.task()).flatMap(this::open))
+            .orElse(null);
+    if (task == null || probe.hops() <= 0) {
+      return;
+    } else if (task.seat().stage() == Seat.Stage.QUEUED) {
+      passKey(task, probe);
+      return;
     }
+    boolean isHeldBack =
+        task.record().award().isEmpty()
+            && rules
+                .holds
+                .on(task.id())
+                .filter(it -> it.tasks() > 0 && it.latest() > entry.steady())
+                .isPresent();
+    List<String> awaited = isHeldBack ? childrenThatHold(task) : awaitedBy(task);
+    List<Letter.Queued> passed = new ArrayList<>(probe.passed());
+    if (isHeldBack && task.isHead()) {
+      passed.add(new Letter.Queued(task.id(), WAIT_OF_CLEANUP));
+    }
+    awaited.forEach(
+        it -> send(it, new Letter.Probe(it, passed, (probe.hops() - 1) / awaited.size())));
+  }
+
+  private Optional<TaskRow> open(String id) {
+    return tasks.findBrief(id).filter(it -> it.record().isOpen());
+  }
+
+  /** Returns the first children of a clean-up that have yet to end, or to clean up. */
+  private List<String> childrenThatHold(TaskRow brief) {
+    TaskRow cleanup = tasks.find(brief.id()).orElseThrow();
+    entry.charge(cleanup.bytes());
+    return cleanup.record().history().entries().stream()
+        .filter(Started.Child::isStoredIn)
+        .map(it -> Started.Child.of(it).id())
+        .filter(it -> rules.holds.waiterForTask(rules.holds.cleanupOf(it).orElse(it)).isPresent())
+        .limit(Wait.MAX_ENTRIES)
+        .toList();
   }
 
   private void passKey(TaskRow task, Letter.Probe probe) {
@@ -121,7 +157,11 @@ public final class Deadlocks {
     }
     String key = keyOf(task.id());
     List<Letter.Queued> passed = new ArrayList<>(probe.passed());
-    int earlier = passed.stream().map(it -> keyOf(it.task())).toList().indexOf(key);
+    int earlier =
+        passed.stream()
+            .map(it -> it.expendability() == WAIT_OF_CLEANUP ? "" : keyOf(it.task()))
+            .toList()
+            .indexOf(key);
     // A compensation is detached, and worth more than the call that it undoes.
     passed.add(
         new Letter.Queued(task.id(), callerOf(task).map(it -> it.isAttached() ? 2 : 1).orElse(0)));
@@ -151,7 +191,7 @@ public final class Deadlocks {
     TaskRow task = tasks.find(brief.id()).orElseThrow();
     entry.charge(task.bytes());
     List<String> children =
-        task.seat().stage() == Seat.Stage.OUTSIDE && task.isProxy()
+        task.isProxy() && task.seat().stage() != Seat.Stage.RETURNED
             ? ChildProxies.childOf(task.record()).stream().toList()
             : awaitedChildren(task);
     return children.isEmpty()
@@ -198,9 +238,11 @@ public final class Deadlocks {
 
   public void receive(Letter.GiveUp letter) {
     entry.workOn(letter.task());
-    tasks
-        .find(letter.task())
-        .filter(it -> it.seat().stage() == Seat.Stage.QUEUED)
-        .ifPresent(it -> rules.keys.giveUp(it, letter.keys()));
+    Optional<TaskRow> task = tasks.find(letter.task());
+    if (task.filter(it -> it.seat().stage() == Seat.Stage.QUEUED).isPresent()) {
+      rules.keys.giveUp(task.get(), letter.keys());
+    } else if (task.filter(TaskRow::isHead).isPresent()) {
+      rules.holds.giveUp(letter.task());
+    }
   }
 }

@@ -8,8 +8,11 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.queues.KeyDelays;
 import dev.mesh.protocols.tasks.queues.KeyQueue;
 import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.spec.Line;
+import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.Seat;
@@ -81,7 +84,7 @@ public final class Keys {
     boolean isNumbered =
         entry.has(Behaviour.SUCCESSORS_IN_KEY_ORDER) && !task.spec().after().isEmpty();
     return rules.rivals.accepted(
-        isNumbered ? task.with(seat.with(new Seat.Arrival(task.record().order() + 1, 0))) : task,
+        isNumbered ? task.with(seat.with(new Seat.Arrival(task.record().order() + 1, 0, 0))) : task,
         serialOf(task));
   }
 
@@ -91,14 +94,46 @@ public final class Keys {
       return task;
     }
     Seat.Stage stage = task.seat().stage();
-    if (stage == Seat.Stage.OUTSIDE
-        && task.ownTurn().filter(it -> it.isDue(entry.stamp())).isPresent()) {
-      return join(task);
+    if (stage == Seat.Stage.OUTSIDE) {
+      return joinedIfDue(task);
+    } else if (task.seat().arrival().delayedUntil() != 0) {
+      return keyRows.delays().delay(task, 0);
     } else if (stage == Seat.Stage.QUEUED
         && task.keyWaitEnd().filter(it -> it <= entry.steady()).isPresent()) {
       return overdue(task);
     }
     return task;
+  }
+
+  private TaskRow joinedIfDue(TaskRow task) {
+    KeyDelays delays = keyRows.delays();
+    Optional<Place> turn = task.ownTurn();
+    if (turn.filter(it -> it.isDue(entry.stamp())).isEmpty()) {
+      boolean waitsForTime =
+          entry.has(Behaviour.DELAYS_IN_KEY_ORDER)
+              && turn.filter(it -> it.line().timing() == Line.Timing.WALL).isPresent();
+      return delays.delay(task, waitsForTime ? task.spec().notBefore() : 0);
+    } else if (delays.firstBefore(task, entry.wall()).isEmpty()) {
+      return join(delays.delay(task, 0));
+    }
+    return task.seat().arrival().delayedUntil() == 0 ? delays.delay(task, entry.wall()) : task;
+  }
+
+  /**
+   * Lets the first delayed task of a key join, so that a task behind it gets nearer to its turn.
+   */
+  public void revisitDelayed(TaskRow task) {
+    if (task.seat().arrival().delayedUntil() != 0) {
+      keyRows
+          .delays()
+          .firstBefore(task, entry.wall())
+          .flatMap(tasks::find)
+          .ifPresent(
+              first -> {
+                entry.charge(first.weight());
+                tasks.replace(first, first);
+              });
+    }
   }
 
   private TaskRow overdue(TaskRow task) {
@@ -135,8 +170,18 @@ public final class Keys {
     if (isOver) {
       keyRows.writeState(key, Bytes.EMPTY);
     }
-    keyRows.write(key, row, (isOver ? KeyQueue.IDLE : row).headedBy(task.id(), serialOf(task)));
+    keyRows.write(key, row, headedBy(isOver ? KeyQueue.IDLE : row, task));
     return asHead(task);
+  }
+
+  private KeyQueue headedBy(KeyQueue row, TaskRow head) {
+    KeyQueue next = row.headedBy(head.id());
+    return entry.has(Behaviour.TTL_OF_RUN) ? next : next.withTtlOf(serialOf(head));
+  }
+
+  /** Returns the row of a key whose head is done. */
+  private static KeyQueue afterHead(KeyQueue row, TaskRow head) {
+    return head.record().award().isPresent() ? row.withTtlOf(serialOf(head)) : row;
   }
 
   /** A clean-up keeps the state that its handler has seen. */
@@ -199,7 +244,7 @@ public final class Keys {
     if (!row.head().equals(stopped)) {
       return cleanup;
     }
-    keyRows.write(key, row, row.headedBy(cleanup.id(), serialOf(cleanup)));
+    keyRows.write(key, row, headedBy(row, cleanup));
     return entry.has(Behaviour.STATE_OF_CLEANUP)
         ? cleanup.with(cleanup.seat().inherited())
         : cleanup.at(Seat.Stage.HEAD);
@@ -231,7 +276,7 @@ public final class Keys {
   private void headEnded(TaskRow task, End end, Optional<Letter.Returned> answer) {
     String key = serialOf(task).key();
     KeyQueue row = keyRows.read(key);
-    KeyQueue owing = row.owing(answer.or(row::owed));
+    KeyQueue owing = afterHead(row, task).owing(answer.or(row::owed));
     // A clean-up may be cancelled while it waits for the run of its task.
     String lastRun =
         task.record().isHeld()
@@ -242,7 +287,7 @@ public final class Keys {
     } else if (!row.head().equals(task.id())) {
       keyRows.write(key, row, owing); // the clean-up has the key
     } else if (Cleanups.isStop(end) && rules.holds.isStopping(lastRun)) {
-      keyRows.write(key, row, owing.headedBy(lastRun, serialOf(task)).in(KeyQueue.Phase.STOPPING));
+      keyRows.write(key, row, owing.headedBy(lastRun).in(KeyQueue.Phase.STOPPING));
     } else {
       if (end.status() == Status.COMPLETED) {
         if (rules.nextStates.hasOutrunCancel(task)) { // the caller must not undo that work
@@ -275,8 +320,7 @@ public final class Keys {
     TaskRow next = tasks.find(keyRows.queued(key, row, 1).get(0)).orElseThrow();
     entry.charge(next.weight());
     keyRows.dequeue(key, next.seat().number());
-    keyRows.write(
-        key, stored, row.left(next.seat().number() + 1).headedBy(next.id(), serialOf(next)));
+    keyRows.write(key, stored, headedBy(row.left(next.seat().number() + 1), next));
     tasks.replace(next, asHead(next).with(next.waits().overAt(entry.steady())));
   }
 
@@ -291,7 +335,8 @@ public final class Keys {
       return task;
     }
     rules.nextStates.store(task);
-    passOn(serialOf(task).key());
+    KeyQueue row = keyRows.read(serialOf(task).key());
+    passOn(serialOf(task).key(), row, afterHead(row, task));
     return task.at(Seat.Stage.OUTSIDE);
   }
 

@@ -48,7 +48,7 @@ public final class NextStates {
     boolean hasChildResult = history.entries().stream().anyMatch(ChildProxies::isResult);
     boolean isWanted =
         history.has(EntryKind.CANCELLED)
-            ? history.has(EntryKind.STATE_COUNTS)
+            ? history.has(EntryKind.STATE_COUNTS) && !isUndoneByParent(cleanup)
             : hasChildResult
                 || (entry.has(Behaviour.STATE_OF_CLEANUP) && cleanup.seat().isInherited());
     return isWanted
@@ -56,6 +56,19 @@ public final class NextStates {
             .find(EntryKind.KEY)
             .map(HistoryEntry::result)
             .equals(Optional.of(keyRows.state(keyOf(cleanup))));
+  }
+
+  /**
+   * A parent that hears of a cancel takes the child's work for undone, and may compensate for it.
+   */
+  private boolean isUndoneByParent(TaskRow cleanup) {
+    return cleanup
+            .record()
+            .history()
+            .find(EntryKind.STATE_COUNTS)
+            .filter(it -> !it.result().isEmpty())
+            .isPresent()
+        && keyRows.read(keyOf(cleanup)).owed().isPresent();
   }
 
   private boolean isCleanupWithState(TaskRow task) {
@@ -81,10 +94,13 @@ public final class NextStates {
     } else if (!isCleanupWithState(task) || countsInCleanup(task)) {
       return task;
     }
-    String why =
-        history.has(EntryKind.CANCELLED) && !history.has(EntryKind.STATE_COUNTS)
-            ? "a worker of release 0.4 cannot say whether it was set after the cancel"
-            : "the cancelled task had passed its key on";
+    String why = "the cancelled task had passed its key on";
+    if (isUndoneByParent(task)) {
+      why =
+          "the parent hears only of the cancel (let the child return right after its uncancellable block)";
+    } else if (history.has(EntryKind.CANCELLED) && !history.has(EntryKind.STATE_COUNTS)) {
+      why = "a worker of release 0.4 cannot say whether it was set after the cancel";
+    }
     String warning =
         "the state that the handler has set for the key '%s' is not stored, because %s; compare that state with the effects of the task";
     return task.with(Notes.withWarning(history, warning.formatted(keyOf(task), why), entry.wall()));

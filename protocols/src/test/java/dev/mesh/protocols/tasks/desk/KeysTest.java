@@ -9,6 +9,7 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
@@ -121,6 +122,46 @@ class KeysTest {
       assertEquals(List.of(), desk.state.heldTasks());
       desk.pass(30_000);
     }
+  }
+
+  @Test
+  void noTaskOvertakesOneWhoseTimeHasJustCome() {
+    desk.level = Build.LEVEL_3;
+    TaskSpec timed = DeskFixture.spec().key("k").notBefore(desk.now + 100).build();
+    desk.submit("k~1", timed, "");
+    desk.submit("k~2", timed, "");
+    desk.now += 100;
+    desk.submit("k~3", timed, "");
+    submit("4");
+    KeyView key = desk.state.keys().view("k", desk.state.stamp());
+    assertEquals(Optional.of("k~1"), key.head());
+    assertEquals(List.of("k~2", "k~3", "k~4"), key.next());
+  }
+
+  @Test
+  void aTaskWhosePredecessorHasEndedKeepsItsPlaceInABatch() {
+    desk.level = Build.LEVEL_3;
+    desk.offer(A, 1);
+    desk.complete(A, desk.start("done"));
+    TaskSpec behind = DeskFixture.spec().key("k").after("done").build();
+    desk.receive(
+        new Call.Submit(desk.nextCall(), "k~1", TaskContent.of(behind, Bytes.EMPTY), false));
+    submit("2");
+    assertEquals(Optional.of("k~1"), desk.state.keys().head("k"));
+  }
+
+  @Test
+  void aTaskThatNeverRunsGivesTheStateNoTimeToLive() {
+    desk.level = Build.LEVEL_3;
+    desk.offer(A, 1);
+    submit("1");
+    desk.end(A, desk.award(A), Outcome.SUCCESS, Bytes.EMPTY, state("one"));
+    Serial fleeting =
+        new Serial("k", Serial.Mode.QUEUE, 1_000, Serial.DEFAULT_WAIT_MILLIS, Optional.empty());
+    desk.submit("k~2", DeskFixture.spec().kind("other").key(fleeting).build(), "");
+    desk.call(new Call.Cancel(desk.nextCall(), "k~2"));
+    desk.pass(2_000);
+    assertEquals("one", desk.state.keys().state("k").asUtf8());
   }
 
   @Test

@@ -61,8 +61,8 @@ class LanesTest {
     return order.toString();
   }
 
-  private static long count(String order, char name) {
-    return order.chars().filter(it -> it == name).count();
+  private static int count(String order, char name) {
+    return (int) order.chars().filter(it -> it == name).count();
   }
 
   @Test
@@ -84,6 +84,20 @@ class LanesTest {
     desk.pass(60_000);
     submit(100, "b", spec().tenant("b", 1));
     assertEquals(10, count(run(30, 1), 'b'), 1);
+  }
+
+  @Test
+  void anUrgentTaskGoesAheadOfItsTenantsManyLanesAndAFloodOfThemDoesNot() {
+    for (int customer = 0; customer < 100; customer++) {
+      submit(1, "a", spec().tenant("a", 1).limit(new Limit("customer" + customer, 1, 0)));
+    }
+    submit(400, "b", spec().tenant("b", 1));
+    run(4, 1);
+    submit(1, "u", spec().tenant("a", 1).priority(1).limit(new Limit("customer99", 1, 0)));
+    assertEquals(1, count(run(3, 1), 'u'));
+    submit(100, "u", spec().tenant("a", 1).priority(1));
+    desk.restart();
+    assertEquals(200, count(run(400, 1), 'b'), 5);
   }
 
   @Test

@@ -378,7 +378,7 @@ final class Handler {
     }
     setKeyState();
     if (isCleanup() && plan.key.isPresent() && world.scenario.isOfLevel3() && draws.chance(50)) {
-      note("counts", Bytes.EMPTY);
+      note("counts", Bytes.utf8(award.token % 3 == 0 ? "early" : ""));
     }
     if (plan.flaw == Plan.Flaw.FAILS_SOMETIMES && draws.chance(60)) {
       end(Outcome.FAILURE, text("bad luck", 0));

@@ -140,6 +140,23 @@ final class KeyChecks {
               && !mayGiveUp(other)
               && joinedAt(other) < head.queuedAt,
           () -> head + " overtakes " + other);
+      boolean hasSameTime =
+          other.key().equals(head.key())
+              && other.spec.notBefore() != 0
+              && other.spec.notBefore() <= head.spec.notBefore()
+              && other.spec.after().isEmpty();
+      assertFalse(
+          hasSameTime
+              && world.scenario.isOfLevel3()
+              && !world.scenario.has(Feature.RESTORES)
+              && !world.scenario.has(Feature.CLOCK_JUMPS)
+              && other.acceptedAt < head.queuedAt
+              && other.acceptedAt < head.acceptedAt
+              && other.award == null
+              && other.endings.isEmpty()
+              && isWanted(other)
+              && !mayGiveUp(other),
+          () -> head + " overtakes " + other + ", whose time came first");
       if (joinsWith(other, head) && other.acceptedAt < head.acceptedAt) {
         fail(head + " overtakes " + other + ", which has waited for the same tasks");
       }
@@ -329,11 +346,20 @@ final class KeyChecks {
   /** Checks that a deletion meets no head, and no later state than the listed one. */
   void deleted(String name, long version) {
     ModelKey key = keys.get(name);
-    assertEquals(key.version, version, () -> "the deleted state of " + name);
+    assertTrue(
+        key.version == version || key.state.isEmpty(),
+        () -> "a later state of " + name + " is deleted");
     assertTrue(
         key.head == null || (key.head.isStopped() && !key.head.hasBegunWithSteps()),
         () -> key.head + " loses its state");
     key.store(Bytes.EMPTY);
+  }
+
+  /** Returns whether the parent of a stopped child waits for the end of this clean-up. */
+  boolean owesAnswer(ModelTask cleanup) {
+    return cleanup.cleansUpAfter.proxy != null
+        && cleanup.hasInheritedKey
+        && cleanup.endings.isEmpty();
   }
 
   /** Gives the key of a stopped head to its clean-up. */

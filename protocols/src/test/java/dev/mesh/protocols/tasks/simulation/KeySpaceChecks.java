@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.tasks.ledger.KeyPlace;
@@ -27,6 +28,10 @@ record KeySpaceChecks(World world, SimulatedLedger ledger) {
   }
 
   void checkSpace(Answer.KeySpace answer) {
+    if (answer.isCounting()) {
+      assertFalse(world.scenario.isOfLevel3(), "only the states of level 2 are counted later");
+      return;
+    }
     Map<String, Integer> sizes = sizes();
     long bytes = sizes.values().stream().mapToLong(it -> it).sum();
     boolean hasExpired =
@@ -44,6 +49,9 @@ record KeySpaceChecks(World world, SimulatedLedger ledger) {
   }
 
   void checkList(Call.ListKeys call, Answer.Keys answer) {
+    if (answer.isCounting()) {
+      return;
+    }
     Map<String, Integer> sizes = sizes();
     for (KeySummary key : answer.keys()) {
       if (sizes.containsKey(key.key())) {

@@ -87,7 +87,8 @@ final class TaskChecks {
    */
   void checkDiskShare(ModelTask task) {
     task.isAdmitted = true;
-    if (!world.scenario.has(Feature.SMALL_DISK)) {
+    // The leader takes a known id for a repetition, although the ledger may forget it just then.
+    if (!world.scenario.has(Feature.SMALL_DISK) || model.withId(task.id).size() > 1) {
       return;
     }
     long capacity = world.scenario.settings().maxOpenBytes() / world.ledgers.size();

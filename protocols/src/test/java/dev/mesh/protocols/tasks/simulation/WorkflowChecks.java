@@ -210,7 +210,8 @@ final class WorkflowChecks {
     } else if (name.equals("note:key")) {
       task.award.nextKeyState = Optional.of(value);
     } else if (name.equals("note:counts")) {
-      task.award.hasStateThatCounts = true;
+      // The parent of a child hears of its cancel, and may undo what it has done before.
+      task.award.hasStateThatCounts = value.isEmpty() || !world.keys.owesAnswer(task);
     }
   }
 

@@ -137,10 +137,21 @@ final class KeyState {
     if (!isAfterCancel) {
       return List.of(request);
     } else if (isSetAfterCancel || !cancels.hasStartedSince()) {
-      return List.of(request, UnsentRequests.store(EntryKind.STATE_COUNTS.entry(), Bytes.EMPTY));
+      return List.of(
+          request,
+          UnsentRequests.store(
+              EntryKind.STATE_COUNTS.entry(), Bytes.utf8(isSetAfterCancel ? "" : "early")));
     }
     warnings.add(
         "the state that the handler has set inside uncancellable is not stored, because its clean-up may have undone that work; set the state again after the cancel");
     return List.of();
+  }
+
+  /** Warns if a failure for good drops a state whose effects cannot be undone. */
+  void warnOfFailure(RunWarnings warnings) {
+    if (despiteCancel.filter(it -> !it.equals(stored())).isPresent()) {
+      warnings.add(
+          "the state that the handler has set inside uncancellable is not stored, because the task has failed; compare the state of its key with its effects");
+    }
   }
 }

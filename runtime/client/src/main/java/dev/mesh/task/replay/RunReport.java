@@ -229,6 +229,8 @@ final class RunReport {
       for (StepRequest request : keyState.change(host.level(), warnings)) {
         unsent.add(request);
       }
+    } else if (outcome == Outcome.PERMANENT_FAILURE) {
+      keyState.warnOfFailure(warnings);
     }
     if (timeOut.isPresent()) {
       history.note(timeOut.get());
