@@ -1,12 +1,15 @@
 package dev.mesh.testkit.workflow;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.OutcomeUnknown;
+import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
@@ -19,6 +22,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where keys meet cancels, children and other waits. */
 class KeyBooksTest extends KitFixture {
@@ -88,6 +92,46 @@ class KeyBooksTest extends KitFixture {
     first.cancel();
     assertEquals(state, next.result());
     assertEquals(warnings, kit.view(first.id() + ":cleanup").warnings().size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCancelRepeatsNoStepInsideUncancellable(boolean isAtMostOnce) {
+    Step<String> pay =
+        Step.of(
+            "pay",
+            String.class,
+            () -> {
+              kit.cancel("k~1");
+              effects.add("paid");
+              return "receipt";
+            });
+    workflows.handle(
+        TEXT,
+        (text, steps) -> {
+          steps.uncancellable(
+              () -> steps.setKeyState(steps.step(isAtMostOnce ? pay.atMostOnce() : pay)));
+          return text;
+        });
+    workflows.start(TEXT.task("").key("k").id("1"));
+    kit.runUntilIdle();
+    assertEffects("paid");
+    assertEquals(Optional.of("receipt"), kit.key("k").stateAs(String.class));
+  }
+
+  @Test
+  void anUnknownOutcomeBlocksTheKey() {
+    Step<String> pay =
+        Step.of(
+            "pay",
+            String.class,
+            () -> {
+              throw new OutcomeUnknown("the bank has not answered");
+            });
+    workflows.handle(TEXT, (text, steps) -> steps.step(pay.atMostOnce()));
+    workflows.start(TEXT.task("").key("k"));
+    kit.runUntilIdle();
+    assertTrue(kit.key("k").blocked());
   }
 
   @Test
@@ -240,8 +284,9 @@ class KeyBooksTest extends KitFixture {
           throw new PermanentFailure("the child has run");
         });
     TaskHandle<String> parent = workflows.start(PARENT.task("").key("k"));
-    workflows.start(TEXT.task("").key("k").id("behind"));
+    TaskHandle<String> behind = workflows.start(TEXT.task("other").key("k").id("behind"));
     assertEquals("failed", parent.result());
+    assertEquals("other", behind.result());
   }
 
   @Test

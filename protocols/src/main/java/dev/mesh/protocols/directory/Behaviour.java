@@ -117,6 +117,8 @@ public enum Behaviour {
   ARCHIVE_OF_CANCELLED(LEVEL_3),
   /** A clean-up stores the state that matches its effects. Before, it drops nearly every state. */
   STATE_OF_CLEANUP(LEVEL_3),
+  /** A clean-up gets the results of uncancellable steps that end late. Before, it repeats them. */
+  LATE_RESULTS(LEVEL_3),
   /** A keyed child fails only in a true deadlock. Before, it fails if one is possible. */
   DEADLOCK_PROBES(LEVEL_3),
   /** A parent that ends without asking for a refused child gets a warning. Before, it gets none. */

@@ -13,6 +13,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.locks.Permits;
 import dev.mesh.statemachine.Consensus;
 import dev.mesh.statemachine.ReplicatedMachine;
+import dev.mesh.task.KeySearch;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskSearch;
@@ -84,6 +85,7 @@ final class ApiWalk {
             new PeerId("nobody"),
             Task.of("walk"),
             TaskSearch.all(),
+            KeySearch.all(),
             TaskRepair.delete(),
             new Tasks.Query(Optional.empty(), 1, Optional.empty()),
             new TaskClaims.Claim(

@@ -229,9 +229,7 @@ final class Chores {
 
   private void moveOn(TaskRow task, AfterCommit then) {
     if (task.waits().failed().isPresent()) {
-      String error =
-          "it did not run because task '%s', which it waits for, did not complete; retry that task first"
-              .formatted(task.waits().failed().get());
+      String error = Obstacles.doomed(task, state);
       desk.endings().end(task, 0, new End(Status.FAILED, Bytes.utf8(error), 0, desk.wall()), then);
     } else if (task.hasPassed()) {
       desk.endings()

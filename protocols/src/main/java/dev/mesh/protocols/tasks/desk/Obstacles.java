@@ -84,14 +84,27 @@ final class Obstacles {
         : "it waits for its key '%s', which task '%s' has".formatted(key, head);
   }
 
+  private static Optional<String> keysOfDeadlock(TaskRow task, LedgerState state) {
+    return state
+        .find(task.id())
+        .flatMap(it -> it.record().history().find(EntryKind.DEADLOCK))
+        .map(it -> it.result().asUtf8());
+  }
+
+  /** Returns the error of a task that its predecessors keep from running. */
+  static String doomed(TaskRow task, LedgerState state) {
+    Optional<String> keys = keysOfDeadlock(task, state);
+    return keys.isPresent()
+        ? "it did not run: it waits for a task that needs '%s', and the tasks that hold these keys wait for it, which is a deadlock; wait for that task from a task without a key"
+            .formatted(keys.get().replace(" ", "', '"))
+        : "it did not run because task '%s', which it waits for, did not complete; retry that task first"
+            .formatted(task.waits().failed().orElseThrow());
+  }
+
   /** Returns the error of a task that has given up its wait for its key. */
   static String gaveUp(TaskRow task, LedgerState state) {
     Serial serial = task.spec().serial().orElseThrow();
-    Optional<String> keys =
-        state
-            .find(task.id())
-            .flatMap(it -> it.record().history().find(EntryKind.DEADLOCK))
-            .map(it -> it.result().asUtf8());
+    Optional<String> keys = keysOfDeadlock(task, state);
     if (keys.equals(Optional.of(serial.key()))) {
       return "it did not run: it needs the key '%s', which one of its ancestors holds while it waits for this task, which is a deadlock; do not wait for this task, or leave the key out"
           .formatted(serial.key());

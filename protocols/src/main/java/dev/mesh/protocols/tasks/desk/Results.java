@@ -210,14 +210,32 @@ final class Results {
     long work =
         state.findBrief(result.id()).map(TaskRow::weight).orElse(state.bounds().pageWeight());
     long ofCleanup = state.findBrief(Cleanups.idFor(result.id())).map(TaskRow::bytes).orElse(0);
-    Draft draft = desk.drafts().latest(work + ofCleanup);
+    List<StepCommand> commands = new ArrayList<>(lateResultsIn(result));
+    Draft draft =
+        desk.drafts()
+            .latest(work + ofCleanup + commands.stream().mapToInt(StepCommand::encodedBytes).sum());
     // A clean-up must not begin because of a report from a run whose steps still work.
     boolean goesOn =
         result.outcome() == Outcome.STEP
             && result.commands().stream().anyMatch(StepCommand::isNote);
-    draft.entry.add(
-        new Change.CarryOut(result.id(), result.token(), goesOn ? noEntries() : List.of()));
+    commands.addAll(goesOn ? noEntries() : List.of());
+    draft.entry.add(new Change.CarryOut(result.id(), result.token(), commands));
     draft.then(any -> then.run(Verdict.STALE));
+  }
+
+  /** Returns the late results of a report that fit into one change. */
+  private List<StepCommand> lateResultsIn(Result result) {
+    List<StepCommand> late = new ArrayList<>();
+    long room = state.bounds().entryBytes();
+    for (StepCommand.Store it : StepCommand.Store.lateResultsIn(result.commands())) {
+      room -= it.value().length();
+      if (state.has(Behaviour.LATE_RESULTS)
+          && (room >= 0 || late.isEmpty())
+          && desk.uploads().refusal(it.value()).isEmpty()) {
+        late.add(it);
+      }
+    }
+    return late;
   }
 
   /** Returns commands that add nothing, and do not pass for the last report of a stopped run. */

@@ -94,6 +94,11 @@ public enum EntryKind {
   WORKING("note:working", 270, EXACT, REQUEST),
   /** Says that no retry can end otherwise than this failed attempt. */
   LAST_ATTEMPT("note:last", 0, EXACT, REQUEST),
+  /**
+   * {@code note:late:NAME} has the result of a step inside {@code uncancellable}, for the clean-up
+   * of a stopped run. The value is empty if the same report has the entry {@code NAME}.
+   */
+  LATE_RESULT("note:late:", History.MAX_VALUE_BYTES, REQUEST),
   /** Removes the entry {@code failed:VALUE}, and the pauses after it. */
   UNDO("note:undo", 270, EXACT, REQUEST),
   /** {@code note:tag:NAME} sets a tag of the task. Tags have bounds of their own. */

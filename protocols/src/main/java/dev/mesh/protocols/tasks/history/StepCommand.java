@@ -7,7 +7,9 @@ import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
@@ -31,6 +33,23 @@ public sealed interface StepCommand {
 
     /** Says that steps of the run may still work. From level 2 on. */
     public static final Store WORKING = new Store(EntryKind.WORKING.entry(), Bytes.EMPTY);
+
+    /** Returns the requests {@link EntryKind#LATE_RESULT} of a report, each with its value. */
+    public static List<Store> lateResultsIn(List<StepCommand> report) {
+      Map<String, Bytes> values = new LinkedHashMap<>();
+      for (StepCommand command : report) {
+        if (command instanceof Store it) {
+          values.put(it.name(), it.value());
+        }
+      }
+      return values.keySet().stream()
+          .filter(EntryKind.LATE_RESULT::matches)
+          .map(
+              it ->
+                  new Store(
+                      it, values.getOrDefault(EntryKind.LATE_RESULT.subjectOf(it), values.get(it))))
+          .toList();
+    }
 
     /** Returns tags with the one that this command sets, see {@link #isTag}. */
     public Tags addTo(Tags tags) {

@@ -76,27 +76,30 @@ public sealed interface Letter {
    * Follows what a task waits for, in search of a deadlock. This letter and the next two need level
    * 3.
    *
-   * @param passed the tasks on the way so far that wait for their keys
+   * @param passed the waits on the way so far
    * @param hops how many further tasks the letter may visit
    */
-  record Probe(String task, List<Queued> passed, int hops) implements Letter {}
+  record Probe(String task, List<Waiter> passed, int hops) implements Letter {}
 
   /**
-   * A task that waits for its key, or a clean-up that has its key and waits for its children.
+   * A wait that the ledger can end, if it is part of a deadlock.
    *
-   * @param expendability of the tasks in a deadlock, the one with the highest number fails
+   * @param key the key that the task waits for; empty text for any other wait
+   * @param expendability of the waits in a deadlock, the one with the highest number ends
    */
-  record Queued(String task, int expendability) {}
+  record Waiter(String task, String key, int expendability) {}
 
   /** Asks the ledger of a child's proxy whether the child's wait for its key still has a bound. */
   record Overdue(String task, String caller) implements Letter {}
 
   /**
-   * Lets a task fail if it still waits for its key, or a clean-up begin without its children.
+   * Ends the wait of a {@link Waiter}, or that of an {@link Overdue} child.
    *
    * @param keys the keys of its deadlock; none if its wait is over
+   * @param isAwaitedByCleanup whether the task goes on, and only the clean-up that waits for it
+   *     stops waiting
    */
-  record GiveUp(String task, List<String> keys) implements Letter {}
+  record GiveUp(String task, List<String> keys, boolean isAwaitedByCleanup) implements Letter {}
 
   /**
    * Brings a piece of a large value that later letters refer to. The receiver keeps the value until
@@ -208,12 +211,13 @@ public sealed interface Letter {
       it.value().writeTo(out.u8(UNPIN));
     } else if (this instanceof Probe it) {
       out.u8(PROBE).text(it.task());
-      out.list(it.passed(), (one, to) -> to.text(one.task()).u8(one.expendability()));
+      out.list(
+          it.passed(), (one, to) -> to.text(one.task()).text(one.key()).u8(one.expendability()));
       out.i32(it.hops());
     } else if (this instanceof Overdue it) {
       out.u8(OVERDUE).text(it.task()).text(it.caller());
     } else if (this instanceof GiveUp it) {
-      out.u8(GIVE_UP).text(it.task()).texts(it.keys());
+      out.u8(GIVE_UP).text(it.task()).texts(it.keys()).flag(it.isAwaitedByCleanup());
     } else if (this instanceof Grant it) {
       out.u8(GRANT).i64(it.ticket()).text(it.task());
     } else if (this instanceof Release it) {
@@ -243,9 +247,10 @@ public sealed interface Letter {
               in.text(), in.text(), TaskRecord.End.readFrom(in), in.optional(BinaryReader::bytes));
       case PIECE -> new Piece(LargeValue.Piece.readFrom(in));
       case UNPIN -> new Unpin(LargeValue.readFrom(in));
-      case PROBE -> new Probe(in.text(), in.list(it -> new Queued(it.text(), it.u8())), in.i32());
+      case PROBE ->
+          new Probe(in.text(), in.list(it -> new Waiter(it.text(), it.text(), it.u8())), in.i32());
       case OVERDUE -> new Overdue(in.text(), in.text());
-      case GIVE_UP -> new GiveUp(in.text(), List.copyOf(in.texts()));
+      case GIVE_UP -> new GiveUp(in.text(), List.copyOf(in.texts()), in.flag());
       case GRANT -> new Grant(in.i64(), in.text());
       case RELEASE -> new Release(in.i64(), in.i64());
       default -> throw new BinaryReader.MalformedException("a letter has the unknown kind " + code);

@@ -265,6 +265,7 @@ final class LedgerRules {
     if (task.isEmpty()) {
       state.cleanups.reportedLate(
           change.id(), change.token(), commands.stream().anyMatch(StepCommand::isNote));
+      commands.forEach(it -> state.workflows.storeLate(change.id(), change.token(), it));
     }
     // A run emits and notes before it knows whether its code fits the history.
     boolean isReplay = !commands.isEmpty() && commands.stream().allMatch(StepCommand::isNote);

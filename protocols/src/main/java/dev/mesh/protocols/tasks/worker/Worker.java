@@ -163,6 +163,7 @@ public final class Worker {
     // A result may never have reached the ledger.
     boolean isIdle = item.result.isPresent() || arrived.contains(item.award);
     drop(item, stop);
+    item.result.ifPresent(it -> reportStop(item.id(), lateResultsIn(it.commands())));
     if (isIdle) {
       left(item.id());
     }
@@ -289,7 +290,9 @@ public final class Worker {
    */
   public void stepped(AwardId run, List<StepCommand> commands, long now) {
     Result steps = new Result(run.id(), run.token(), 0, Outcome.STEP, Bytes.EMPTY, commands);
-    find(run).ifPresent(item -> send(item, steps, false, now));
+    find(run)
+        .ifPresentOrElse(
+            item -> send(item, steps, false, now), () -> reportStop(run, lateResultsIn(commands)));
   }
 
   private void send(HeldTask item, Result result, boolean isEnd, long now) {
@@ -312,16 +315,29 @@ public final class Worker {
     if (item != null) {
       offer.recordRun(item.award.content().readKind(), result.outcome(), nanos / 1e6, now);
       send(item, result.startedAt(item.startedAt), true, now);
-    } else if (result.commands().contains(StepCommand.Store.BEGUN)) {
-      // If the task was cancelled, only this report tells the ledger that it needs a clean-up.
-      List<StepCommand> marks =
-          Stream.<StepCommand>of(StepCommand.Store.BEGUN, StepCommand.Store.WORKING)
-              .filter(result.commands()::contains)
-              .toList();
-      ledgerOf(run).add(new Result(run.id(), run.token(), 0, Outcome.STEP, Bytes.EMPTY, marks));
-    } else if (!stopping && (!hasStarted || result.outcome() != Outcome.STEP)) {
+      return;
+    }
+    List<StepCommand> late = lateResultsIn(result.commands());
+    // If the task was cancelled, only this report tells the ledger that it needs a clean-up.
+    boolean hasBegun = result.commands().contains(StepCommand.Store.BEGUN);
+    Stream<StepCommand> marks =
+        Stream.<StepCommand>of(StepCommand.Store.BEGUN, StepCommand.Store.WORKING)
+            .filter(it -> hasBegun && result.commands().contains(it));
+    reportStop(run, Stream.concat(marks, late.stream()).toList());
+    boolean endsHold = hasBegun && late.isEmpty();
+    if (!endsHold && !stopping && (!hasStarted || result.outcome() != Outcome.STEP)) {
       left(run);
     }
+  }
+
+  private void reportStop(AwardId run, List<StepCommand> commands) {
+    if (!commands.isEmpty()) {
+      ledgerOf(run).add(new Result(run.id(), run.token(), 0, Outcome.STEP, Bytes.EMPTY, commands));
+    }
+  }
+
+  private static List<StepCommand> lateResultsIn(List<StepCommand> commands) {
+    return List.copyOf(StepCommand.Store.lateResultsIn(commands));
   }
 
   /**

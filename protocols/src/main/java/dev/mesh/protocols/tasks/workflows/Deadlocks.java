@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.workflows;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History.Wait;
@@ -31,14 +32,21 @@ import java.util.Optional;
  *   <tr><td>waits for children</td><td>one of them; the task waits again when that one has ended</td></tr>
  *   <tr><td>waits for predecessors</td><td>all of them, which share the probe's hops</td></tr>
  *   <tr><td>was stopped</td><td>its clean-up</td></tr>
- *   <tr><td>is a clean-up that waits for children</td><td>all of them; in a deadlock, it begins without them</td></tr>
+ *   <tr><td>is a clean-up that waits for children</td><td>their clean-ups; in a deadlock, it begins without that one</td></tr>
  * </table>
  */
 public final class Deadlocks {
   private static final int MAX_HOPS = 1_000;
 
-  /** The expendability of a clean-up's wait for its children, whose end makes no task fail. */
-  private static final int WAIT_OF_CLEANUP = 3;
+  /** The waits that can end, the most expendable one last. */
+  private enum Expendability {
+    OF_CALLERS_TASK,
+    /** A compensation is detached, and worth more than the call that it undoes. */
+    OF_DETACHED_CHILD,
+    OF_CHILD,
+    /** No task fails if a clean-up begins without waiting for that of a child. */
+    OF_CLEANUP
+  }
 
   private final WorkflowRules rules;
   private final CurrentEntry entry;
@@ -121,34 +129,43 @@ public final class Deadlocks {
     }
     boolean isHeldBack =
         task.record().award().isEmpty()
-            && rules
-                .holds
-                .on(task.id())
-                .filter(it -> it.tasks() > 0 && it.latest() > entry.steady())
-                .isPresent();
-    List<String> awaited = isHeldBack ? childrenThatHold(task) : awaitedBy(task);
-    List<Letter.Queued> passed = new ArrayList<>(probe.passed());
-    if (isHeldBack && task.isHead()) {
-      passed.add(new Letter.Queued(task.id(), WAIT_OF_CLEANUP));
+            && rules.holds.on(task.id()).filter(it -> it.tasks() > 0).isPresent();
+    List<String> awaited = isHeldBack ? cleanupsThatHold(task) : awaitedBy(task);
+    for (String next : awaited) {
+      List<Letter.Waiter> passed = new ArrayList<>(probe.passed());
+      if (isHeldBack && task.isHead()) {
+        passed.add(new Letter.Waiter(next, "", Expendability.OF_CLEANUP.ordinal()));
+      } else if (task.ties().owner().isPresent() && !task.waits().tasks().isEmpty()) {
+        passed.add(new Letter.Waiter(task.id(), "", Expendability.OF_CHILD.ordinal()));
+      }
+      send(next, new Letter.Probe(next, passed, (probe.hops() - 1) / awaited.size()));
     }
-    awaited.forEach(
-        it -> send(it, new Letter.Probe(it, passed, (probe.hops() - 1) / awaited.size())));
   }
 
   private Optional<TaskRow> open(String id) {
     return tasks.findBrief(id).filter(it -> it.record().isOpen());
   }
 
-  /** Returns the first children of a clean-up that have yet to end, or to clean up. */
-  private List<String> childrenThatHold(TaskRow brief) {
+  /** Returns the first clean-ups of children that a clean-up waits for, or their proxies. */
+  private List<String> cleanupsThatHold(TaskRow brief) {
     TaskRow cleanup = tasks.find(brief.id()).orElseThrow();
     entry.charge(cleanup.bytes());
     return cleanup.record().history().entries().stream()
         .filter(Started.Child::isStoredIn)
         .map(it -> Started.Child.of(it).id())
-        .filter(it -> rules.holds.waiterForTask(rules.holds.cleanupOf(it).orElse(it)).isPresent())
+        .flatMap(it -> rules.holds.cleanupOf(it).or(() -> stoppingProxy(it)).stream())
+        .filter(it -> rules.holds.waiterForTask(it).isPresent())
         .limit(Wait.MAX_ENTRIES)
         .toList();
+  }
+
+  private Optional<String> stoppingProxy(String id) {
+    return rules
+        .holds
+        .waiterForTask(id)
+        .flatMap(any -> open(id))
+        .filter(it -> it.seat().stage() == Seat.Stage.STOPPING)
+        .map(TaskRow::id);
   }
 
   private void passKey(TaskRow task, Letter.Probe probe) {
@@ -156,15 +173,13 @@ public final class Deadlocks {
       return;
     }
     String key = keyOf(task.id());
-    List<Letter.Queued> passed = new ArrayList<>(probe.passed());
-    int earlier =
-        passed.stream()
-            .map(it -> it.expendability() == WAIT_OF_CLEANUP ? "" : keyOf(it.task()))
-            .toList()
-            .indexOf(key);
-    // A compensation is detached, and worth more than the call that it undoes.
-    passed.add(
-        new Letter.Queued(task.id(), callerOf(task).map(it -> it.isAttached() ? 2 : 1).orElse(0)));
+    List<Letter.Waiter> passed = new ArrayList<>(probe.passed());
+    int earlier = passed.stream().map(Letter.Waiter::key).toList().indexOf(key);
+    Expendability own =
+        callerOf(task)
+            .map(it -> it.isAttached() ? Expendability.OF_CHILD : Expendability.OF_DETACHED_CHILD)
+            .orElse(Expendability.OF_CALLERS_TASK);
+    passed.add(new Letter.Waiter(task.id(), key, own.ordinal()));
     if (earlier < 0) {
       String head = keyRows.head(key).orElseThrow();
       send(head, new Letter.Probe(head, passed, probe.hops() - 1));
@@ -173,14 +188,17 @@ public final class Deadlocks {
     }
   }
 
-  /** Every probe that finds a cycle chooses the same task of it. */
-  private void end(List<Letter.Queued> cycle) {
-    Comparator<Letter.Queued> order =
-        Comparator.comparingInt(Letter.Queued::expendability).thenComparing(Letter.Queued::task);
-    String victim = Collections.max(cycle, order).task();
-    send(
-        victim,
-        new Letter.GiveUp(victim, cycle.stream().map(it -> keyOf(it.task())).sorted().toList()));
+  /** Every probe that finds a cycle chooses the same wait of it. */
+  private void end(List<Letter.Waiter> cycle) {
+    Letter.Waiter victim =
+        Collections.max(
+            cycle,
+            Comparator.comparingInt(Letter.Waiter::expendability)
+                .thenComparing(Letter.Waiter::task));
+    List<String> keys =
+        cycle.stream().map(Letter.Waiter::key).filter(it -> !it.isEmpty()).sorted().toList();
+    boolean isOfCleanup = victim.expendability() == Expendability.OF_CLEANUP.ordinal();
+    send(victim.task(), new Letter.GiveUp(victim.task(), keys, isOfCleanup));
   }
 
   /** Returns the tasks to which a probe goes on. */
@@ -232,17 +250,38 @@ public final class Deadlocks {
         && !rules.proxies.keysHeldFor(parent.get()).isEmpty()
         && (ChildProxies.isAttached(proxy.get())
             || awaitedChildren(parent.get()).contains(letter.caller()))) {
-      send(letter.task(), new Letter.GiveUp(letter.task(), List.of()));
+      send(letter.task(), new Letter.GiveUp(letter.task(), List.of(), false));
     }
   }
 
+  // ---- the end of a wait
+
   public void receive(Letter.GiveUp letter) {
     entry.workOn(letter.task());
-    Optional<TaskRow> task = tasks.find(letter.task());
-    if (task.filter(it -> it.seat().stage() == Seat.Stage.QUEUED).isPresent()) {
-      rules.keys.giveUp(task.get(), letter.keys());
-    } else if (task.filter(TaskRow::isHead).isPresent()) {
-      rules.holds.giveUp(letter.task());
+    TaskRow task = tasks.find(letter.task()).filter(it -> it.record().isOpen()).orElse(null);
+    if (task == null) {
+      return;
     }
+    entry.charge(task.weight());
+    if (letter.isAwaitedByCleanup()) {
+      rules.holds.waiterForTask(task.id()).ifPresent(any -> rules.holds.release(task.id()));
+    } else if (task.seat().stage() == Seat.Stage.QUEUED) {
+      rules.keys.leave(task);
+      tasks.replace(task, noting(task, letter.keys()).at(Seat.Stage.PASSED));
+    } else if (!task.waits().tasks().isEmpty() && task.waits().failed().isEmpty()) {
+      List<String> awaited = task.waits().tasks();
+      tasks.replace(
+          task,
+          noting(task, letter.keys())
+              .with(task.waits().forTasks(awaited, Optional.of(awaited.get(0)))));
+    }
+  }
+
+  /** Returns a task with the keys of its deadlock, from which the leader makes its error. */
+  private TaskRow noting(TaskRow task, List<String> keys) {
+    TaskRow fresh = task.with(task.record().history().without(EntryKind.DEADLOCK));
+    return keys.isEmpty()
+        ? fresh
+        : rules.keys.noting(fresh, EntryKind.DEADLOCK, Bytes.utf8(String.join(" ", keys)));
   }
 }

@@ -194,16 +194,6 @@ public final class Holds {
     update(stopped, it -> it.with(Optional.of(cleanup), entry.steady() + MAX_MILLIS));
   }
 
-  /** Lets a clean-up begin without the tasks that it waits for, because they wait for its key. */
-  void giveUp(String cleanup) {
-    on(cleanup)
-        .ifPresent(
-            tally ->
-                update(
-                    stoppedBefore(cleanup),
-                    it -> it.with(it.cleanup(), Math.max(entry.steady(), it.runsUntil()))));
-  }
-
   /** Forgets the start time of a task, if that task is a clean-up. */
   void closed(String id) {
     if (!tallies.isEmpty() && on(id).isPresent()) {

@@ -19,7 +19,6 @@ import dev.mesh.protocols.tasks.table.Seat;
 import dev.mesh.protocols.tasks.table.TaskGroups;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskStore;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -145,17 +144,6 @@ public final class Keys {
     return task.at(Seat.Stage.PASSED);
   }
 
-  /** Takes a task out of the queue, so that the leader lets it fail. */
-  void giveUp(TaskRow task, List<String> keysOfDeadlock) {
-    entry.charge(task.weight());
-    leave(task);
-    TaskRow fresh = task.with(task.record().history().without(EntryKind.DEADLOCK));
-    Bytes keys = Bytes.utf8(String.join(" ", keysOfDeadlock));
-    tasks.replace(
-        task,
-        (keys.isEmpty() ? fresh : noting(fresh, EntryKind.DEADLOCK, keys)).at(Seat.Stage.PASSED));
-  }
-
   private TaskRow join(TaskRow task) {
     String key = serialOf(task).key();
     KeyQueue row = keyRows.read(key);
@@ -208,7 +196,7 @@ public final class Keys {
                 .isPresent());
   }
 
-  private void leave(TaskRow task) {
+  void leave(TaskRow task) {
     String key = serialOf(task).key();
     KeyQueue row = keyRows.read(key);
     long number = task.seat().number();

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -89,6 +90,33 @@ public final class Workflows {
     }
     TaskRecord record = task.record();
     return (hasAdvanced ? task.with(record.withoutLosses()) : task).with(history);
+  }
+
+  /** Gives the late result of a stopped run to the clean-up that still waits for that run. */
+  public void storeLate(String id, long token, StepCommand command) {
+    if (!(command instanceof StepCommand.Store late && EntryKind.LATE_RESULT.matches(late.name()))
+        || rules.holds.waiterForRun(id, token).isEmpty()) {
+      return;
+    }
+    HistoryEntry result =
+        new HistoryEntry(EntryKind.LATE_RESULT.subjectOf(late.name()), entry.wall(), late.value());
+    TaskRow cleanup =
+        rules
+            .holds
+            .cleanupOf(id)
+            .flatMap(tasks::find)
+            .filter(it -> it.record().award().isEmpty())
+            .orElse(null);
+    if (cleanup != null
+        && result.kind() == EntryKind.STEP
+        && LargeValue.referredBy(late.value()).map(attachments.values()::isWhole).orElse(true)
+        && attachments.fits(cleanup.record().history(), result)
+        && cleanup
+            .record()
+            .history()
+            .hasRoom(EntryKind.Author.HANDLER, 1, result.bytes(), bounds)) {
+      tasks.replace(cleanup, cleanup.with(cleanup.record().history().with(result)));
+    }
   }
 
   /** A task that gets further is not what has killed its earlier workers. */
@@ -320,7 +348,8 @@ public final class Workflows {
     if (!entry.has(Behaviour.FRESH_RETRIES)) {
       return task;
     }
-    History history = task.record().history().without(EntryKind.UNTAKEN);
+    History history =
+        task.record().history().without(EntryKind.UNTAKEN).without(EntryKind.DEADLOCK);
     boolean hasFailedSteps =
         history.entries().stream()
             .map(HistoryEntry::name)

@@ -60,7 +60,9 @@ final class CleanupChecks {
     long start = found.tries().notBefore();
     long latest = stopped.endedAt + MAX_MILLIS;
     Optional<String> obstacle = obstacleTo(stopped);
-    if (obstacle.isPresent()) {
+    if (cleanup.wasInDeadlock && !isRunning(stopped)) {
+      return; // it may begin without the children that wait for its key
+    } else if (obstacle.isPresent()) {
       assertTrue(
           start > now() || now() >= latest, () -> found.id() + " may overtake " + obstacle.get());
     } else if (!ledger.hasWorkLeft() && family(stopped).noneMatch(this::mayHoldBack)) {

@@ -185,6 +185,9 @@ final class Handler {
       if (lingers && hasBegunStep) {
         marks.add(StepCommand.Store.WORKING);
       }
+      if (hasBegunStep && world.ledgerOf(received.id()).isAtLevel3() && draws.chance(30)) {
+        marks.add(new StepCommand.Store("note:late:late", HistoryChecks.lateResultOf(award)));
+      }
       host.ended(new Result(received.id(), received.token(), 0, Outcome.STEP, Bytes.EMPTY, marks));
       if (takesNotes() && draws.chance(90)) { // a worker of release 0.3 does not say this
         peer.later(lingers ? draws.below(1_000) : 0, host::left);

@@ -30,6 +30,7 @@ final class HistoryChecks {
     award.history = Map.copyOf(history);
     HistoryChecks checks = new HistoryChecks(world, award, history);
     checks.checkSteps();
+    checks.checkLateResult();
     if (award.task.cleansUpAfter != null) {
       assertEquals(Bytes.utf8(award.task.cleansUpAfter.id), history.get(EntryKind.CANCEL.entry()));
     } else if (award.task.kind.equals(Plan.NOTIFY)) {
@@ -57,6 +58,22 @@ final class HistoryChecks {
     return history.entrySet().stream()
         .map(it -> "%s=%.120s".formatted(it.getKey(), it.getValue().asUtf8()))
         .toList();
+  }
+
+  static Bytes lateResultOf(ModelTask.Award run) {
+    return Bytes.utf8(run.task.id);
+  }
+
+  /** Only its own clean-up gets the result of a step that has outlasted a task's cancel. */
+  private void checkLateResult() {
+    if (history.containsKey("late")) {
+      ModelTask stopped = award.task.cleansUpAfter;
+      require(
+          stopped != null && history.get("late").equals(Bytes.utf8(stopped.id)),
+          "late",
+          "is the result of another task");
+      world.coverage.add(Coverage.Situation.LATE_RESULT);
+    }
   }
 
   private void checkSteps() {

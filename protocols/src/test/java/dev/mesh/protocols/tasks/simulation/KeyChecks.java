@@ -225,9 +225,16 @@ final class KeyChecks {
     Stream<ModelTask> others =
         Stream.concat(Stream.ofNullable(task.calledId), task.spec.after().tasks().stream())
             .flatMap(it -> model.find(it).stream());
-    return task.isOpen() && !task.isHeld
-        ? Stream.of(head, children, others).flatMap(it -> it)
-        : Stream.of();
+    Stream<ModelTask> stoppedChildren =
+        Stream.ofNullable(task.cleansUpAfter)
+            .flatMap(parent -> model.all.stream().filter(it -> it.parent == parent))
+            .filter(it -> !it.plan.isDetached);
+    if (!task.isOpen()) {
+      return model.open.stream().filter(it -> it.cleansUpAfter == task);
+    }
+    return task.isHeld
+        ? Stream.of()
+        : Stream.of(head, children, others, stoppedChildren).flatMap(it -> it);
   }
 
   private boolean waitsForItself(ModelTask task) {
@@ -396,7 +403,7 @@ final class KeyChecks {
       ledger.forEachTask(this::checkTask);
       checkRivals(ledger);
       model.open.stream()
-          .filter(it -> it.key().isPresent() && !it.wasInDeadlock)
+          .filter(it -> (it.key().isPresent() || !it.spec.after().isEmpty()) && !it.wasInDeadlock)
           .forEach(it -> it.wasInDeadlock = waitsForItself(it));
     }
   }

@@ -238,7 +238,7 @@ final class TaskChecks {
           case FAILED ->
               isByRun
                   ? hasRunFailed(task, end)
-                  : hasPredecessorFailed(task) || world.keys.hasGivenUp(task, end);
+                  : world.keys.hasGivenUp(task, end) || hasPredecessorFailed(task);
           case EXPIRED -> task.spec.deadline() <= end.at();
           case CANCELLED -> isCancelled(task);
         };

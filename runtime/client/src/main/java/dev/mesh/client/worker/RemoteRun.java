@@ -224,11 +224,24 @@ final class RemoteRun implements RunHost {
   /** Says that the run no longer works, so that its task loses no worker, or may clean up. */
   private void giveBack() {
     Thread.interrupted();
+    sendLateResults();
     try {
       client.post(path("return"), Wire.write(new Claiming.Return(token())));
     } catch (ClientException e) {
       // Peers of 0.3 take no task back, and the end of the session does the same a little later.
       LOG.log(Level.DEBUG, "task ''{0}'' is not given back: {1}", id(), e.getMessage());
+    }
+  }
+
+  private void sendLateResults() {
+    List<StepRequest> late = handlerRun.lateResults();
+    try {
+      if (!late.isEmpty()) {
+        client.post(path("steps"), Wire.write(NewSteps.of(token(), late)));
+      }
+    } catch (ClientException e) {
+      // The mesh refuses every report of a stopped run, also while it passes these results on.
+      LOG.log(Level.DEBUG, "the late results of task ''{0}'': {1}", id(), e.getMessage());
     }
   }
 

@@ -183,7 +183,7 @@ public final class HandlerRun implements KindHandler.Run {
     try {
       value = threads.guarded("the handler", () -> await(handler.handle(this)));
     } finally {
-      threads.lingerUntil(() -> !threads.hasGuests());
+      threads.lingerUntil(() -> !threads.hasGuests() && !unsent.shielded.isWorking());
       end.throwFailure();
     }
     if (value == null) {
@@ -211,6 +211,14 @@ public final class HandlerRun implements KindHandler.Run {
     return report.ofStop(thread().filter(it -> !it.equals(Thread.currentThread())).isPresent());
   }
 
+  /**
+   * Returns what a stopped run has to report once more when its last thread has left it: the
+   * results of uncancellable steps, which may have ended after {@link #stoppedReport}.
+   */
+  public List<StepRequest> lateResults() {
+    return unsent.shielded.lateResults();
+  }
+
   // ---- for the worker
 
   /** Interrupts the handler, because its result is no longer wanted. */
@@ -218,7 +226,7 @@ public final class HandlerRun implements KindHandler.Run {
     end.stop();
     steps.close();
     unsent.close();
-    threads.interrupt();
+    threads.interrupt(unsent.shielded::interrupt);
   }
 
   public boolean isStopped() {

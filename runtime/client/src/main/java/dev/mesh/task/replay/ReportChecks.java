@@ -58,6 +58,8 @@ public final class ReportChecks {
           Behaviour.FINGERPRINTS,
           EntryKind.LAST_ATTEMPT,
           Behaviour.LAST_ATTEMPT,
+          EntryKind.LATE_RESULT,
+          Behaviour.LATE_RESULTS,
           EntryKind.STATE_COUNTS,
           Behaviour.STATE_OF_CLEANUP);
 

@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.WrongVersion;
 import java.util.ArrayList;
 import java.util.List;
@@ -151,7 +152,10 @@ final class RunReport {
                       && StoredFailures.withCauses(thrown.orElseThrow()).noneMatch(it::equals));
         }
       }
-      if (outcome == Outcome.FAILURE && end.decision().isEmpty()) {
+      if (outcome.isFailure() && end.decision().isEmpty() && mustBlockKey(thrown.orElseThrow())) {
+        outcome = Outcome.FAILURE;
+        unsent.add(UnsentRequests.store(EntryKind.LAST_ATTEMPT.entry(), Bytes.EMPTY));
+      } else if (outcome == Outcome.FAILURE && end.decision().isEmpty()) {
         prepareRetry(thrown.orElseThrow());
       }
       noteStack(outcome, thrown.filter(any -> end.decision().isEmpty()).or(end::refusal));
@@ -165,6 +169,13 @@ final class RunReport {
     } catch (PermanentFailure refusal) {
       return new RunOutput(Outcome.PERMANENT_FAILURE, Bytes.utf8(refusal.getMessage()), List.of());
     }
+  }
+
+  /** A failure for good would pass the key on, although its state may lack an effect. */
+  private boolean mustBlockKey(Throwable failure) {
+    return history.has(EntryKind.KEY)
+        && Behaviour.LAST_ATTEMPT.isAt(host.level())
+        && StoredFailures.withCauses(failure).anyMatch(OutcomeUnknown.class::isInstance);
   }
 
   private void addNotesOfKind(Optional<Throwable> thrown) throws InterruptedException {
@@ -245,6 +256,7 @@ final class RunReport {
     if (waits.hasUnknownStep() && requests.stream().noneMatch(StepRequest::showsSteps)) {
       requests.addAll(0, BEGUN);
     }
+    requests.addAll(0, unsent.shielded.marksFor(requests));
     return requests;
   }
 
@@ -252,7 +264,7 @@ final class RunReport {
    * Tells the ledger that no step of a stopped run works any more, so that a clean-up may begin.
    */
   private RunOutput lastReport() {
-    return unsent.isBegunStored() && !steps.hasThreads()
+    return unsent.isBegunStored() && !steps.hasThreads() && unsent.shielded.lateResults().isEmpty()
         ? new RunOutput(Outcome.STEP, Bytes.EMPTY, BEGUN)
         : ofStop(false);
   }
@@ -267,6 +279,7 @@ final class RunReport {
     if (!marks.isEmpty() && host.takesNotes() && (isAbandoned || steps.hasThreads())) {
       marks.add(new StepRequest.Plain(StepCommand.Store.WORKING)); // the clean-up must still wait
     }
+    marks.addAll(unsent.shielded.lateResults());
     return new RunOutput(Outcome.STEP, Bytes.EMPTY, marks);
   }
 }

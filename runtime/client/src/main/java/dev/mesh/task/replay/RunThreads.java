@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * The threads that are in a handler's code: the worker's own, and <i>guests</i>. A guest is a
@@ -55,9 +56,9 @@ final class RunThreads {
     return !guests.isEmpty();
   }
 
-  synchronized void interrupt() {
-    guests.forEach(Interrupter::interrupt);
-    own.ifPresent(Interrupter::interrupt);
+  synchronized void interrupt(Consumer<Interrupter> interrupter) {
+    guests.forEach(interrupter);
+    own.ifPresent(interrupter);
   }
 
   /** Does work on this thread as a part of the run, unless the run was stopped. */

@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
@@ -224,6 +225,10 @@ final class StepRunner {
   }
 
   private Done attempt(StepWork step) {
+    return unsent.shielded.during(step, () -> tryAndKeep(step));
+  }
+
+  private Done tryAndKeep(StepWork step) {
     try {
       byte[] result = tryOnce(step);
       if (result == null) {
@@ -235,6 +240,9 @@ final class StepRunner {
                 .formatted(result.length, values.maxBytes(), values.hint(result.length)));
       }
       Bytes copy = values.pack(Bytes.wrap(result.clone()));
+      if (step.isShielded && Behaviour.LATE_RESULTS.isAt(host.level())) {
+        unsent.shielded.addResult(step.name, copy);
+      }
       unsent.addResult(step.name, copy);
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
@@ -251,7 +259,10 @@ final class StepRunner {
     try {
       return step.timeout.isEmpty()
           ? work.call()
-          : inTime(step, new FutureTask<>(work), step.timeout.get());
+          : inTime(
+              step,
+              new FutureTask<>(() -> unsent.shielded.during(step, work::call)),
+              step.timeout.get());
     } finally {
       source.end();
       // An interrupt that is not meant for the run is the step's own, and has ended with it.
@@ -327,7 +338,7 @@ final class StepRunner {
   /** Interrupts the parallel steps, and lets no other start. Any thread may call this. */
   synchronized void close() {
     isClosed = true;
-    threads.forEach(Interrupter::interrupt);
+    threads.forEach(unsent.shielded::interrupt);
   }
 
   /** Something to do between the end of a step's work and its entry. */

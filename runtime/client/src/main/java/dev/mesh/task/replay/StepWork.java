@@ -30,7 +30,7 @@ final class StepWork implements Awaitable {
   final boolean isAtMostOnce;
 
   /** Whether a cancel does not keep the step from running. */
-  boolean isShielded;
+  volatile boolean isShielded;
 
   /**
    * Whether the task must wait for the step. False after the step has lost against another outcome,

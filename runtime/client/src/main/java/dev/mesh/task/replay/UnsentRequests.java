@@ -43,6 +43,7 @@ final class UnsentRequests {
   private static final long CHUNK_LINGER_MILLIS = 20;
 
   private final RunHost host;
+  final ShieldedSteps shielded = new ShieldedSteps();
   private final Deque<StepRequest> results = new ArrayDeque<>();
   private final Deque<StepRequest> others = new ArrayDeque<>();
   private int bytes;
@@ -312,6 +313,7 @@ final class UnsentRequests {
         bytes -= (results.peek() == it ? results : others).remove().bytes();
       }
       riders.values().removeIf(request -> request == it);
+      shielded.confirm(it.entry());
     }
   }
 

@@ -157,6 +157,10 @@ final class Execution implements RunHost, Runnable {
   /** Lets a clean-up begin when nothing of a stopped run works any more. */
   private void reportIfLeft() {
     if (handlerRun.isStopped() && isReported() && threads().isEmpty()) {
+      List<StepRequest> late = handlerRun.lateResults();
+      if (!late.isEmpty()) {
+        listener.stepped(run.id(), executions.commands().of(id(), late));
+      }
       listener.left(run.id());
     }
   }
