@@ -4,7 +4,7 @@ import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
@@ -37,7 +37,7 @@ final class Turns {
     }
   }
 
-  private final Map<Line, Turn> latest = new HashMap<>();
+  private final Map<Line, Turn> latest = new LinkedHashMap<>();
   private long starts;
 
   /** The task that has last won against another. A start without a rival uses no turn. */

@@ -38,15 +38,16 @@ import java.util.Optional;
 public final class Deadlocks {
   private static final int MAX_HOPS = 1_000;
 
-  /** The waits that can end, the most expendable one last. */
-  private enum Expendability {
-    OF_CALLERS_TASK,
-    /** A compensation is detached, and worth more than the call that it undoes. */
-    OF_DETACHED_CHILD,
-    OF_CHILD,
-    /** No task fails if a clean-up begins without waiting for that of a child. */
-    OF_CLEANUP
-  }
+  // The expendability of each kind of wait, see Letter.Waiter.
+  private static final int OF_CALLERS_TASK = 0;
+
+  /** A compensation is detached, and worth more than the call that it undoes. */
+  private static final int OF_DETACHED_CHILD = 1;
+
+  private static final int OF_CHILD = 2;
+
+  /** No task fails if a clean-up begins without waiting for that of a child. */
+  private static final int OF_CLEANUP = 3;
 
   private final WorkflowRules rules;
   private final CurrentEntry entry;
@@ -134,9 +135,9 @@ public final class Deadlocks {
     for (String next : awaited) {
       List<Letter.Waiter> passed = new ArrayList<>(probe.passed());
       if (isHeldBack && task.isHead()) {
-        passed.add(new Letter.Waiter(next, "", Expendability.OF_CLEANUP.ordinal()));
+        passed.add(new Letter.Waiter(next, "", OF_CLEANUP));
       } else if (task.ties().owner().isPresent() && !task.waits().tasks().isEmpty()) {
-        passed.add(new Letter.Waiter(task.id(), "", Expendability.OF_CHILD.ordinal()));
+        passed.add(new Letter.Waiter(task.id(), "", OF_CHILD));
       }
       send(next, new Letter.Probe(next, passed, (probe.hops() - 1) / awaited.size()));
     }
@@ -175,11 +176,11 @@ public final class Deadlocks {
     String key = keyOf(task.id());
     List<Letter.Waiter> passed = new ArrayList<>(probe.passed());
     int earlier = passed.stream().map(Letter.Waiter::key).toList().indexOf(key);
-    Expendability own =
+    int own =
         callerOf(task)
-            .map(it -> it.isAttached() ? Expendability.OF_CHILD : Expendability.OF_DETACHED_CHILD)
-            .orElse(Expendability.OF_CALLERS_TASK);
-    passed.add(new Letter.Waiter(task.id(), key, own.ordinal()));
+            .map(it -> it.isAttached() ? OF_CHILD : OF_DETACHED_CHILD)
+            .orElse(OF_CALLERS_TASK);
+    passed.add(new Letter.Waiter(task.id(), key, own));
     if (earlier < 0) {
       String head = keyRows.head(key).orElseThrow();
       send(head, new Letter.Probe(head, passed, probe.hops() - 1));
@@ -197,7 +198,7 @@ public final class Deadlocks {
                 .thenComparing(Letter.Waiter::task));
     List<String> keys =
         cycle.stream().map(Letter.Waiter::key).filter(it -> !it.isEmpty()).sorted().toList();
-    boolean isOfCleanup = victim.expendability() == Expendability.OF_CLEANUP.ordinal();
+    boolean isOfCleanup = victim.expendability() == OF_CLEANUP;
     send(victim.task(), new Letter.GiveUp(victim.task(), keys, isOfCleanup));
   }
 

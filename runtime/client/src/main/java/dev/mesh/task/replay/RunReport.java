@@ -152,7 +152,9 @@ final class RunReport {
                       && StoredFailures.withCauses(thrown.orElseThrow()).noneMatch(it::equals));
         }
       }
-      if (outcome.isFailure() && end.decision().isEmpty() && mustBlockKey(thrown.orElseThrow())) {
+      if (outcome == Outcome.PERMANENT_FAILURE
+          && end.decision().isEmpty()
+          && mustBlockKey(thrown.orElseThrow())) {
         outcome = Outcome.FAILURE;
         unsent.add(UnsentRequests.store(EntryKind.LAST_ATTEMPT.entry(), Bytes.EMPTY));
       } else if (outcome == Outcome.FAILURE && end.decision().isEmpty()) {
