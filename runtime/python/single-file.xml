@@ -11,7 +11,7 @@
           _large.py _streams.py _key_order.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py
             _locks.py _client.py
           _background.py _waiting.py _leases.py _reports.py _run.py
-          _rules.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py
+          _rules.py _late.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py
           _namesakes.py _names.py
           _pending.py _signals.py _tries.py _steps.py _checkpoints.py _caught.py _cancellation.py _key_state.py
             _branches.py

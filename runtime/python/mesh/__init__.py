@@ -20,7 +20,7 @@ The modules stand in floors, from the ground up. A module imports only those tha
     http      _routes _modes _connections _transport
     client    _large _streams _key_order _task_calls _schedules _handles _watches _memory _locks _client
     run       _background _waiting _leases _reports _run
-    replay    _rules _unsent _history _notes _stacks _run_values _fingerprints _namesakes _names
+    replay    _rules _late _unsent _history _notes _stacks _run_values _fingerprints _namesakes _names
     calls     _pending _signals _tries _steps _checkpoints _caught _cancellation _key_state _branches
     flow      _turns _flow _execution
     handler   _replies _votes _step_calls _base_task _task

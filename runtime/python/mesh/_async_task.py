@@ -52,7 +52,8 @@ class _Rest:
     def __await__(self) -> Generator[Any, None, None]:
         if flow := self._flow:
             sending = flow.history.unsent.send_ahead()
-            yield from (_uncut(sending) if flow.run.may_suspend() else sending).__await__()
+            with flow.sparing():
+                yield from (_uncut(sending) if flow.run.may_suspend() else sending).__await__()
 
 
 class AsyncTask(_BaseTask):

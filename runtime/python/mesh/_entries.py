@@ -53,6 +53,7 @@ class _EntryKind(enum.Enum):
     # Requests that add no entry.
     TAG = "note:tag:"
     CHUNK = "note:chunk:"
+    LATE = "note:late:"
     UNDO = "note:undo"
     WORKING = "note:working"
     LAST_ATTEMPT = "note:last"

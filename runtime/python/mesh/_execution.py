@@ -12,6 +12,7 @@ from ._flow import _Flow
 from ._old_releases import _Feature, _warn_of_ignored_policy
 from ._packing import _Place
 from ._run import _storing
+from ._transport import OutcomeUnknown
 from ._tries import _Step
 from ._values import Json, _field
 from ._waiting import _Outcome
@@ -50,13 +51,18 @@ class _Execution:
             self.flow.steps.stacks.log(f"an attempt of task '{run.id}' has failed: {run.end['error']}", None)
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
+                if unsent.late.is_pending():  # a refused end would let the clean-up begin without these results
+                    await unsent.send_ahead()
                 self._add_last_requests(run.end, is_own_end)
         self.flow.close()
         await unsent.close()
         with contextlib.suppress(_Left):
             if run.end and not run.is_lost:
                 await unsent.make_room_for(run.end)
-        return None if run.is_lost else {**(run.end or {}), "steps": unsent.rest(run.end or {})}
+        if run.is_lost:
+            await unsent.late.send_if_lost()
+            return None
+        return {**(run.end or {}), "steps": unsent.rest(run.end or {})}
 
     def _announce_policy(self) -> None:
         """Tells the mesh the kind's time-out, or that the kind no longer has the noted one."""
@@ -99,7 +105,10 @@ class _Execution:
             may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
             self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
             self.run.check_goes_on()
-            if not (end.get("permanent") or end.get("wrongVersion")):
+            if end.get("permanent") and self._must_block_key(chain):
+                end["permanent"] = False
+                self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
+            elif not (end.get("permanent") or end.get("wrongVersion")):
                 if self._is_dead_end(chain) and self.run.has(_Feature.LAST_ATTEMPTS):
                     self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
                 else:
@@ -111,6 +120,11 @@ class _Execution:
         stored = self.flow.failures.stored
         return [step for step in self.flow.steps.all
                 if any(it is stored.get(step.name) or (step.failure and it is step.failure.error) for it in chain)]
+
+    def _must_block_key(self, chain: list[BaseException]) -> bool:
+        """Returns whether the state of the task's key may lack an effect. A permanent failure would pass the key on."""
+        return (self.run.has(_Feature.UNKNOWN_OUTCOMES) and bool(self.run.claimed.get("serialKey"))
+                and any(isinstance(it, OutcomeUnknown) for it in chain))
 
     def _is_dead_end(self, chain: list[BaseException]) -> bool:
         """Returns whether each retry would only meet the same failed child."""

@@ -242,11 +242,13 @@ class _Flow:
         run, current = self.run, _current_try.get()
         if run.is_forked():
             raise RuntimeError("a forked process cannot emit; hand its chunks to the worker's process")
+        if run.is_lost and self.is_spared():
+            return
         if run.is_lost or run.has_returned or (run.end and not current):
             raise _Left()
         run.require(_Feature.NOTES, "the handler emits a chunk")
         if current and current.step._flow is self:
-            with current.lock:
+            with current.lock, self.sparing():
                 if current.is_over:
                     raise RuntimeError(f"step '{current.step.name}' has ended; emit before its work returns")
                 self.history.unsent.add_chunk(current.step.name, data)
@@ -255,6 +257,20 @@ class _Flow:
         else:
             raise run.refuse("a thread emits while steps work, and its step is unknown; let the step start"
                              " that thread's function with contextvars.copy_context().run")
+
+    def is_spared(self) -> bool:
+        """Returns whether the caller is the work of a step that the loss of the run must not abort."""
+        current = _current_try.get()
+        return bool(current and current.step.may_end_late and current.step.is_at_most_once and not current.is_over)
+
+    @contextlib.contextmanager
+    def sparing(self) -> Iterator[None]:
+        """Lets such work go on after a refused report."""
+        try:
+            yield
+        except _Left:
+            if not (self.run.is_lost and self.is_spared()):
+                raise
 
     def own_try(self) -> _Try:
         """Returns the try whose work uses its checkpoint."""
@@ -269,9 +285,11 @@ class _Flow:
         run, current = self.run, self.own_try()
         if run.is_forked():
             raise RuntimeError("a forked process cannot save a checkpoint; hand it to the worker's process")
+        if run.is_lost and self.is_spared():
+            return
         if run.is_lost or run.has_returned:
             raise _Left()
-        with current.lock:
+        with current.lock, self.sparing():
             if current.is_over:
                 raise RuntimeError(f"step '{current.step.name}' has ended; save its checkpoint before its work returns")
             self.checkpoints.save(current.step.name, value)

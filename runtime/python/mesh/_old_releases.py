@@ -44,13 +44,16 @@ class _Feature(enum.Enum):
     STACKS = enum.auto()  # only logs the stack of a failure
     FINGERPRINTS = enum.auto()  # knows the calls of one name by their order alone
     LAST_ATTEMPTS = enum.auto()  # lets the parent of a failed child use up its retries
+    LATE_RESULTS = enum.auto()  # lets a clean-up repeat a step whose result has come after the cancel
+    UNKNOWN_OUTCOMES = enum.auto()  # passes the key on after a permanent failure by OutcomeUnknown
     STATES_OF_CLEANUPS = enum.auto()  # sends the latest state of a key, also after a cancel
     WINNERS = enum.auto()  # fails a task that waits for a winner
 
 
 _OF_LEVEL_3 = frozenset(_Feature)
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
-                             _Feature.LAST_ATTEMPTS, _Feature.STATES_OF_CLEANUPS, _Feature.WINNERS}
+                             _Feature.LAST_ATTEMPTS, _Feature.LATE_RESULTS, _Feature.UNKNOWN_OUTCOMES,
+                             _Feature.STATES_OF_CLEANUPS, _Feature.WINNERS}
 
 
 def _features_of(claimed: Json) -> frozenset[_Feature]:

@@ -202,14 +202,14 @@ class _Run:
         except PermanentFailure as error:
             raise self.refuse(str(error)) from None
 
-    def upload(self, what: str, data: bytes) -> bytes:
+    def upload(self, what: str, data: bytes, despite_loss: bool = False) -> bytes:
         """Returns a small value as it is. Stores any other one, and returns its reference."""
         if len(data) > _MAX_VALUE_BYTES:
             self.require(_Feature.LARGE_VALUES, f"{what} has {len(data)} bytes, more than {_MAX_VALUE_BYTES}")
         if not (self.has(_Feature.LARGE_VALUES) and _needs_reference(data)):
             return data
         tries = 0
-        while not self.is_lost:
+        while despite_loss or not self.is_lost:
             tries += 1
             try:
                 return _finish(self._outlast_gateway(
@@ -220,8 +220,8 @@ class _Run:
             time.sleep(1)
         raise _Left()
 
-    async def upload_aside(self, what: str, data: bytes) -> bytes:
-        return await self.aside(self.upload, what, data) if _needs_reference(data) else data
+    async def upload_aside(self, what: str, data: bytes, despite_loss: bool = False) -> bytes:
+        return await self.aside(self.upload, what, data, despite_loss) if _needs_reference(data) else data
 
     def download(self, what: str, data: bytes) -> bytes:
         """Returns the value behind a reference, and any other value as it is."""

@@ -13,7 +13,7 @@ from ._classes import _UNSET
 from ._entries import _EntryKind
 from ._fingerprints import _fingerprint
 from ._flow import _Flow
-from ._old_releases import _LooseAnnotation
+from ._old_releases import _Feature, _LooseAnnotation
 from ._tries import _result_hint, _Step
 from ._values import Json, Seconds, T, _seconds
 
@@ -62,6 +62,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step.is_final, step.is_at_most_once = is_final, is_at_most_once
     step.names_no_retries = options.get("retries") == 0
     step.is_shielded = flow.cancels.shields > 0
+    step.may_end_late = step.is_shielded and flow.run.has(_Feature.LATE_RESULTS)
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
     if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
         step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)

@@ -16,6 +16,7 @@ from ._entries import _EntryKind
 from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe
 from ._failures import _thaw
 from ._history import _Entry, _History
+from ._modes import _finish
 from ._run import _Run
 from ._stacks import _copy_tracebacks, _Stacks
 from ._transport import OutcomeUnknown
@@ -175,7 +176,8 @@ class _Steps:
                 self.run.go_on_loop(functools.partial(self._attempt_on_loop, current))
             else:
                 data = self._write(step, result)
-                self._hand_in(step, data, self.run.upload(step.subject(), data))
+                self._hand_in(step, data, self.run.upload(step.subject(), data, step.may_end_late))
+                _finish(self.history.unsent.late.send_if_lost())
         except BaseException as error:
             self._end(step, error)
 
@@ -191,7 +193,8 @@ class _Steps:
                         timer.cancel()
                 if not current.has_timed_out:
                     data = self._write(step, result)
-                    self._hand_in(step, data, await self.run.upload_aside(step.subject(), data))
+                    self._hand_in(step, data, await self.run.upload_aside(step.subject(), data, step.may_end_late))
+                    await self.history.unsent.late.send_if_lost()
             except BaseException as error:  # a SystemExit would stop the loop
                 if not current.has_timed_out:
                     self._end(step, error)
@@ -221,6 +224,8 @@ class _Steps:
         needs_additions = (step._hint is not bytes and _ADDITIONS_STEP not in self.history
                            and _changes_value(_split_additions(data)[1]))
         with self._ending:
+            if step.may_end_late:
+                self.history.unsent.late.add(step.name, stored, needs_additions)
             self.history.unsent.add_result(step.name, stored, step.has_async_handler, needs_additions)
             self._end(step, stored)
 

@@ -72,7 +72,8 @@ class Task(_BaseTask):
         The checkpoints of a task's open steps may have 32 KiB together.
         """
         self._flow.save_checkpoint(value)
-        self._flow.run.block(self._flow.history.unsent.send_ahead())
+        with self._flow.sparing():
+            self._flow.run.block(self._flow.history.unsent.send_ahead())
 
     @overload
     def step(self, name: str, work: Callable[[Unpack[_Positional]], _Later[T]], *args: Unpack[_Positional],

@@ -48,6 +48,7 @@ class _Step(Pending[Any]):
         self.is_at_most_once = False
         self.names_no_retries = False  # whether the 0 retries are its own
         self.is_shielded = False  # whether it was started inside uncancellable()
+        self.may_end_late = False  # whether its result still reaches the clean-up after a stop
         self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
         self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
         self.is_drained = False  # whether a failed attempt waits for it, although it is not wanted

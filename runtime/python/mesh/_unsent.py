@@ -15,6 +15,7 @@ from ._additions import _ADDITIONS_STEP
 from ._background import _running_loop, _shared
 from ._entries import _chunk_entry, _EntryKind, _shows_steps
 from ._errors import MeshError, _Left
+from ._late import _LateResults
 from ._modes import _finish
 from ._old_releases import _Feature
 from ._run import _BEGUN, _Request, _Run, _storing
@@ -44,6 +45,7 @@ class _UnsentRequests:
 
     def __init__(self, run: _Run) -> None:
         self.uploads: collections.deque[Callable[[], None]] = collections.deque()  # that children need first
+        self.late = _LateResults(run)
         self._run = run
         self._lock = threading.Lock()
         self._sending = _FairLock(run.may_suspend)  # one report is under way at a time
@@ -197,6 +199,7 @@ class _UnsentRequests:
         # After a failure the requests stay here, so the handler's next call meets it, too.
         with contextlib.suppress(MeshError, _Left):
             await self._send_ahead_if(is_due)
+        await self.late.send_if_lost()
 
     async def _send_ahead_if(self, is_due: Callable[[], bool]) -> None:
         async with self._sending:
@@ -218,6 +221,7 @@ class _UnsentRequests:
             self._has_reported = self._has_reported or shows_steps
             await run.ask("POST", body={"token": run.token, "steps": [it.body for it in batch]})
             run.is_begun_stored = run.is_begun_stored or shows_steps
+            self.late.confirm(batch)
             sent = {id(it) for it in batch}
             with self._lock:
                 if run.is_begun_stored or _has_note(batch):

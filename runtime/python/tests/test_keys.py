@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import dataclasses
+import itertools
 import logging
 import os
 import time
@@ -124,6 +125,66 @@ class Stories:
         self.assertEqual(("undone", ""), self.cleaned_up(sets_it_again))
         self.assertEqual((None, ""), self.cleaned_up(hopes))
         self.assertRegex(str(self.cleaned_up(compensates)), r"^\(None, .*set the state again after the cancel")
+
+    def test_a_step_inside_uncancellable_outlasts_a_cancel_and_runs_once(self) -> None:
+        def transfer(task: Any) -> None:
+            paid.append(task.id)
+            self.client.cancel(task.id)
+
+        def plain(task: mesh.Task, receipt: Any) -> Any:
+            def work() -> Any:
+                transfer(task)
+                if is_once:  # a refused report must not end the work
+                    task.save_checkpoint(1)
+                    task.emit("sent")
+                    task.save_checkpoint(2)
+                return receipt
+
+            with task.uncancellable():
+                got = task.step("pay", work, at_most_once=is_once)
+                task.set_key_state("paid")
+            return got
+
+        async def awaiting(task: mesh.AsyncTask, receipt: Any) -> Any:
+            async def work() -> Any:
+                transfer(task)
+                if is_once:
+                    await task.save_checkpoint(1)
+                    await task.emit("sent")
+                    await asyncio.sleep(0.05)  # a cancel of the coroutine would come here
+                return receipt
+
+            with task.uncancellable():
+                got = await task.step("pay", work, at_most_once=is_once)
+                task.set_key_state("paid")
+            return got
+
+        for handler, is_once, receipt in itertools.product((plain, awaiting), (False, True), ("r", "r" * 600_000)):
+            with self.subTest(handler=handler.__name__, is_once=is_once, size=len(receipt)):
+                paid, self.key = [], uuid.uuid4().hex
+                task_id = self.client.submit(self.handle(handler), receipt, key=self.key)
+                self.until(lambda task_id=task_id: self.client.get(task_id)["status"] == "cancelled")
+                self.assertTrue(receipt == self.client.result(task_id + ":cleanup", 20))
+                self.assertEqual(([task_id], "paid"), (paid, self.state()))
+
+    def test_an_unknown_outcome_blocks_the_key_and_uses_no_retry(self) -> None:
+        def transfer(error: str) -> None:
+            raise mesh.OutcomeUnknown(error) if error != "declined" else ValueError(error)
+
+        def handler(task: mesh.Task, error: str) -> None:
+            try:
+                task.step("pay", transfer, error, at_most_once=True)
+            except mesh.OutcomeUnknown as unknown:
+                if error == "wrapped":
+                    raise mesh.PermanentFailure("ask the bank") from unknown
+                raise
+
+        kind = self.handle(handler)
+        for error in ("unknown", "wrapped", "declined"):
+            task_id = self.client.submit(kind, error, key=self.key + error, retries=3)
+            self.assertRaises(mesh.NotCompleted, self.client.result, task_id, 30)
+            self.assertEqual((error != "declined", 1),
+                             (self.client.key(self.key + error)["blocked"], self.client.get(task_id)["attempt"]))
 
     def test_an_async_handler_keeps_the_state_from_inside_uncancellable(self) -> None:
         async def handler(task: mesh.AsyncTask, _: Any) -> None:

@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { Cancelled, type Client, type ContextHandler, type Kind, kind, NotCompleted, PermanentFailure, signal, type TaskContext, Worker } from "../src/index.js";
+import { Cancelled, type Client, type ContextHandler, type Kind, kind, NotCompleted, OutcomeUnknown, PermanentFailure, signal, type TaskContext, Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { Ledger } from "./ledger.js";
 import { all, atPeer, direct, serve, through, unique, until } from "./peer.js";
@@ -58,6 +59,52 @@ const headOf = async (world: World, key = world.key): Promise<string> => {
   await world.until(async () => (await world.client.key(key)).head);
   return (await world.client.key(key)).head!;
 };
+
+// -- effects that must not happen twice
+
+for (const atMostOnce of [false, true]) {
+  for (const [what, receipt] of Object.entries({ small: "r", large: "r".repeat(600_000), tagged: new Date(7) })) {
+    story(`a cancelled step inside uncancellable${atMostOnce ? " with atMostOnce" : ""} runs once, and keeps its ${what} result`, async (world) => {
+      const aborts: boolean[] = [];
+      const withdraw = world.handle(async (_, task) => {
+        const got = await task.uncancellable(() =>
+          task.step("pay", async ({ signal: aborted, checkpoint }) => {
+            await world.client.task(task.id).cancel();
+            await checkpoint.save(1).catch(() => assert(!atMostOnce)); // the mesh refuses this report
+            aborts.push(aborted.aborted);
+            return receipt;
+          }, { atMostOnce }),
+        );
+        task.setKeyState(isDeepStrictEqual(got, receipt));
+      });
+      const { id } = await world.client.start(withdraw, null, { key: world.key });
+      await world.until(() => aborts.length);
+      await world.client.task(`${id}:cleanup`).result();
+      assert.deepEqual([aborts, (await world.client.key(world.key)).state], [[!atMostOnce], true]);
+    });
+  }
+}
+
+story("a result that a cancel overtakes on its way to the mesh reaches the clean-up", async (world) => {
+  let payouts = 0;
+  const withdraw = world.handle((_, task) => task.uncancellable(() => task.step("pay", () => world.client.task(task.id).cancel().then(() => ++payouts))));
+  const { id } = await world.client.start(withdraw, null, { key: world.key });
+  await world.until(() => payouts);
+  assert.deepEqual([await world.client.task(`${id}:cleanup`).result(), payouts], [1, 1]);
+});
+
+story("an unknown outcome blocks the key, and uses no retry", async (world) => {
+  const withdraw = world.handle((how: string, task) =>
+    task
+      .step("pay", () => Promise.reject(how === "declined" ? new Error(how) : new OutcomeUnknown(how)), { atMostOnce: true })
+      .catch((cause: Error) => Promise.reject(how === "wrapped" ? Object.assign(new PermanentFailure("ask the bank"), { cause }) : cause)),
+  );
+  for (const how of ["unknown", "wrapped", "declined"]) {
+    const task = await world.client.start(withdraw, how, { key: world.key + how, retries: 3 });
+    await assert.rejects(task.result(), NotCompleted);
+    assert.deepEqual([(await world.client.key(world.key + how)).blocked, (await task.describe()).attempt], [how !== "declined", 1]);
+  }
+});
 
 // -- the state of a clean-up
 

@@ -155,6 +155,12 @@ class _Ledger:
                 task.stream.finish(task.token, name)
         task.end_timers(self.now)
 
+    def take_late_results(self, task: _Record, requests: list[Json]) -> None:
+        """Gives the clean-up the results that a stopped run has sent for it."""
+        for request in requests:
+            if task.cleanup and _kind_of(request["name"]) is _EntryKind.LATE:
+                task.cleanup.store(_EntryKind.LATE.subject(request["name"]), _bytes_of(request, "value"))
+
     def end_run(self, task: _Record, end: Json) -> None:
         token, task.token = task.token, 0
         # The mesh stores the result of a step as a large value if the history has no room for it.

@@ -112,4 +112,6 @@ class _Scheduler:
                 self._ledger.fail(task, str(error), is_permanent=True)
             except (AssertionError, NotImplementedError) as error:
                 self.fault = error
+        elif task is self.running:
+            self._ledger.take_late_results(task, requests)
         return self.holds(task, token)

@@ -197,6 +197,11 @@ export class Ledger {
     task.endTimers(this.now);
   }
 
+  /** Gives the clean-up the results that a stopped run has sent for it. */
+  takeLateResults(task: TaskRecord, requests: readonly StepRequest[]): void {
+    for (const it of requests) if (it.name.startsWith("note:late:")) task.cleanup?.store(partOf(it.name, 2), dataOf(it, "value"));
+  }
+
   endRun(task: TaskRecord, end: End): void {
     const own = [...task.history].filter(([name]) => BY_HANDLER.test(name));
     const bytes = own.reduce((sum, [name, value]) => sum + name.length + leastSizeOf(name, value), 0);

@@ -143,6 +143,7 @@ export class Scheduler {
     const holds = (): boolean => running === this.#running && task.token > 0 && !running.fault && !replays?.isDue;
     try {
       if (holds()) this.ledger.carryOut(task, replays?.follow(requests, end) ?? requests);
+      else if (running === this.#running) this.ledger.takeLateResults(task, requests);
     } catch (error) {
       if (error instanceof Refusal) this.ledger.fail(task, { error: error.message, permanent: true });
       else running.fault = error as Error;

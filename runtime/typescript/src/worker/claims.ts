@@ -145,7 +145,7 @@ export class Claims {
     session.lost.addEventListener("abort", () => {
       const runs = this.#runs.of(session);
       if (runs.length > 0) this.api.warn(`the worker aborts ${runs.length} of its runs: ${messageOf(session.lost.reason)}`);
-      for (const run of runs) run.execution.abort(session.lost.reason as Error);
+      for (const run of runs) run.execution.abortAll(session.lost.reason as Error);
       if (session === this.#session) this.replaceClaim();
     });
     return session;

@@ -95,7 +95,9 @@ export class Runs {
 
   async #awaitIdle(run: RemoteRun): Promise<void> {
     const timer = setTimeout(() => {
-      run.warn("the run is over, but its code still works; pass the step's AbortSignal on, or the worker runs out of slots");
+      if (!run.execution.hasSparedWork) {
+        run.warn("the run is over, but its code still works; pass the step's AbortSignal on, or the worker runs out of slots");
+      }
       this.#remove(run, this.#withSlot);
     }, ABORT_MILLIS).unref();
     await run.execution.idle();
@@ -127,7 +129,7 @@ export class Runs {
   /** Waits for the runs, then aborts the rest and gives their tasks back. */
   async drain(graceMillis: number): Promise<void> {
     await this.#awaitReported(graceMillis);
-    for (const run of this.unreported) run.execution.abort(new Error("the worker stops"));
+    for (const run of this.unreported) run.execution.abortAll(new Error("the worker stops"));
     await this.#awaitReported(ABORT_MILLIS);
     await Promise.all([...this.unreported].map((it) => it.giveBack()));
   }

@@ -21,12 +21,16 @@ export class Checkpoints {
 
   constructor(private readonly host: Host, private readonly history: History, private readonly values: HandlerValues) {}
 
-  /** @param checkWorks throws if the try is over, so that it cannot overwrite the checkpoint of the next one */
-  of(step: string, checkWorks: () => void): Checkpoint {
+  /**
+   * @param isSpared whether the step goes on in a lost run; it has no next try that would need its checkpoint
+   * @param checkWorks throws if the try is over, so that it cannot overwrite the checkpoint of the next one
+   */
+  of(step: string, isSpared: boolean, checkWorks: () => void): Checkpoint {
     return {
       load: (schema) => this.load(step, jsonSchema(schema)),
       save: (value, schema) =>
         this.save(step, value, jsonSchema(schema), checkWorks).catch((error: unknown) => {
+          if (error === LEFT && isSpared && this.host.loss) return;
           throw error === LEFT ? new Cancelled(`the run has ended before step '${step}' could save its checkpoint`) : error;
         }),
     };

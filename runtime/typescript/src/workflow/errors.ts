@@ -61,6 +61,11 @@ export class TimedOut extends Error {
   override name = "TimedOut";
 }
 
+/** Also knows the copy of one that a step has thrown, which is a MeshError with that name. */
+export function isOutcomeUnknown(error: unknown): boolean {
+  return error instanceof OutcomeUnknown || (error instanceof MeshError && error.name === "OutcomeUnknown");
+}
+
 export function describe(error: unknown): string {
   if (!(error instanceof Error)) return messageOf(error);
   return `${error.name === "Error" ? error.constructor.name : error.name}: ${messageOf(error)}`;

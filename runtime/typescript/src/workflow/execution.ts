@@ -11,7 +11,7 @@ import { messageOf } from "../values/errors.js";
 import { Branches } from "./branches.js";
 import { Calls } from "./calls.js";
 import { PAYLOAD } from "./defaults.js";
-import { Cancelled, describe, PermanentFailure, withCauses, WrongVersion } from "./errors.js";
+import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, withCauses, WrongVersion } from "./errors.js";
 import { freeze } from "./failures.js";
 import { Flow } from "./flow.js";
 import { Host, LEFT } from "./host.js";
@@ -60,7 +60,8 @@ class HandlerRun implements Execution {
     this.turns = new Turns(this.flow);
     host.onLoss = (reason) => {
       scopes.run({ owner: host }, () => this.loss.abort(reason));
-      this.flow.steps.abort(() => reason);
+      this.flow.steps.abort(() => reason, true);
+      this.flow.history.outbox.late.sendIfLost();
     };
     this.report = this.execute();
   }
@@ -73,8 +74,17 @@ class HandlerRun implements Execution {
     return this.host.isBegunStored;
   }
 
+  get hasSparedWork(): boolean {
+    return this.flow.steps.hasSparedWork;
+  }
+
   abort(reason: Error = new Cancelled("the run was cancelled, has timed out or has lost its lease")): void {
     this.host.lose(reason);
+  }
+
+  abortAll(reason: Error): void {
+    this.host.lose(reason);
+    this.flow.steps.abort(() => reason, false);
   }
 
   async idle(): Promise<void> {
@@ -101,7 +111,7 @@ class HandlerRun implements Execution {
       if (error !== LEFT) host.leave({ error: describe(error) });
     }
     stopWatching();
-    steps.abort(() => new Cancelled("the run has ended without this step"));
+    steps.abort(() => new Cancelled("the run has ended without this step"), host.loss !== undefined);
     if (host.end) this.addLastRequests(host.end, host.end === own);
     const rest = await history.outbox.close(host.end);
     this.leaveHandler();
@@ -192,6 +202,11 @@ class HandlerRun implements Execution {
     // Every later attempt would get the child's failure, too, unless the attempt's number leads to another child.
     const hasDeadChild = sources.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt;
     if (isRetried && hasDeadChild && host.isAtLevel3) this.flow.history.outbox.add(storing("note:last"));
+    // The state of the key may lack an effect, and a permanent failure would pass that key on.
+    if (end.permanent && host.isAtLevel3 && host.run.claimed.serialKey && chain.some(isOutcomeUnknown)) {
+      this.flow.history.outbox.add(storing("note:last"));
+      return { ...end, permanent: false };
+    }
     return end;
   }
 

@@ -1,5 +1,6 @@
 import { type Data, field, sizeOf } from "../values/data.js";
 import { type Host, ignore } from "./host.js";
+import { LateResults } from "./late.js";
 import type { End, StepRequest } from "./run.js";
 
 const BATCH_BYTES = 128 * 1024;
@@ -66,6 +67,7 @@ async function bodiesOf(requests: Unsent[]): Promise<StepRequest[]> {
  * Requests wait for the next flush, and keep their order. Results and chunks overtake them, and leave by themselves.
  */
 export class Outbox {
+  readonly late: LateResults;
   private ahead: Unsent[] = [];
   private others: Unsent[] = [];
   /** Says that the very first steps have begun. */
@@ -79,7 +81,9 @@ export class Outbox {
   private room: Promise<void> | undefined;
   private isClosed = false;
 
-  constructor(private readonly host: Host) {}
+  constructor(private readonly host: Host) {
+    this.late = new LateResults(host);
+  }
 
   add(request: Unsent): void {
     this.others.push(request);
@@ -162,6 +166,7 @@ export class Outbox {
         this.others = own.slice(0, Math.max(0, own.findIndex((it) => it.entry.startsWith("start:child:"))));
         throw error;
       }
+      for (const { entry } of own) this.late.confirm(entry);
       host.isBegunStored ||= batch.some((it) => showsSteps(it.entry));
       if (host.isBegunStored || batch.some((it) => it.entry === "note:")) this.start = [];
     }
@@ -177,6 +182,8 @@ export class Outbox {
 
   /** Lets nothing leave by itself any more, and returns the requests that go with the end of the run. */
   async close(end: End | undefined): Promise<StepRequest[]> {
+    // A refused end would let the clean-up begin without these results.
+    if (this.late.isPending) await this.send(false).catch(ignore);
     this.isClosed = true;
     await this.sending;
     const left = [...this.ahead, ...this.others];

@@ -98,8 +98,12 @@ export interface Execution {
   readonly hasUnknownStep: boolean;
   /** Whether the mesh knows that the handler uses steps. */
   readonly isBegunStored: boolean;
-  /** Loses the run, after a cancel, a time-out or the end of its lease, and aborts its AbortSignals. */
+  /** Whether a step works that `abort` spares: one inside `uncancellable` that starts at most once. */
+  readonly hasSparedWork: boolean;
+  /** Loses a run that the mesh has stopped, and aborts its AbortSignals. */
   abort(reason?: Error): void;
-  /** Resolves when the run is over, and none of its code works any more. */
+  /** Loses the run after the end of its worker or its lease, and spares no step. */
+  abortAll(reason: Error): void;
+  /** Resolves when the run is over, none of its code works any more, and its late results are sent. */
   idle(): Promise<void>;
 }

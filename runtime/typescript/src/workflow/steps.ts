@@ -6,10 +6,10 @@ import { describe, PermanentFailure, TimedOut, WrongVersion } from "./errors.js"
 import { freeze, thaw, unknownOutcome } from "./failures.js";
 import type { HandlerValues } from "./handler-values.js";
 import type { Entry, History } from "./history.js";
-import { type Host, ignore, LEFT } from "./host.js";
+import { type Host, LEFT } from "./host.js";
 import type { Kind } from "./kinds.js";
 import { Leftovers } from "./leftovers.js";
-import { storing, unsent } from "./outbox.js";
+import { ADDITIONS, storing, unsent } from "./outbox.js";
 import { scopes } from "./scope.js";
 import type { Failure, Step } from "./sources.js";
 import { stackOf } from "./stacks.js";
@@ -25,14 +25,15 @@ class Try implements ResumableStep {
   readonly controller = new AbortController();
   isOver = false;
 
-  constructor(readonly name: string, private readonly steps: Steps) {}
+  /** @param isSpared whether the work goes on when the mesh stops the run */
+  constructor(readonly name: string, readonly isSpared: boolean, private readonly steps: Steps) {}
 
   get signal(): AbortSignal {
     return this.controller.signal;
   }
 
   get checkpoint(): Checkpoint {
-    return this.steps.checkpoints.of(this.name, () => {
+    return this.steps.checkpoints.of(this.name, this.isSpared, () => {
       if (this.isOver) throw this.whyOver("save");
     });
   }
@@ -63,6 +64,8 @@ export class Steps {
   private readonly done: [Step, Outcome][] = [];
   /** The work that has not returned, also after a time-out. */
   private readonly tries = new Map<Try, Promise<void>>();
+  /** The steps with late results, until those are kept. */
+  private readonly ending = new Set<Promise<void>>();
   private stopWatching: (() => void) | undefined;
 
   constructor(
@@ -195,8 +198,17 @@ export class Steps {
         (result) => this.keep(step, result),
         (error: unknown) => this.finish(step, { error }),
       );
+      if (this.mayEndLate(step)) {
+        this.ending.add(ended);
+        void ended.then(() => this.ending.delete(ended));
+      }
       if (this.host.run.isSerial) await ended;
     }
+  }
+
+  /** Returns whether the result of a step still reaches the clean-up after a stop. */
+  private mayEndLate({ plan }: Step): boolean {
+    return plan.isShielded && this.host.isAtLevel3;
   }
 
   private readonly warnOfStall = ({ name }: Try): void => {
@@ -206,9 +218,10 @@ export class Steps {
     );
   };
 
-  private work({ name, plan: { work, timeoutMillis, context } }: Step): Promise<unknown> {
+  private work(source: Step): Promise<unknown> {
+    const { name, plan: { work, timeoutMillis, context, isAtMostOnce } } = source;
     const { run } = this.host;
-    const step = new Try(name, this);
+    const step = new Try(name, isAtMostOnce && this.mayEndLate(source), this);
     const call = async (): Promise<unknown> => await (run.work ? run.work(name, () => work(step)) : work(step));
     return new Promise((resolve, reject) => {
       const expire = (): void => {
@@ -231,15 +244,19 @@ export class Steps {
 
   /** Stores a result. A trouble here is no failure of the work, so the handler must not catch it. */
   private async keep(step: Step, value: unknown): Promise<void> {
-    if (this.host.isOver) return;
+    const mayEndLate = this.mayEndLate(step);
+    if (this.host.isOver && !(mayEndLate && this.host.loss)) return;
     const what = `step '${step.name}' has run, but its result`;
     try {
       const data = this.values.write(what, value, step.schema, { keepsUndeclared: true });
       step.fresh = data instanceof Promise ? await data : data;
       const stored = this.host.upload(what, step.fresh);
       const result = stored instanceof Promise ? await stored : stored;
-      if (typeof step.fresh === "string" && hasTags(step.fresh)) this.history.markAdditions();
-      this.history.outbox.addAhead(storing(step.name, result));
+      const { outbox } = this.history;
+      const isTagged = typeof step.fresh === "string" && hasTags(step.fresh);
+      if (isTagged) this.history.markAdditions();
+      if (mayEndLate) outbox.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
+      outbox.addAhead(storing(step.name, result));
       this.finish(step, { result });
     } catch (error) {
       this.running.delete(step);
@@ -311,12 +328,21 @@ export class Steps {
     }
   }
 
-  abort(reason: () => Error): void {
+  /** @param spares whether the steps inside `uncancellable` that start at most once go on */
+  abort(reason: () => Error, spares: boolean): void {
     this.stopWatching?.();
-    for (const step of this.tries.keys()) scopes.run({ owner: this.host, step }, () => step.abort(reason()));
+    for (const step of this.tries.keys()) {
+      if (!(spares && step.isSpared)) scopes.run({ owner: this.host, step }, () => step.abort(reason()));
+    }
   }
 
-  idle(): Promise<void> {
-    return Promise.all(this.tries.values()).then(ignore);
+  get hasSparedWork(): boolean {
+    return [...this.tries.keys()].some((it) => it.isSpared && !it.isOver);
+  }
+
+  /** Resolves when all work has returned, and its late results are sent. */
+  async idle(): Promise<void> {
+    await Promise.all([...this.tries.values(), ...this.ending]);
+    await this.history.outbox.late.sent;
   }
 }
