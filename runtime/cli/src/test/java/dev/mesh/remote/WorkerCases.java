@@ -29,7 +29,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -378,8 +377,7 @@ abstract class WorkerCases extends RemoteFixture {
   @Test
   void saysWhenItCanClaimTasksAgain() throws Exception {
     List<String> messages = new CopyOnWriteArrayList<>();
-    Logger log = Logger.getLogger(RemoteWorker.class.getName());
-    log.setFilter(it -> messages.add(it.getMessage()));
+    WorkerLog log = new WorkerLog(messages::add);
     try (Proxy proxy = new Proxy(url())) {
       proxy.loses = answer -> answer.contains("\"back\"");
       worker(RemoteMesh.at(proxy.url()), ONE_SLOT, "back", steps -> completedStage(DONE));
@@ -391,7 +389,7 @@ abstract class WorkerCases extends RemoteFixture {
       assertHas("the worker can claim tasks again", messages);
       workers.get(0).close();
     } finally {
-      log.setFilter(null);
+      log.close();
     }
   }
 

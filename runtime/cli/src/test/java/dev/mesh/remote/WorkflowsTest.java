@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
 import dev.mesh.cli.client.Ports;
-import dev.mesh.client.worker.RemoteWorker;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.persistence.store.StoreException;
 import dev.mesh.task.Task;
@@ -35,8 +34,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.logging.Logger;
-import java.util.logging.SimpleFormatter;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -137,18 +134,19 @@ class WorkflowsTest {
           return isOuter ? inner.get() : "done";
         });
     CompletableFuture<String> logged = new CompletableFuture<>();
-    Logger log = Logger.getLogger(RemoteWorker.class.getName());
-    log.setFilter(
-        record -> {
-          String text = new SimpleFormatter().formatMessage(record);
-          return !text.contains("another thread waits") || logged.complete(text);
-        });
+    WorkerLog log =
+        new WorkerLog(
+            text -> {
+              if (text.contains("another thread waits")) {
+                logged.complete(text);
+              }
+            });
     TaskHandle<String> outer = workflows.start(nest.task(true));
     try {
       String text = logged.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       assertTrue(text.contains("task 'inner', which needs a slot"), text);
     } finally {
-      log.setFilter(null);
+      log.close();
       outer.cancel();
     }
   }
