@@ -1,6 +1,7 @@
 package dev.mesh.testkit.workflow;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.task.PermanentFailure;
@@ -117,6 +118,50 @@ class KeyBooksTest extends KitFixture {
     kit.runUntilIdle();
     assertEffects("paid");
     assertEquals(Optional.of("receipt"), kit.key("k").stateAs(String.class));
+  }
+
+  @Test
+  void theRetryOfAProxyDoesNotRepeatAChildThatHasCompletedMeanwhile() {
+    workflows.handle(
+        TEXT.retention(DAY),
+        (text, steps) -> {
+          effects.add(text);
+          if (effects.size() == 1) {
+            throw new IllegalStateException("down");
+          }
+          return text;
+        });
+    workflows.handle(
+        PARENT,
+        (text, steps) -> {
+          steps.startDetached("c", TEXT.task("deposit").key("k"));
+          return text;
+        });
+    workflows.start(PARENT.task("").id("p"));
+    kit.runUntilIdle();
+    String child = kit.key("k").head().orElseThrow();
+    kit.retry(child);
+    kit.runUntilIdle();
+    kit.runFor(DAY.multipliedBy(5));
+    assertThrows(TasksException.class, () -> kit.view(child));
+
+    kit.retry("p:c");
+    assertEquals("deposit", workflows.task(TEXT, "p:c").result());
+    assertEffects("deposit", "deposit");
+  }
+
+  @Test
+  void theRetryOfAnAttachedChildWarnsThatItsStepsRunAgain() {
+    workflows.handle(
+        TEXT,
+        (text, steps) -> {
+          throw new IllegalStateException("down");
+        });
+    workflows.handle(PARENT, (text, steps) -> steps.start("c", TEXT.task("").key("k")).get());
+    workflows.start(PARENT.task("").id("p"));
+    kit.runUntilIdle();
+    kit.retry("p:c");
+    assertContains("repeats all steps", kit.view("p:c").warnings().get(0));
   }
 
   @Test

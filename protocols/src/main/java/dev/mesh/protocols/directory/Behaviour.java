@@ -119,6 +119,8 @@ public enum Behaviour {
   STATE_OF_CLEANUP(LEVEL_3),
   /** A clean-up gets the results of uncancellable steps that end late. Before, it repeats them. */
   LATE_RESULTS(LEVEL_3),
+  /** A failed proxy keeps the result of its retried child. Before, it may start that child anew. */
+  RETRY_OF_PROXY(LEVEL_3),
   /** A keyed child fails only in a true deadlock. Before, it fails if one is possible. */
   DEADLOCK_PROBES(LEVEL_3),
   /** A parent that ends without asking for a refused child gets a warning. Before, it gets none. */

@@ -14,12 +14,10 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
-import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.TaskLists;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,14 +28,6 @@ import java.util.Map;
  * of it goes in lots, so that a million tasks do not hold up the others.
  */
 final class Chores {
-  /** A task that waits for a worker holds back later tickets for a permit for so long... */
-  private static final long HOLD_BACK_MILLIS = 5_000;
-
-  /** ...in each period of this length, so that busy workers do not leave the permit unused. */
-  private static final long HOLD_BACK_EVERY_MILLIS = 30_000;
-
-  private static final int MAX_RIVALS = 10_000;
-
   /**
    * A pass over the open tasks of a group that is being cancelled.
    *
@@ -52,9 +42,7 @@ final class Chores {
   private final LineHeads timers;
   private final LineHeads tickets;
   private final Map<String, Pass> cancels = new LinkedHashMap<>();
-
-  /** When each task began to hold tickets back. A task that waits again has another position. */
-  private final Map<Position, Long> rivals = new HashMap<>();
+  private final TicketRivals rivals;
 
   /** The work of the chores that are not committed yet. */
   private long uncommitted;
@@ -65,6 +53,7 @@ final class Chores {
     this.desk = desk;
     this.state = state;
     this.awards = awards;
+    this.rivals = new TicketRivals(desk, state);
     this.timers = queues.of(Line.Purpose.TIMER);
     this.tickets = queues.of(Line.Purpose.TICKET);
     state.taskGroups().cancelled().forEach(this::beginPass);
@@ -132,7 +121,7 @@ final class Chores {
               || (!desk.hasAnyWorkerFor(ticket.line().requirement())
                   && state.needsMorePermits(id))) {
             return false;
-          } else if (state.rivalsOf(id).stream().anyMatch(it -> holdsBack(it, ticket))) {
+          } else if (rivals.holdBack(ticket)) {
             tickets.withhold(id);
             heldBack.add(id);
           } else {
@@ -151,21 +140,6 @@ final class Chores {
           return true;
         });
     heldBack.forEach(tickets::release);
-  }
-
-  /** A ticket needs no free worker, so it would always get a permit before an older task here. */
-  private boolean holdsBack(Place rival, Place ticket) {
-    if (!rival.isDue(desk.stamp())
-        || Place.BY_RANK.compare(rival, ticket) > 0
-        || !desk.hasAnyWorkerFor(rival.line().requirement())) {
-      return false;
-    } else if (ticket.line().priority() == Line.SHELVED_PRIORITY) {
-      return true;
-    } else if (rivals.size() >= MAX_RIVALS) {
-      rivals.clear();
-    }
-    long since = rivals.computeIfAbsent(rival.position(), any -> desk.now());
-    return (desk.now() - since) % HOLD_BACK_EVERY_MILLIS < HOLD_BACK_MILLIS;
   }
 
   /** Gives a permit back at once if no worker can run the task that has just got it. */

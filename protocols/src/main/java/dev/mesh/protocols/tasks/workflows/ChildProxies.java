@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.Notes;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -201,9 +202,34 @@ public final class ChildProxies {
 
   /** Returns a proxy that is open again. An attached child has left its key, and so is replaced. */
   public TaskRow retried(TaskRow proxy) {
+    boolean followsChild = entry.has(Behaviour.RETRY_OF_PROXY);
+    if (followsChild && endOfChild(proxy).filter(ChildProxies::isCompleted).isPresent()) {
+      return proxy.at(Seat.Stage.RETURNED);
+    }
     TaskRow open =
         proxy.at(Seat.Stage.OUTSIDE).with(proxy.record().history().without(EntryKind.RETURNED));
-    return isAttached(open) ? withNewChild(open) : asked(open);
+    if (!isAttached(open)) {
+      return asked(open);
+    }
+    TaskRow fresh = withNewChild(open);
+    String warning =
+        "the retry has started a new child, which repeats all steps of task '%s', also those that start at most once"
+            .formatted(childOf(proxy.record()).orElseThrow());
+    return followsChild
+        ? fresh.with(Notes.withWarning(fresh.record().history(), warning, entry.wall()))
+        : fresh;
+  }
+
+  private static Optional<End> endOfChild(TaskRow proxy) {
+    return proxy
+        .record()
+        .history()
+        .find(EntryKind.RETURNED)
+        .map(it -> End.readFrom(new BinaryReader(it.result())));
+  }
+
+  private static boolean isCompleted(End end) {
+    return end.status() == Status.COMPLETED;
   }
 
   /** Returns the end of a proxy's child. Without one, passes the cancel on to that child. */
@@ -211,22 +237,29 @@ public final class ChildProxies {
     if (proxy.seat().stage() == Seat.Stage.OUTSIDE) {
       tasks.replace(proxy, asked(proxy.at(Seat.Stage.STOPPING)));
     }
-    return proxy
-        .record()
-        .history()
-        .find(EntryKind.RETURNED)
-        .map(it -> End.readFrom(new BinaryReader(it.result())))
+    return endOfChild(proxy)
         .map(it -> new End(it.status(), it.output(), 0, entry.wall(), it.isPermanent()));
   }
 
   public void receive(Letter.Returned letter) {
     entry.workOn(letter.caller());
     entry.charge(letter.bytes());
-    tasks
-        .find(letter.caller())
-        .filter(it -> it.record().isOpen() && it.seat().stage() != Seat.Stage.RETURNED)
-        .filter(it -> childOf(it.record()).equals(Optional.of(letter.task())))
-        .ifPresent(it -> tasks.replace(it, returned(it, letter)));
+    TaskRow proxy =
+        tasks
+            .find(letter.caller())
+            .filter(it -> childOf(it.record()).equals(Optional.of(letter.task())))
+            .orElse(null);
+    if (proxy == null) {
+      return;
+    } else if (proxy.record().isOpen() && proxy.seat().stage() != Seat.Stage.RETURNED) {
+      tasks.replace(proxy, returned(proxy, letter));
+    } else if (proxy.record().hasFailed()
+        && isCompleted(letter.end())
+        && entry.has(Behaviour.RETRY_OF_PROXY)) {
+      // The child was retried. A retry of its proxy may come when the child's id is forgotten.
+      TaskRow without = proxy.with(proxy.record().history().without(EntryKind.RETURNED));
+      tasks.replaceKept(proxy, returned(without, letter));
+    }
   }
 
   private TaskRow returned(TaskRow proxy, Letter.Returned letter) {

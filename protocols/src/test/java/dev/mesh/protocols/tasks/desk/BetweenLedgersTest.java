@@ -216,6 +216,28 @@ class BetweenLedgersTest {
     assertEquals(0, first.disk.size(Table.TICKETS));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTenantTakesTurnsWithAFloodWithoutTenantInAnotherLedger(boolean isFloodAtHome) {
+    pair.level = 3;
+    offerBoth();
+    Limit one = first.limit(1, 0);
+    submit(isFloodAtHome ? first : second, 30, spec().limit(one));
+    pair.pass(1_000);
+    List<String> ofTenant =
+        submit(isFloodAtHome ? second : first, 5, spec().tenant("b", 1).limit(one));
+
+    StringBuilder order = new StringBuilder();
+    for (int i = 0; i < 14; i++) {
+      pair.pass(10);
+      String held = pair.held().get(0);
+      order.append(ofTenant.contains(held) ? 'b' : '-');
+      (first.id.keeps(held) ? first : second).end(held, Outcome.SUCCESS, "");
+    }
+    assertTrue(order.toString().matches("(-{1,2}b{1,2})+-*"), order::toString);
+    assertEquals("bbbbb", order.toString().replace("-", ""));
+  }
+
   @Test
   void aRateCountsTheStartsInAnotherLedger() {
     offerBoth();
