@@ -109,9 +109,9 @@ class KeysTest {
   void noTaskStartsOnceTheCancelOfItsGroupHasTakenAnEarlierOne() {
     desk.level = Build.LEVEL_3;
     desk.offer(A, 4);
-    for (int i = 0; i < 600; i++) { // the cancel goes by the ids, in lots
+    for (int i = 0; i < 8_000; i++) { // the cancel goes by the ids, in lots
       desk.submit(
-          i == 0 ? "k~0" : "k~" + (2_000 - i), DeskFixture.spec().key("k").group("g").build(), "");
+          i == 0 ? "k~0" : "k~" + (20_000 - i), DeskFixture.spec().key("k").group("g").build(), "");
     }
     AwardedTask first = desk.state.awardOf(desk.state.heldTasks().get(0));
     desk.entriesPerTurn = 2;
