@@ -6,7 +6,7 @@ import type { TaskRecord } from "./record.js";
 
 export const WINNER_KIND = "mesh.winner";
 
-/** What these rules read of a ledger. */
+/** The parts of a ledger that these rules read. */
 interface Tasks {
   readonly tasks: ReadonlyMap<string, TaskRecord>;
   queueOf(key: string): readonly TaskRecord[];

@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What {@link FairnessTest} does not draw: many starts at once, other kinds and other ledgers. */
+/** Cases beyond {@link FairnessTest}: many starts at once, other kinds and other ledgers. */
 class LanesTest {
   private final ProgramFixture program = new ProgramFixture();
   private final DeskFixture desk = program.desk;
