@@ -115,6 +115,8 @@ public enum Behaviour {
   NO_RETRY_AFTER_DISCARD(LEVEL_3),
   /** A cancelled workflow keeps a history that its previews would cut. Before, it may lose it. */
   ARCHIVE_OF_CANCELLED(LEVEL_3),
+  /** A task stays readable when a later one takes its id. Before, it is deleted. */
+  EARLIER_TASKS(LEVEL_3),
   /** A clean-up stores the state that matches its effects. Before, it drops nearly every state. */
   STATE_OF_CLEANUP(LEVEL_3),
   /** A clean-up gets the results of uncancellable steps that end late. Before, it repeats them. */

@@ -168,6 +168,8 @@ public enum EntryKind {
   CANCEL("cancel:", LEDGER, SHOWN),
   /** The id of the task that cleans up after this one. */
   CLEANUP("cleanup:", LEDGER, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
+  /** The id that this task had, before a later task or run took that id. */
+  KEPT_FROM("was:", LEDGER, SHOWN, SHOWN_WHOLE, SELF_CONTAINED, OF_LAST_RUN),
   /** In a shortened history, the number of the oldest entries that are left out. */
   OMITTED("omitted:", LEDGER, SHOWN),
   /** At level 1, {@code earlier:ID} names a child from before the task was continued. */

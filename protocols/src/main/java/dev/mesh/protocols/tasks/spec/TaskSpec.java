@@ -151,6 +151,21 @@ public record TaskSpec(
         other);
   }
 
+  public TaskSpec withoutGroup() {
+    return new TaskSpec(
+        requirement,
+        priority,
+        attempts,
+        notBefore,
+        deadline,
+        after,
+        limit,
+        Optional.empty(),
+        metadata,
+        queueing,
+        tags);
+  }
+
   public Optional<Serial> serial() {
     return queueing.serial();
   }

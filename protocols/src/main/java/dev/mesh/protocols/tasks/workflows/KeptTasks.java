@@ -33,6 +33,7 @@ import java.util.stream.Stream;
  *   <tr><th>the task</th><th>its page has</th><th>the archive has</th></tr>
  *   <tr><td>is of a kind with its own retention</td><td>the id</td><td>all, for that retention</td></tr>
  *   <tr><td>has {@link Attachments}, or more history than previews tell</td><td>previews</td><td>all, as long as the page</td></tr>
+ *   <tr><td>has given its id to a later one</td><td>nothing</td><td>all that was kept, see {@link #keepEarlier}</td></tr>
  *   <tr><td>is any other</td><td>previews</td><td>nothing</td></tr>
  * </table>
  */
@@ -136,6 +137,51 @@ public final class KeptTasks {
     }
   }
 
+  /**
+   * Keeps a copy of a task as an ended task in no group, for what is left of its retention. An open
+   * or failed task is kept as a cancelled one, from now on. Its clean-up and its notification get
+   * copies too, if they have ended. The originals stay as they are, and keep their streams.
+   *
+   * <p>Call this before the task changes, and only with {@link Behaviour#EARLIER_TASKS}.
+   *
+   * @param task a record from {@link #findWhole}
+   * @return the id of the copy, see {@link EarlierTasks#idFor}
+   */
+  public String keepEarlier(TaskRecord task) {
+    return keepUnderFreeId(EarlierTasks.withoutGroup(task));
+  }
+
+  private String keepUnderFreeId(TaskRecord task) {
+    String id = tasks.freeId(EarlierTasks.idFor(task.id(), task.order()));
+    Optional<String> cleanup =
+        findEnded(Cleanups.idFor(task.id()))
+            .map(it -> EarlierTasks.pointingTo(it, EntryKind.CANCEL, id))
+            .map(it -> keepAs(it, tasks.freeId(Cleanups.idFor(id))));
+    findEnded(notificationOf(task.id()))
+        .ifPresent(it -> keepAs(it, tasks.freeId(notificationOf(id))));
+    return keepAs(
+        cleanup.map(it -> EarlierTasks.pointingTo(task, EntryKind.CLEANUP, it)).orElse(task), id);
+  }
+
+  private Optional<TaskRecord> findEnded(String id) {
+    return findWhole(id).filter(it -> !it.isOpen());
+  }
+
+  private String keepAs(TaskRecord task, String id) {
+    TaskRecord own = task.isOpen() ? shared.withCopies(TaskRow.of(task, 0)).record() : task;
+    TaskRecord kept = EarlierTasks.renamed(own, id, entry.wall());
+    long age = Math.max(0, entry.wall() - kept.end().orElseThrow().at());
+    long endedAt =
+        archive
+            .findBrief(task.id())
+            .map(Archive.Entry::at)
+            .orElse(Math.max(0, entry.steady() - age));
+    add(new Archive.Entry(kept, endedAt, EndedTasks.UNKNOWN, false, kept.bytes()));
+    kinds.add(kept.content().readKind(), kept);
+    entry.charge(kept.bytes());
+    return id;
+  }
+
   public static TaskRow rowOf(Archive.Entry archived) {
     return TaskRow.of(archived.record(), archived.at())
         .moved(archived.record(), archived.at(), archived.page());
@@ -187,7 +233,11 @@ public final class KeptTasks {
 
   /** Returns the tasks whose ids the next task with this id would need again. */
   private static List<String> companionsOf(String id) {
-    return List.of(Cleanups.idFor(id), id + ":" + Outcomes.NOTIFY_KIND);
+    return List.of(Cleanups.idFor(id), notificationOf(id));
+  }
+
+  private static String notificationOf(String id) {
+    return id + ":" + Outcomes.NOTIFY_KIND;
   }
 
   /** Returns why the id of a task cannot be freed now. */
