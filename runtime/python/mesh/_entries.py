@@ -57,6 +57,7 @@ class _EntryKind(enum.Enum):
     UNDO = "note:undo"
     WORKING = "note:working"
     LAST_ATTEMPT = "note:last"
+    UNCANCELLABLE = "note:uncancellable"
 
     # The entries that the mesh and the senders of signals add.
     SLEEP = "sleep:", _REPLAYED, _TIMER, _EVENT

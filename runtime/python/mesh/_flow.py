@@ -178,6 +178,8 @@ class _Flow:
             if is_put_off:
                 self.history.unsent.uploads.append(
                     lambda: task.update(_field("payload", self.run.upload(what, payload))))
+            if self.cancels.shields:
+                self.history.mark_uncancellable(entry)
             fields = {"task": task, "check": kind, "detached": is_detached or self.cancels.shields > 0}
             self.history.start(entry, fields, len(data) + len(_dump(task.get("tags"))))
         else:

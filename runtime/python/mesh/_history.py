@@ -194,6 +194,11 @@ class _History:
         """Starts a timer or a child."""
         self._add(_request(_EntryKind.START.entry(name), {"name": name, **fields}, size), b"")
 
+    def mark_uncancellable(self, call: str) -> None:
+        """Marks a step or a child that begins inside uncancellable(), for later repairs."""
+        if self.run.has(_Feature.MARKS):
+            self.unsent.add(_storing(_EntryKind.UNCANCELLABLE.entry(), call.encode()))
+
     def _add(self, request: _Request, value: bytes) -> None:
         self.unsent.add(request)
         self.entries[request.entry] = _Entry(next(self.positions), value)

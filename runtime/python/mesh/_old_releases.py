@@ -47,13 +47,14 @@ class _Feature(enum.Enum):
     LATE_RESULTS = enum.auto()  # lets a clean-up repeat a step whose result has come after the cancel
     UNKNOWN_OUTCOMES = enum.auto()  # passes the key on after a permanent failure by OutcomeUnknown
     STATES_OF_CLEANUPS = enum.auto()  # sends the latest state of a key, also after a cancel
+    MARKS = enum.auto()  # lets no repair know which calls were inside uncancellable()
     WINNERS = enum.auto()  # fails a task that waits for a winner
 
 
 _OF_LEVEL_3 = frozenset(_Feature)
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
                              _Feature.LAST_ATTEMPTS, _Feature.LATE_RESULTS, _Feature.UNKNOWN_OUTCOMES,
-                             _Feature.STATES_OF_CLEANUPS, _Feature.WINNERS}
+                             _Feature.STATES_OF_CLEANUPS, _Feature.MARKS, _Feature.WINNERS}
 
 
 def _features_of(claimed: Json) -> frozenset[_Feature]:

@@ -9,7 +9,7 @@ import uuid
 from typing import Any, AsyncGenerator, Awaitable, Callable, Container, ContextManager, Mapping, NamedTuple
 
 from ._additions import _split_additions
-from ._errors import MeshError, NoReply, NotCompleted
+from ._errors import MeshError, NoReply, NotCompleted, _log
 from ._key_order import _submit_in_turn
 from ._kinds import Kind, Signal
 from ._large import _load_large, _needs_reference, _reference_in, _store_large
@@ -270,8 +270,8 @@ class _TaskCalls(_Peers):
 
     @_call
     async def retry(self, task_id: str) -> None:
-        """Runs a failed task again, with its history."""
-        await self._fetch(_Call("POST", _path(task_id, "retry")))
+        """Runs a failed task again, with its history. Logs what the retry leaves wrong."""
+        await self._json(_Call("POST", _path(task_id, "retry")))
 
     @_call
     async def skip(self, task_id: str) -> None:
@@ -284,10 +284,13 @@ class _TaskCalls(_Peers):
 
         action: "rerun", "copy", "dropSignal" or "delete"
         preview: whether nothing is changed; the answer's "check" then lets a repair insist on these effects
-        fields: entry, copy, reason and check, as in POST /v1/tasks/ID/repairs
+        fields: entry, copy, reason, check and force, as in POST /v1/tasks/ID/repairs
         """
         body = {**fields, "action": action, "preview": preview}
-        return await self._json(_Call("POST", _path(task_id, "repairs"), body, is_repeatable=preview))
+        plan = await self._json(_Call("POST", _path(task_id, "repairs"), body, is_repeatable=preview))
+        for warning in () if preview else plan.get("warnings", ()):
+            _log.warning("%s", warning)
+        return plan
 
     @_call
     async def decisions(self, *, voter: str | None = None) -> list[Json]:

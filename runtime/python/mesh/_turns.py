@@ -252,6 +252,9 @@ class _Turns:
         if due or (oldest.call, self._contested) != self._noted:
             self._noted, self._history.awaited = (oldest.call, self._contested), _bounded(_entries_of(awaited))
             self._note()
+        for step in due:
+            if step.is_shielded:
+                self._history.mark_uncancellable(step._entry())
         if due:
             await host.start(due, awaited)
         await host.await_work(poll if events or steps.paused else None)

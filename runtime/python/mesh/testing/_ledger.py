@@ -131,7 +131,8 @@ class _Ledger:
         for request in requests:
             name, value = request["name"], _bytes_of(request, "value")
             kind = _kind_of(name)
-            if _EntryKind.START.entry(name) in task.history or kind in (_EntryKind.WORKING, _EntryKind.LAST_ATTEMPT):
+            if _EntryKind.START.entry(name) in task.history or kind in (
+                    _EntryKind.WORKING, _EntryKind.LAST_ATTEMPT, _EntryKind.UNCANCELLABLE):
                 continue
             if "task" in request:
                 self._start_child(task, request)

@@ -114,7 +114,7 @@ export class TaskHandle<R = unknown> {
 
   /** Runs a failed task again, with its history. Throws OutcomeUnknown if the answer is lost. */
   async retry(options: Abortable = {}): Promise<void> {
-    await this.#api.send({ method: "POST", path: `${this.#path}/retry`, once: true, ...checked("retry()", options) });
+    await this.#api.json({ method: "POST", path: `${this.#path}/retry`, once: true, ...checked("retry()", options) });
   }
 
   /** Lets a blocked key go on without this task, its failed head. Throws OutcomeUnknown if the answer is lost. */
@@ -129,11 +129,13 @@ export class TaskHandle<R = unknown> {
 
   /** Repairs the task, and returns the effects. Throws OutcomeUnknown if the answer is lost. */
   async repair(repair: Repair, options: Abortable = {}): Promise<RepairPlan> {
-    return this.#repair(repair, false, checked("repair()", options));
+    const plan = await this.#repair(repair, false, checked("repair()", options));
+    for (const warning of plan.warnings ?? []) this.#api.warn(warning);
+    return plan;
   }
 
   #repair(repair: Repair, preview: boolean, { signal }: Abortable): Promise<RepairPlan> {
-    checkOptions("a repair", repair, ["action", "entry", "copy", "reason", "check"]);
+    checkOptions("a repair", repair, ["action", "entry", "copy", "reason", "check", "force"]);
     return this.#api.json({ method: "POST", path: `${this.#path}/repairs`, body: JSON.stringify({ ...repair, preview }), once: !preview, signal });
   }
 }

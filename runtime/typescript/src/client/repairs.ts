@@ -9,6 +9,8 @@ export interface Repair {
   readonly reason?: string;
   /** From a plan. The mesh refuses the repair if that plan has changed since. */
   readonly check?: string;
+  /** Only warns of a repair that would go on from undone work, or leave an open parent with an old result. */
+  readonly force?: boolean;
 }
 
 /** The effects of a repair. */
@@ -25,4 +27,6 @@ export interface RepairPlan {
   readonly stopsRun: boolean;
   readonly check: string;
   readonly done: boolean;
+  /** What stays wrong after the repair, each with its remedy. */
+  readonly warnings?: readonly string[];
 }

@@ -175,7 +175,7 @@ export class Ledger {
   carryOut(task: TaskRecord, requests: readonly StepRequest[]): void {
     for (const request of requests) {
       const [name, value] = [request.name, dataOf(request, "value")];
-      if (task.history.has(`start:${name}`) || name === "note:working") continue;
+      if (task.history.has(`start:${name}`) || name === "note:working" || name === "note:uncancellable") continue;
       if (request.task) this.#startChild(task, request);
       else if (name.startsWith("note:chunk:")) task.stream.emit(task.token, partOf(name, 3), value);
       else if (name.startsWith("note:tag:")) task.tag(partOf(name, 2), textOf(value));

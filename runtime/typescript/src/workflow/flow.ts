@@ -82,6 +82,7 @@ export class Flow {
     const request = (it: Data): StepRequest => ({ name, task: { ...fields, kind, ...field("payload", it) }, check: kind, detached });
     const data = this.host.upload(`the payload of '${name}'`, payload());
     const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
+    if (this.cancels.isShielded) this.history.markUncancellable(name);
     this.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
   }
 

@@ -221,6 +221,11 @@ export class History {
     return this.outbox.flush();
   }
 
+  /** Marks a step or a child that begins inside `uncancellable`, for later repairs. */
+  markUncancellable(call: string): void {
+    if (this.host.isAtLevel3) this.outbox.add(storing("note:uncancellable", call));
+  }
+
   /** Adds the latest value of each tag, but none that a replay has only passed through. */
   addTags(): void {
     if (this.tags.size === 0 || !this.isReplayed) return;

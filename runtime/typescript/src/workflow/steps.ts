@@ -189,6 +189,7 @@ export class Steps {
 
   async start(due: Step[]): Promise<void> {
     for (const step of due) if (step.plan.isAtMostOnce) this.storeUnseen(step, unknownOutcome(step.name));
+    for (const step of due) if (step.plan.isShielded) this.history.markUncancellable(step.name);
     await this.history.flush();
     for (const step of due) {
       this.host.checkGoesOn();

@@ -13,7 +13,7 @@ const QUESTIONS = {
   delete: id => `Delete ${id}?`,
 };
 const EFFECTS = {
-  rerun: 'The stored results from there on are lost. Their effects outside the mesh are not undone.',
+  rerun: 'The stored results from there on no longer count. Their effects outside the mesh are not undone.',
   copy: 'The original stays as it is.',
   dropSignal: 'Later signals of that name move up. A failed task stays failed until you run it again.',
   delete: 'Its result, history and stream are lost, and its id is free again.',
@@ -21,8 +21,14 @@ const EFFECTS = {
 
 /** Makes the button for a repair, if the user may repair. */
 export const repairButton = (label, id, action, entry) => hasRole('admin') && form(label, async () => {
-  const send = more => call('POST', `${taskPath(id)}/repairs`, { action, entry, ...more });
-  const plan = await send({ preview: true });
+  const post = more => call('POST', `${taskPath(id)}/repairs`, { action, entry, ...more });
+  // A repair that needs force shows its objections as warnings. Any other refusal comes again.
+  let force;
+  const plan = await post({ preview: true }).catch(refusal => {
+    force = true;
+    return post({ preview: true, force }).catch(() => { throw refusal; });
+  });
+  const send = more => post({ force, ...more });
   async function carryOut({ reason }) {
     await send({ check: plan.check, reason: reason.trim() || undefined });
     location.assign(action === 'delete' ? '#/tasks' : taskAddress(plan.task));
@@ -32,7 +38,7 @@ export const repairButton = (label, id, action, entry) => hasRole('admin') && fo
     el('p', EFFECTS[action]),
     details(plan),
     el('div.row.spread',
-      form('Confirm', carryOut, field('Reason', { name: 'reason' })),
+      form(force ? 'Force' : 'Confirm', carryOut, field('Reason', { name: 'reason' })),
       el('div.row', el('button', { autofocus: true, onclick: () => dialog.close() }, 'Change nothing'))));
   document.querySelector('main').append(dialog);
   dialog.showModal();
@@ -41,7 +47,8 @@ export const repairButton = (label, id, action, entry) => hasRole('admin') && fo
 const names = (title, all = []) =>
   all.length > 0 && [el('p', el('strong', title)), el('ul', { tabindex: 0 }, all.map(it => el('li', it)))];
 
-const details = ({ again, cancels, unlisted, stopsRun }) => [
+const details = ({ again, cancels, unlisted, stopsRun, warnings }) => [
+  names('Warnings:', warnings),
   names('These run again:', again),
   names('These open children are cancelled:', cancels),
   unlisted > 0 && el('p', `${number(unlisted)} more are not listed.`),

@@ -170,7 +170,8 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
 
   @Override
   public CompletionStage<TaskRepair.Plan> planRepair(String id, TaskRepair repair) {
-    return now(() -> TaskRepair.Plan.of(plan(id, RepairCalls.checked(repair)), false));
+    return now(
+        () -> TaskRepair.Plan.of(plan(id, RepairCalls.checked(repair, ledger.level())), false));
   }
 
   private RepairPlan plan(String id, Repair repair) {
@@ -181,15 +182,9 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   public CompletionStage<TaskRepair.Plan> repair(String id, TaskRepair repair) {
     return now(
         () -> {
-          Repair it = RepairCalls.checked(repair);
+          Repair it = RepairCalls.checked(repair, ledger.level());
           RepairPlan plan = plan(id, it);
-          String copy = it.action() == Repair.Action.COPY ? plan.task() : "";
-          kit.call(
-              number ->
-                  new Call.RepairTask(
-                      number,
-                      id,
-                      new Repair(it.action(), it.entry(), copy, it.by(), plan.check())));
+          kit.call(number -> new Call.RepairTask(number, id, it.following(plan)));
           return TaskRepair.Plan.of(plan, true);
         });
   }

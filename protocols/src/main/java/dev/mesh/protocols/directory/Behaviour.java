@@ -113,6 +113,8 @@ public enum Behaviour {
   KEY_SPACE(LEVEL_3),
   /** A retry that was logged behind a discard is stale. Before, it opens the emptied task. */
   NO_RETRY_AFTER_DISCARD(LEVEL_3),
+  /** Repairs and retries look at all that has used a result. Before, they see only their task. */
+  CAREFUL_REPAIRS(LEVEL_3),
   /** A cancelled workflow keeps a history that its previews would cut. Before, it may lose it. */
   ARCHIVE_OF_CANCELLED(LEVEL_3),
   /** A task stays readable when a later one takes its id. Before, it is deleted. */

@@ -2,6 +2,7 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
@@ -65,7 +66,7 @@ final class TaskRoutes {
             .taking(TaskListRoute.parametersWith("wait")),
         Route.delete("/v1/tasks/{id}", this::cancel).taking("ifOpen"),
         Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))),
-        Route.post("/v1/tasks/{id}/retry", call -> answer(call, tasks().retry(id(call)))),
+        Route.post("/v1/tasks/{id}/retry", this::retry),
         Route.post("/v1/tasks/{id}/skip", call -> answer(call, tasks().skip(id(call)))));
   }
 
@@ -76,6 +77,20 @@ final class TaskRoutes {
   private CompletionStage<Response> cancel(Call call) {
     boolean ifOpen = call.flag("ifOpen").orElse(false);
     return answer(call, ifOpen ? tasks().cancelIfOpen(id(call)) : tasks().cancel(id(call)));
+  }
+
+  /** Clients log the field {@code warning}, so that nobody misses what a retry leaves wrong. */
+  private CompletionStage<Response> retry(Call call) {
+    return tasks()
+        .retry(id(call))
+        .thenCompose(
+            view -> {
+              ObjectNode json = TaskJson.write(view);
+              if (!view.warnings().isEmpty()) {
+                json.put("warning", String.join("\n", view.warnings()));
+              }
+              return inliner.answer(call, 200, json);
+            });
   }
 
   private CompletionStage<Response> submit(Call call) {

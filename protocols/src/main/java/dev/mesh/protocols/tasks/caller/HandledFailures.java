@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  */
 public final class HandledFailures {
   /** A clean-up and a notification are wanted whatever the parent of their task has done. */
-  private static final Pattern OF_THE_MESH = Pattern.compile(":(cleanup(\\.\\d+)?|notify)$");
+  private static final Pattern OF_THE_MESH = Pattern.compile(":(cleanup|notify)(\\.\\d+)?$");
 
   private HandledFailures() {}
 

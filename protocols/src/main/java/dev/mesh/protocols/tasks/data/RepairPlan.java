@@ -14,6 +14,7 @@ import java.util.List;
  * @param unlisted how many more than {@value #MAX_LISTED} the two lists would have
  * @param stopsRun whether a worker runs the task now and loses it
  * @param check identifies this plan for this task; never 0
+ * @param warnings what stays wrong after the repair; none below level 3
  */
 public record RepairPlan(
     String task,
@@ -21,14 +22,31 @@ public record RepairPlan(
     List<String> cancels,
     int unlisted,
     boolean stopsRun,
-    long check) {
+    long check,
+    List<String> warnings) {
   public static final int MAX_LISTED = 500;
 
+  // The flags of the binary form.
+  private static final int STOPS_RUN = 1;
+  private static final int WARNS = 2;
+
   public void writeTo(BinaryWriter out) {
-    out.text(task).texts(again).texts(cancels).i32(unlisted).flag(stopsRun).i64(check);
+    out.text(task).texts(again).texts(cancels).i32(unlisted);
+    out.u8((stopsRun ? STOPS_RUN : 0) | (warnings.isEmpty() ? 0 : WARNS)).i64(check);
+    if (!warnings.isEmpty()) {
+      out.texts(warnings);
+    }
   }
 
   public static RepairPlan readFrom(BinaryReader in) {
-    return new RepairPlan(in.text(), in.texts(), in.texts(), in.i32(), in.flag(), in.i64());
+    String task = in.text();
+    List<String> again = in.texts();
+    List<String> cancels = in.texts();
+    int unlisted = in.i32();
+    int flags = in.u8();
+    long check = in.i64();
+    List<String> warnings = (flags & WARNS) == 0 ? List.of() : in.texts();
+    return new RepairPlan(
+        task, again, cancels, unlisted, (flags & STOPS_RUN) != 0, check, warnings);
   }
 }

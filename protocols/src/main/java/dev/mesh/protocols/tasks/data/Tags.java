@@ -92,6 +92,11 @@ public record Tags(Map<String, String> given, Map<String, String> added) {
     return new Tags(given, merged(added, Map.of(name, value)));
   }
 
+  /** Returns the same tags as given ones, which no later run has to set again. */
+  public Tags settled() {
+    return of(all());
+  }
+
   /** Returns the tags of a child, whose own values come first. */
   public Tags inheriting(Tags parent) {
     return of(merged(parent.all(), all()));

@@ -35,8 +35,7 @@ final class Obstacles {
     long retryAt = task.record().tries().notBefore();
     long earliest =
         Math.max(task.spec().notBefore(), retryAt > now.steady() ? retryAt + now.offset() : 0);
-    Optional<Holds.Tally> holds =
-        state.holds().on(task.id()).filter(any -> task.record().award().isEmpty());
+    Optional<Holds.Tally> holds = state.holds().delaying(task);
     if (task.isProxy()) {
       return Optional.of(
           "it stands in for "

@@ -8,6 +8,7 @@ import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.desk.Desk.RunCounts;
 import dev.mesh.protocols.tasks.desk.Drafts.AfterCommit;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Author;
@@ -276,7 +277,9 @@ final class Results {
       end(task, result, Status.FAILED, Bytes.utf8(error), any -> then.run(Verdict.STALE));
       return;
     }
-    Optional<String> excess = ValueChecks.excess(task, commands, state.bounds());
+    Optional<String> excess =
+        ValueChecks.excess(task, commands, state.bounds())
+            .or(() -> Compensations.obstacleForCopy(history, commands));
     if (excess.isPresent()) {
       end(task, result, Status.FAILED, Bytes.utf8(excess.get()), any -> then.run(Verdict.STALE));
       return;

@@ -2,8 +2,10 @@ package dev.mesh.protocols.tasks.history;
 
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -12,10 +14,11 @@ import java.util.Set;
  * again. What others have written stays: signals, the results of predecessors, and the outcomes of
  * earlier timers and children.
  *
+ * @param position the position of the first entry that is cut off
  * @param again the calls that are cut off, oldest first
  * @param orphans the attached children among them that have no outcome
  */
-public record Cut(History history, List<String> again, List<String> orphans) {
+public record Cut(History history, int position, List<String> again, List<String> orphans) {
   /** The kinds whose prefix a user may leave out of a call's name. */
   private static final List<EntryKind> SHORT_NAMES =
       List.of(EntryKind.STEP, EntryKind.CHILD, EntryKind.TIMER, EntryKind.SIGNAL);
@@ -58,7 +61,26 @@ public record Cut(History history, List<String> again, List<String> orphans) {
       }
     }
     again.removeIf(it -> EntryKind.FIRST.matches(it) || EntryKind.CANCELLED.matches(it));
-    return new Cut(History.of(kept), List.copyOf(again), orphans);
+    return new Cut(History.of(kept), cut, List.copyOf(again), orphans);
+  }
+
+  /** Returns a cut that leaves this history, and lets no call run again. */
+  public static Cut to(History history) {
+    return new Cut(history, 0, List.of(), List.of());
+  }
+
+  public Cut with(History other, List<String> otherOrphans) {
+    return new Cut(other, position, again, otherOrphans);
+  }
+
+  /** Returns the children without a result that are cut off a history, by their calls. */
+  public Map<String, Started.Child> children(History whole) {
+    Map<String, Started.Child> children = new LinkedHashMap<>();
+    whole.entries().stream()
+        .skip(position)
+        .filter(it -> Started.Child.isStoredIn(it) && !whole.has(Started.nameOf(it)))
+        .forEach(it -> children.put(Started.nameOf(it), Started.Child.of(it)));
+    return children;
   }
 
   /** Returns the child that an entry has started, unless the history has its outcome. */
@@ -85,7 +107,7 @@ public record Cut(History history, List<String> again, List<String> orphans) {
   }
 
   /** Returns the step, timer, child or signal that an entry belongs to. */
-  private static String callOf(String name) {
+  static String callOf(String name) {
     String subject = subjectOf(name);
     return EntryKind.RETRY.matches(subject) || EntryKind.UNSEEN.matches(subject)
         ? EntryNames.stepOf(subject)

@@ -90,6 +90,11 @@ public enum EntryKind {
   STACK("note:stack", 4 * 1024, EXACT, SHOWN, SHOWN_WHOLE, OF_LAST_RUN),
   /** The fingerprints by which a library tells the calls of one name apart. */
   CALLS("note:calls", 4 * 1024, EXACT),
+  /**
+   * The latest steps and children that have begun inside {@code uncancellable}. A worker sends one
+   * name at a time, see {@link Compensations}.
+   */
+  UNCANCELLABLE("note:uncancellable", 4 * 1024, EXACT),
   /** Says that steps of the run may still work. */
   WORKING("note:working", 270, EXACT, REQUEST),
   /** Says that no retry can end otherwise than this failed attempt. */
@@ -160,6 +165,14 @@ public enum EntryKind {
   RETRIED("retried:", LEDGER),
   /** The id of the parent that has gone on from this task's failure. */
   HANDLED("handled:", LEDGER, SHOWN, SELF_CONTAINED, OUTLIVES_RUNS),
+  /** The ids of the first successors that have got an end of this task. */
+  SUCCESSORS("successors:", LEDGER, SHOWN, SHOWN_WHOLE),
+  /** The task that reports the end of this one to a URL, in its binary form. */
+  NOTIFICATION("notification:", LEDGER, OUTLIVES_RUNS),
+  /** In a copy, the id of the task that has done the work before this entry. */
+  COPY_OF("original:", LEDGER, SHOWN, SHOWN_WHOLE),
+  /** The id of the latest copy of this task. */
+  COPIED_TO("copy:", LEDGER),
   /** {@code sibling:ID} has the ids under which this task has asked for the predecessor ID. */
   SIBLING("sibling:", LEDGER),
   /** In an ended task, {@code untaken:NAME} counts the signals of that name that have no mark. */

@@ -23,6 +23,8 @@ public final class Notes {
     EntryKind kind = step.kind();
     if (kind == EntryKind.UNDO) {
       return undone(history, EntryKind.FAILED.entry(step.result().asUtf8()), step.at());
+    } else if (kind == EntryKind.UNCANCELLABLE) {
+      return Compensations.marking(history, step);
     } else if (kind.has(Trait.REQUEST)) {
       return history;
     }
@@ -50,7 +52,6 @@ public final class Notes {
     return awaited.isEmpty() ? history : with(history, WaitNote.of(List.of(), awaited));
   }
 
-  /** A handler that waits for the timer {@code retry:NAME:N} waits for the step NAME. */
   /** Returns a history with one more warning, if that is new and there is room. */
   public static History withWarning(History history, String warning, long now) {
     String old = history.find(EntryKind.WARNINGS).map(it -> it.result().asUtf8()).orElse("");
@@ -61,6 +62,7 @@ public final class Notes {
         : history.replacing(new HistoryEntry(EntryKind.WARNINGS, now, all));
   }
 
+  /** A handler that waits for the timer {@code retry:NAME:N} waits for the step NAME. */
   private static String stepOrEvent(String entry) {
     return EntryKind.RETRY.matches(entry) ? EntryNames.stepOf(entry) : entry;
   }

@@ -29,7 +29,7 @@ public final class Previews {
           || EntryKind.ENDED.kindOfSubject(step.name()) == EntryKind.AFTER) {
         shown++;
         longest = Math.max(longest, step.result().length());
-      } else if (!kind.isNote() && kind != EntryKind.BEGUN) {
+      } else if (kind == EntryKind.UNCANCELLABLE || !(kind.isNote() || kind == EntryKind.BEGUN)) {
         return false;
       }
     }

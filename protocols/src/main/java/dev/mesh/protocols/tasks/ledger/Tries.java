@@ -122,6 +122,10 @@ public record Tries(
     return new Tries(0, 0, 0, notes, dropped, firstSubmittedAt);
   }
 
+  public Tries startingAt(long earliest) {
+    return new Tries(failures, losses, earliest, notes, dropped, firstSubmittedAt);
+  }
+
   /** Returns the history of a task that gets a new time of submission. */
   Tries resubmitted(long submittedAt) {
     return new Tries(

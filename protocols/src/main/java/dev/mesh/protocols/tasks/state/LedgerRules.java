@@ -25,6 +25,7 @@ import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.values.Account;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Keys;
 import dev.mesh.protocols.tasks.workflows.Signals;
 import java.util.List;
@@ -325,6 +326,7 @@ final class LedgerRules {
     if (how == Status.COMPLETED) {
       last = state.nextStates.marked(state.workflows.warnedOfRefusals(last));
     }
+    last = state.followers.marked(last);
     close(task, last, state.workflows.ended(last, end), end);
     countEnd(task, how, token != 0);
     state.kinds.hourOf(task.kind()).ended(end, entry.steady());
@@ -388,15 +390,27 @@ final class LedgerRules {
 
   // ---- failed tasks
 
-  Verdict reopen(Change.Reopen change) {
+  private Verdict reopen(Change.Reopen change) {
     Optional<TaskRow> failed = tasks.find(change.id()).map(state.children::settled);
     if (failed.filter(it -> it.record().isOpen()).isPresent()) {
       return Verdict.EXISTS;
     } else if (failed.isEmpty() || failed.get().hasPassed() || isDiscarded(failed.get())) {
       return Verdict.STALE;
     }
-    reopen(failed, failed.get(), failed.get().record().reopened(state.order++, entry.wall()));
+    TaskRecord task = failed.get().record();
+    List<String> warnings = Audience.of(state, task);
+    Optional<Followers.Notification> notification =
+        entry.has(Behaviour.CAREFUL_REPAIRS)
+            ? state.followers.notificationOf(task)
+            : Optional.empty();
+    reopen(failed.get());
+    notification.ifPresent(it -> state.followers.notifyAgain(task.id(), it));
+    warn(task.id(), warnings);
     return Verdict.DONE;
+  }
+
+  void reopen(TaskRow failed) {
+    reopen(Optional.of(failed), failed, failed.record().reopened(state.order++, entry.wall()));
   }
 
   /**
@@ -420,6 +434,13 @@ final class LedgerRules {
     state.groups.update(task, failed.isPresent() ? -1 : 0, it -> withoutFailure(it).plusOpen(1));
     tasks.countOpened(task);
     state.workflows.reopened(task);
+  }
+
+  /** Adds warnings to an open task. */
+  void warn(String id, List<String> warnings) {
+    tasks.change(
+        tasks.find(id).filter(any -> !warnings.isEmpty()),
+        it -> it.with(Audience.withWarnings(it.record().history(), warnings, entry.wall())));
   }
 
   /** The leader refuses the retry of such a task, but a retry may be in the log at a discard. */

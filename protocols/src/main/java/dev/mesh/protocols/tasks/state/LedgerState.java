@@ -44,6 +44,7 @@ import dev.mesh.protocols.tasks.workflows.Children;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.protocols.tasks.workflows.Deadlocks;
 import dev.mesh.protocols.tasks.workflows.Dependencies;
+import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Holds;
 import dev.mesh.protocols.tasks.workflows.KeptTasks;
 import dev.mesh.protocols.tasks.workflows.Keys;
@@ -83,7 +84,8 @@ import java.util.function.Consumer;
  *       KeyLists};
  *   <li>cancels: {@link Cleanups}, {@link Holds};
  *   <li>large values, streams and tags: {@link Attachments}; ended tasks: {@link KeptTasks};
- *   <li>repairs: {@link RepairPlanner}, {@link Repairs};
+ *   <li>repairs: {@link RepairPlanner}, {@link Repairs}; what they and retries leave wrong: {@link
+ *       Hazards}, {@link Audience};
  *   <li>what is in the heap: {@link TaskTable};
  *   <li>lists: {@link TaskLists};
  *   <li>what always holds: {@link Invariants}.
@@ -114,6 +116,7 @@ public final class LedgerState {
   final Limits limits;
   final Dependencies dependencies;
   final Watchers watchers;
+  final Followers followers;
   final SharedResults shared;
   final Children children;
   final Workflows workflows;
@@ -189,6 +192,7 @@ public final class LedgerState {
     holds = rules.holds;
     dependencies = rules.dependencies;
     watchers = rules.watchers;
+    followers = rules.followers;
     keys = rules.keys;
     nextStates = rules.nextStates;
     deadlocks = rules.deadlocks;

@@ -33,7 +33,9 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
       LedgerState state, Call call, String id, Function<TaskRow, TaskView> viewOfOpen) {
     Optional<TaskRow> row = state.find(id);
     if (row.isPresent()) {
-      TaskRecord task = row.get().record();
+      TaskRecord own = row.get().record();
+      TaskRecord task =
+          own.hasFailed() && call instanceof Call.Get ? Audience.warned(state, own) : own;
       TaskView view = task.isOpen() ? viewOfOpen.apply(row.get()) : TaskView.of(task);
       if (call.withPayload()) {
         List<String> awaitedBy = state.watchers.first(row.get(), MAX_AWAITED_BY);

@@ -1,8 +1,11 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.data.RepairPlan;
+import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
@@ -15,9 +18,12 @@ import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.spec.IdHash;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.EarlierTasks;
+import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Outcomes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -32,6 +38,9 @@ public final class RepairPlanner {
 
   /** The children that one repair cancels may be so many lots of work. */
   private static final int MAX_LOTS = 2;
+
+  static final String CLEANED_UP =
+      "was cancelled, and its clean-up may have undone its steps; run it again from the beginning";
 
   /** Says why a repair is not possible. */
   public static final class Refusal extends Exception {
@@ -51,12 +60,17 @@ public final class RepairPlanner {
    * A possible repair.
    *
    * @param cut the history with which the task or its copy goes on, and the open children to cancel
+   * @param failed the failed children that are cut off, and that a retry of many must leave out
+   * @param compensating the open children that are cut off, and that the next run waits for
    */
-  public record Planned(RepairPlan plan, Cut cut) {}
+  public record Planned(RepairPlan plan, Cut cut, List<String> failed, List<String> compensating) {}
 
   private final LedgerState state;
   private final String id;
   private final Repair repair;
+  private final List<String> warnings = new ArrayList<>();
+  private final List<String> failed = new ArrayList<>();
+  private final List<String> compensating = new ArrayList<>();
 
   private RepairPlanner(LedgerState state, String id, Repair repair) {
     this.state = state;
@@ -79,12 +93,22 @@ public final class RepairPlanner {
       throw new Refusal(Reason.NOT_FOUND, "there is no task '" + id + "'");
     } else if (repair.action() == Action.DELETE) {
       requireNo(state.kept.obstacleToDelete(id));
-      return planned(task, id, new Cut(History.NONE, List.of(), List.of()), "");
+      if (task.isPresent() && isCareful()) {
+        History history = task.get().history();
+        warnings.addAll(
+            new Hazards(state, task.get(), repair, Cut.to(history), new Compensations(history))
+                .warnings());
+      }
+      return planned(task, id, Cut.to(History.NONE), "");
     } else if (task.isEmpty()) {
       throw new Refusal(
           Reason.GONE, "task '" + id + "' has ended and is no longer kept (mesh.tasks.retention)");
     }
     return repair.action() == Action.DROP_SIGNAL ? dropSignal(task.get()) : rerun(task.get());
+  }
+
+  private boolean isCareful() {
+    return state.has(Behaviour.CAREFUL_REPAIRS);
   }
 
   private void require(boolean holds, String otherwise) throws Refusal {
@@ -126,11 +150,7 @@ public final class RepairPlanner {
             + "' already; to undo that, pause its kind, run the task again from that signal, and drop the signal then");
     // The next signal gets this name, and must not pass for this one.
     String identity = Requests.sentOf(history, name).orElse("") + signal.at();
-    return planned(
-        Optional.of(task),
-        id,
-        new Cut(QueuedSignals.without(history, name), List.of(), List.of()),
-        identity);
+    return planned(Optional.of(task), id, Cut.to(QueuedSignals.without(history, name)), identity);
   }
 
   private Planned rerun(TaskRecord task) throws Refusal {
@@ -148,12 +168,15 @@ public final class RepairPlanner {
         row.isPresent() ? !task.content().isPayloadUnknown() : canRunAgain(task),
         "is kept without its payload or a part of its history; submit a new task");
     require(
-        repair.entry().isEmpty() || !task.history().has(EntryKind.CLEANUP),
-        "was cancelled, and its clean-up may have undone its steps; run it again from the beginning");
+        isCopy || !EarlierTasks.isEarlier(task),
+        "is only the record of an earlier run; repair the task that has its id now, or make a copy");
+    require(
+        isCareful() || repair.entry().isEmpty() || !task.history().has(EntryKind.CLEANUP),
+        CLEANED_UP);
     Cut cut =
         Cut.at(task.history(), repair.entry())
             .orElseThrow(() -> unknownEntry("finished step, child, timer or taken signal"));
-    History history = cut.history();
+    History history = isCareful() ? checked(task, cut) : cut.history();
     if (isCopy || row.isEmpty()) {
       require(
           spec.after().isEmpty() || task.award().isPresent(),
@@ -161,12 +184,52 @@ public final class RepairPlanner {
       history = withoutOpenChildren(history);
     }
     if (isCopy) {
-      return planned(Optional.of(task), idOfCopy(), new Cut(history, cut.again(), List.of()), "");
+      return planned(Optional.of(task), idOfCopy(), cut.with(history, List.of()), "");
     } else if (row.isEmpty()) {
       requireNo(state.kept.obstacleToDelete(id));
     }
-    return planned(
-        Optional.of(task), id, new Cut(history, cut.again(), openAmong(cut.orphans())), "");
+    return planned(Optional.of(task), id, cut.with(history, openAmong(cut.orphans())), "");
+  }
+
+  /** Weighs the {@link Hazards} of a cut, and returns the history with which the task goes on. */
+  private History checked(TaskRecord task, Cut cut) throws Refusal {
+    Compensations compensations = new Compensations(task.history());
+    Hazards hazards = new Hazards(state, task, repair, cut, compensations);
+    for (String objection : hazards.objections()) {
+      require(repair.isForced(), objection + ", or force this repair if you know better");
+      warnings.add("the repair is forced, although task '%s' %s".formatted(id, objection));
+    }
+    warnings.addAll(hazards.warnings());
+    // The next run publishes its state again, if it has one at that point.
+    History history = compensations.withMarksOf(cut).without(EntryKind.STATE);
+    if (repair.action() == Action.RERUN) {
+      sortOutChildren(cut.children(task.history()), compensations);
+      return history;
+    }
+    History own =
+        Followers.withoutMarks(history).without(EntryKind.COPIED_TO).without(EntryKind.COPY_OF);
+    return compensations.hasWorkBefore(cut) && !repair.isForced()
+        ? own.plus(new HistoryEntry(EntryKind.COPY_OF, state.entry.wall(), Bytes.utf8(id)))
+        : own;
+  }
+
+  private void sortOutChildren(Map<String, Started.Child> children, Compensations compensations) {
+    long work = 0;
+    for (Map.Entry<String, Started.Child> it : children.entrySet()) {
+      TaskRow child =
+          state.findBrief(it.getValue().id()).filter(row -> row.isChildOf(id)).orElse(null);
+      boolean hasFailed = child != null && child.record().hasFailed();
+      if (hasFailed || (child != null && compensations.isMarked(it.getKey()))) {
+        work += child.weight();
+        if (work > MAX_LOTS * state.bounds.lotBytes()) {
+          warnings.add(
+              "from '%s' on, the new run waits for no compensating child, and a retry of all tasks includes the failed ones; delete those"
+                  .formatted(child.id()));
+          return;
+        }
+        (hasFailed ? failed : compensating).add(child.id());
+      }
+    }
   }
 
   private boolean canRunAgain(TaskRecord ended) {
@@ -249,12 +312,16 @@ public final class RepairPlanner {
             repair.entry(),
             target,
             detail,
-            String.join(" ", cut.again()));
+            String.join(" ", cut.again()) + String.join("", warnings));
     List<String> again = cut.again().stream().limit(RepairPlan.MAX_LISTED).toList();
     List<String> cancels = cut.orphans().stream().limit(RepairPlan.MAX_LISTED).toList();
     int unlisted = cut.again().size() - again.size() + cut.orphans().size() - cancels.size();
     boolean stopsRun = target.equals(id) && task.filter(TaskRecord::isHeld).isPresent();
     return new Planned(
-        new RepairPlan(target, again, cancels, unlisted, stopsRun, IdHash.of(all).low() | 1), cut);
+        new RepairPlan(
+            target, again, cancels, unlisted, stopsRun, IdHash.of(all).low() | 1, warnings),
+        cut,
+        failed,
+        compensating);
   }
 }

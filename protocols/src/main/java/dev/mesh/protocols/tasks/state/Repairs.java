@@ -1,9 +1,13 @@
 package dev.mesh.protocols.tasks.state;
 
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -13,8 +17,10 @@ import dev.mesh.protocols.tasks.ledger.Tries.Note;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Signals;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Carries out an operator's repair as the {@link RepairPlanner} plans it, and notes it in the
@@ -57,7 +63,10 @@ final class Repairs {
               planned.cut().history(),
               "'" + repair.entry() + "' was dropped by " + repair.by());
       case COPY -> copy(id, planned, from);
-      case RERUN -> rerun(id, planned.cut(), "run again" + from);
+      case RERUN -> rerun(id, planned, "run again" + from);
+    }
+    if (repair.action() != Repair.Action.DELETE) {
+      rules.warn(planned.plan().task(), planned.plan().warnings());
     }
     return Verdict.DONE;
   }
@@ -100,7 +109,8 @@ final class Repairs {
     String copy = planned.plan().task();
     TaskContent content = state.kept.findWhole(id).orElseThrow().content();
     TaskRow task =
-        state.tasks.newTask(copy, content).with(planned.cut().history().without(EntryKind.HANDLED));
+        withoutAddedTags(state.tasks.newTask(copy, content))
+            .with(planned.cut().history().without(EntryKind.HANDLED));
     state.tasks.enter(
         noted(state.workflows.retried(task), "copied from task '" + id + "' to run" + from));
     state.shared.acquire(task, state.shared);
@@ -109,18 +119,56 @@ final class Repairs {
         .ifPresent(
             it ->
                 state.tasks.replaceKept(
-                    it, noted(it, "copied to task '" + copy + "' to run" + from)));
+                    it, noted(copiedTo(it, copy), "copied to task '" + copy + "' to run" + from)));
   }
 
-  private void rerun(String id, Cut cut, String note) {
-    Optional<TaskRow> before = state.findBrief(id);
-    if (before.isEmpty()) {
-      restart(state.kept.findWhole(id).orElseThrow());
-    } else if (before.get().record().hasFailed()) {
-      rules.reopen(new Change.Reopen(id));
+  private boolean isCareful() {
+    return entry.has(Behaviour.CAREFUL_REPAIRS);
+  }
+
+  /** The next run sets the tags again that belong to the calls before the cut. */
+  private TaskRow withoutAddedTags(TaskRow task) {
+    return isCareful() ? task.with(Tags.of(task.spec().tags().given())) : task;
+  }
+
+  private TaskRow copiedTo(TaskRow task, String copy) {
+    HistoryEntry mark = new HistoryEntry(EntryKind.COPIED_TO, entry.wall(), Bytes.utf8(copy));
+    return isCareful() ? task.with(task.record().history().replacing(mark)) : task;
+  }
+
+  private void rerun(String id, RepairPlanner.Planned planned, String note) {
+    TaskRecord old = state.kept.findWhole(id).orElseThrow();
+    Optional<Followers.Notification> notification =
+        isCareful() && !old.isOpen() ? state.followers.notificationOf(old) : Optional.empty();
+    // Without its tags, the discarded run passes for the task in no search.
+    String kept =
+        isCareful() && old.award().isPresent()
+            ? "; the earlier run is kept as '%s'"
+                .formatted(state.kept.keepEarlier(old.with(Tags.NONE)))
+            : "";
+    if (old.hasFailed()) {
+      rules.reopen(state.children.settled(state.find(id).orElseThrow()));
+    } else if (!old.isOpen()) {
+      restart(old);
     }
+    cut(id, planned.cut(), note + kept);
+    if (isCareful()) {
+      notification.ifPresent(it -> state.followers.notifyAgain(id, it));
+      for (String child : planned.failed()) {
+        TaskRow row = state.find(child).orElseThrow();
+        state.tasks.replaceKept(row, state.children.handled(row, id));
+      }
+      state.holds.awaitEarlierRun(
+          id,
+          old.award().filter(any -> old.isHeld()).map(Award::token),
+          Stream.concat(planned.cut().orphans().stream(), planned.compensating().stream())
+              .toList());
+    }
+  }
+
+  private void cut(String id, Cut cut, String note) {
     TaskRow task = state.find(id).orElseThrow();
-    TaskRow next = fenced(task).with(cut.history());
+    TaskRow next = withoutAddedTags(fenced(task)).with(cut.history());
     if (task.record().award().isPresent()) { // a clean-up that has not run keeps its start time
       next = next.with(next.record().with(next.record().tries().reset()));
     }

@@ -273,7 +273,7 @@ public final class Children {
   }
 
   /** Returns a child with the mark that its parent has gone on from its failure. */
-  TaskRow handled(TaskRow child, String parent) {
+  public TaskRow handled(TaskRow child, String parent) {
     HistoryEntry mark = new HistoryEntry(EntryKind.HANDLED, entry.wall(), Bytes.utf8(parent));
     return child.with(child.record().history().with(mark));
   }

@@ -3,10 +3,12 @@ package dev.mesh.protocols.tasks.workflows;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ended.EndedTasks;
+import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.Notes;
 import dev.mesh.protocols.tasks.history.Requests;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -68,6 +70,7 @@ public final class Cleanups {
     History history = task.record().history();
     return (history.hasBegun() || history.awaits().isPresent() || task.ties().isContinued())
         && !history.has(EntryKind.CANCEL)
+        && Compensations.originalOf(history).isEmpty()
         && !task.kind().equals(Outcomes.NOTIFY_KIND);
   }
 
@@ -156,7 +159,7 @@ public final class Cleanups {
     HistoryEntry cancel =
         new HistoryEntry(EntryKind.CANCEL, entry.wall(), Bytes.utf8(stopped.id()));
     // The handler has not seen the event that it waits for, so the cancel comes before that event.
-    History own = rules.workflows.noted(stopped.history()).without(EntryKind.HANDLED);
+    History own = inherited(stopped.history());
     List<HistoryEntry> history = new ArrayList<>(own.entries());
     List<String> awaited = stopped.history().awaits().map(Wait::entries).orElse(List.of());
     int seen = (int) history.stream().takeWhile(it -> !awaited.contains(it.name())).count();
@@ -172,6 +175,18 @@ public final class Cleanups {
     tasks.accept(cleanup);
     shared.acquire(cleanup, shared);
     return id;
+  }
+
+  /** Returns the history of a stopped task without the marks that concern only that task. */
+  private History inherited(History stopped) {
+    History own = Followers.withoutMarks(rules.workflows.noted(stopped)).without(EntryKind.HANDLED);
+    return own.find(EntryKind.COPIED_TO)
+        .map(
+            it ->
+                "the clean-up may undo work that the copy '%s' rests on; look at that copy"
+                    .formatted(it.result().asUtf8()))
+        .map(it -> Notes.withWarning(own.without(EntryKind.COPIED_TO), it, entry.wall()))
+        .orElse(own);
   }
 
   static TaskRow startingAt(TaskRow cleanup, long notBefore) {
@@ -218,6 +233,7 @@ public final class Cleanups {
         && ended.content().readSpec().after().isEmpty()
         && !ended.history().has(EntryKind.CLEANUP)
         && !ended.history().has(EntryKind.CANCEL)
+        && !ended.history().has(EntryKind.COPY_OF)
         && !(entry.has(Behaviour.CLEANUP_WAITS) && mayBeCleanup(ended))
         && !tasks.isKnown(idFor(ended.id()));
   }

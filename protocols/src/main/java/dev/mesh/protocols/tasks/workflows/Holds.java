@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.RoundRobinJobs;
+import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.table.TaskStore;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +32,9 @@ import java.util.function.UnaryOperator;
  * <p>A child's clean-up has holds of its own, so the rule reaches any depth. A hold may be older
  * than the stop of its task. The holds only move the start time of the clean-up, and are counted,
  * so that each takes a fixed amount of work.
+ *
+ * <p>A task that an operator runs again takes the place of its own clean-up here, see {@link
+ * #awaitEarlierRun}.
  */
 public final class Holds {
   /** How long a clean-up waits for a stopped run, so that it does not overtake that run's step. */
@@ -150,6 +154,17 @@ public final class Holds {
         .filter(it -> it.cleanup().equals(Optional.of(cleanup)));
   }
 
+  /** Returns the holds that keep a task from its first run, or from the run after a repair. */
+  public Optional<Tally> delaying(TaskRow task) {
+    return awaitsEarlierRun(task.id())
+        ? Optional.of(tallyOf(task.id()))
+        : on(task.id()).filter(any -> task.record().award().isEmpty());
+  }
+
+  private boolean awaitsEarlierRun(String id) {
+    return tallyOf(id).cleanup().equals(Optional.of(id));
+  }
+
   private static String stoppedBefore(String cleanup) {
     return cleanup.substring(0, Math.max(0, cleanup.lastIndexOf(':')));
   }
@@ -194,8 +209,26 @@ public final class Holds {
     update(stopped, it -> it.with(Optional.of(cleanup), entry.steady() + MAX_MILLIS));
   }
 
-  /** Forgets the start time of a task, if that task is a clean-up. */
+  /**
+   * Lets a task that runs again wait for what is left of its earlier run, so that no old step or
+   * compensation undoes the new work.
+   *
+   * @param token that of the run that is stopped now; empty if no worker has the task
+   * @param children the children that are cancelled, or that compensate
+   */
+  public void awaitEarlierRun(String id, Optional<Long> token, List<String> children) {
+    children.stream().filter(it -> holdOf(it).isEmpty()).forEach(it -> addTask(id, it));
+    token.filter(any -> holdOf(id).isEmpty()).ifPresent(it -> addRun(id, id, it));
+    if (!tallyOf(id).equals(Tally.NONE)) {
+      opened(id, id);
+    }
+  }
+
+  /** Forgets the start time of a task, if that task is a clean-up or awaits its earlier run. */
   void closed(String id) {
+    if (!tallies.isEmpty() && awaitsEarlierRun(id)) {
+      update(id, it -> it.with(Optional.empty(), 0));
+    }
     if (!tallies.isEmpty() && on(id).isPresent()) {
       update(stoppedBefore(id), it -> it.with(Optional.empty(), 0));
     }
@@ -208,7 +241,8 @@ public final class Holds {
 
   private void update(String waiter, UnaryOperator<Tally> change) {
     Tally next = change.apply(tallyOf(waiter));
-    if (next.cleanup().isEmpty() && next.tasks() == 0 && next.runs() == 0) {
+    boolean isRerun = next.cleanup().equals(Optional.of(waiter));
+    if ((next.cleanup().isEmpty() || isRerun) && next.tasks() == 0 && next.runs() == 0) {
       tallies.remove(waiter);
     } else {
       tallies.put(waiter, next.toBytes());
@@ -216,13 +250,18 @@ public final class Holds {
     long start = startOf(waiter, next);
     next.cleanup()
         .flatMap(tasks::findBrief)
-        .filter(it -> it.record().isOpen() && it.record().award().isEmpty())
-        .filter(it -> it.record().tries().notBefore() != start)
+        .map(TaskRow::record)
+        .filter(it -> it.isOpen() && (isRerun ? !it.isHeld() : it.award().isEmpty()))
+        .filter(it -> it.tries().notBefore() != start)
         .flatMap(it -> tasks.find(it.id()))
         .ifPresent(
             it -> {
               entry.charge(it.weight());
-              tasks.replace(it, Cleanups.startingAt(it, start));
+              tasks.replace(
+                  it,
+                  isRerun
+                      ? it.with(it.record().with(it.record().tries().startingAt(start)))
+                      : Cleanups.startingAt(it, start));
             });
   }
 

@@ -23,6 +23,7 @@ import dev.mesh.protocols.tasks.values.SharedResults;
 import dev.mesh.protocols.tasks.values.Space;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -180,6 +181,24 @@ public final class KeptTasks {
     kinds.add(kept.content().readKind(), kept);
     entry.charge(kept.bytes());
     return id;
+  }
+
+  /** Changes the marks in the history of an archived task. Does nothing for any other task. */
+  void amend(String id, UnaryOperator<History> change) {
+    Archive.Entry old = archive.find(id).orElse(null);
+    if (old == null) {
+      return;
+    }
+    entry.charge(old.bytes());
+    TaskRecord task = old.record();
+    TaskRecord next = task.withData(task.content().payload(), change.apply(task.history()));
+    if (next.bytes() != task.bytes()) {
+      remove(old);
+      add(new Archive.Entry(next, old.at(), old.page(), old.isOnPage(), next.bytes()));
+      if (!old.isOnPage()) {
+        kinds.add(next.content().readKind(), next);
+      }
+    }
   }
 
   public static TaskRow rowOf(Archive.Entry archived) {

@@ -61,7 +61,7 @@ public final class Outcomes {
   /** Returns a task with the outcome of one of its predecessors. */
   TaskRow withPredecessor(TaskRow task, Letter.Ended letter) {
     String other = letter.task();
-    if (task.kind().equals(NOTIFY_KIND) && task.id().equals(other + ":" + NOTIFY_KIND)) {
+    if (task.kind().equals(NOTIFY_KIND) && Followers.isNotificationOf(other, task.id())) {
       return tasks
           .findRecord(other)
           .filter(it -> !it.isOpen())

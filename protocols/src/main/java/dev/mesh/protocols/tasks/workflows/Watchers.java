@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.queues.Mail;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.RoundRobinJobs;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -104,6 +105,15 @@ public final class Watchers {
         .toList();
   }
 
+  /** Returns whether a task will hear of the next end of another one. */
+  boolean isWatching(String watcher, String task) {
+    Key all = of(task);
+    // The name of a watcher with a key has a number behind that key.
+    return rows.get(all.endingIn(watcher)).isPresent()
+        || (Serial.keyOf(watcher).isPresent()
+            && next(task, "", TURN).stream().map(WatcherNames::idOf).anyMatch(watcher::equals));
+  }
+
   // ---- letters
 
   public void receive(Letter.Watch letter) {
@@ -120,6 +130,7 @@ public final class Watchers {
     if (task.filter(it -> it.record().isOpen()).isPresent()) {
       return;
     }
+    rules.followers.watchedLate(letter.task(), WatcherNames.idOf(letter.dependent()));
     boolean hasCompleted = task.isEmpty() && endedTasks.hasCompleted(letter.task());
     if (entry.has(Behaviour.WORK_IN_LOTS)) {
       answer(letter, hasCompleted || (task.isEmpty() && isTellingCompletion(letter.task())));

@@ -26,6 +26,7 @@ public final class WorkflowRules {
   public final Holds holds;
   public final Dependencies dependencies;
   public final Watchers watchers;
+  public final Followers followers;
   public final Keys keys;
   public final NextStates nextStates;
   public final Deadlocks deadlocks;
@@ -55,6 +56,7 @@ public final class WorkflowRules {
     holds = new Holds(this, entry, bounds, rows, tasks);
     dependencies = new Dependencies(this, entry, bounds, rows, tasks, mail);
     watchers = new Watchers(this, entry, bounds, rows, tasks, ended, attachments, mail);
+    followers = new Followers(this, entry, tasks);
     keys = new Keys(this, entry, bounds, tasks, keyRows, groups);
     nextStates = new NextStates(entry, keyRows);
     deadlocks = new Deadlocks(this, entry, tasks, keyRows, mail);

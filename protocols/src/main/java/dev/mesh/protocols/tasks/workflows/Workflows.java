@@ -385,6 +385,9 @@ public final class Workflows {
             .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
             .withData(next.payload(), History.of(kept));
     TaskRow continued = task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
+    if (entry.has(Behaviour.CAREFUL_REPAIRS)) { // a repair removes the tags that a run has added
+      continued = continued.with(task.spec().tags().settled());
+    }
     // With its old rank, an endless workflow would come before every later task for ever.
     return entry.has(Behaviour.REQUEUE_ON_CONTINUE)
         ? continued.requeued(entry.steady())

@@ -37,16 +37,24 @@ final class RepairOptions {
   @Option(names = "--dry-run", description = "Only print the plan.")
   private boolean isDryRun;
 
-  void repair(ClientOptions mesh, TaskRepair repair) {
+  @Option(
+      names = "--force",
+      description =
+          "Go on from work that may be undone, leave an open parent with an old result, or let a copy undo the work of its original.")
+  private boolean isForced;
+
+  void repair(ClientOptions mesh, TaskRepair wanted) {
+    TaskRepair repair = wanted.reason(reason).force(isForced);
     WorkflowCalls calls = new WorkflowCalls(mesh.tasks());
-    Reply<TaskRepair.Plan> plan = calls.planRepair(id, repair.reason(reason));
+    Reply<TaskRepair.Plan> plan = calls.planRepair(id, repair);
     mesh.print(plan.json(), describe(repair, plan.value()));
+    plan.value().warnings().forEach(it -> mesh.console().report("mesh: warning: " + it));
     if (isDryRun) {
       return;
     } else if (!isConfirmed) {
       ask(mesh.console());
     }
-    mesh.print(calls.repair(id, repair.reason(reason).check(plan.value().check())).json(), "done");
+    mesh.print(calls.repair(id, repair.check(plan.value().check())).json(), "done");
   }
 
   private String describe(TaskRepair repair, TaskRepair.Plan plan) {

@@ -49,6 +49,11 @@ public final class RetryCommand implements Callable<Integer> {
   @Option(names = "--group", description = "With --all: only tasks of this group.")
   private String group;
 
+  @Option(
+      names = "--dry-run",
+      description = "Only print which tasks would run again, and what would stay wrong.")
+  private boolean isDryRun;
+
   @Override
   public Integer call() {
     if (all == !ids.isEmpty()) {
@@ -101,16 +106,17 @@ public final class RetryCommand implements Callable<Integer> {
     if (!all && reportIfOpen(tasks.get(id))) {
       return true;
     }
-    Reply<TaskView> task = tasks.retry(id);
+    Reply<TaskView> task = isDryRun ? tasks.get(id) : tasks.retry(id);
     TaskStatus status = task.value().status();
-    boolean open = !status.terminal();
+    boolean open = isDryRun ? status == TaskStatus.FAILED : !status.terminal();
     if (open || mesh.json()) {
-      mesh.print(task.json(), "retrying " + id);
+      mesh.print(task.json(), (isDryRun ? "would retry " : "retrying ") + id);
     }
     if (!open) {
       mesh.console().report("mesh: task %s has not failed: it is %s".formatted(id, status.text()));
     } else {
       reportStoredFailure(task.value());
+      task.value().warnings().forEach(it -> mesh.console().report("mesh: warning: " + it));
     }
     return open;
   }

@@ -2,6 +2,7 @@ package dev.mesh.task.data;
 
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Objects;
 import org.apiguardian.api.API;
@@ -35,6 +36,7 @@ public final class TaskRepair {
    * @param stopsRun whether a worker runs the task now, and loses it
    * @param check identifies this plan, see {@link TaskRepair#check(String)}
    * @param done false if nothing was changed yet
+   * @param warnings what stays wrong after the repair, each with its remedy
    */
   public record Plan(
       String task,
@@ -43,7 +45,21 @@ public final class TaskRepair {
       int unlisted,
       boolean stopsRun,
       String check,
-      boolean done) {
+      boolean done,
+      @Wire.Sparse List<String> warnings) {
+
+    /** Creates a plan without warnings. */
+    public Plan(
+        String task,
+        List<String> again,
+        List<String> cancels,
+        int unlisted,
+        boolean stopsRun,
+        String check,
+        boolean done) {
+      this(task, again, cancels, unlisted, stopsRun, check, done, List.of());
+    }
+
     @API(status = API.Status.INTERNAL)
     public static Plan of(RepairPlan it, boolean done) {
       return new Plan(
@@ -53,7 +69,8 @@ public final class TaskRepair {
           it.unlisted(),
           it.stopsRun(),
           Long.toHexString(it.check()),
-          done);
+          done,
+          it.warnings());
     }
   }
 
@@ -62,18 +79,21 @@ public final class TaskRepair {
   private final String copy;
   private final String reason;
   private final String check;
+  private final boolean isForced;
 
-  private TaskRepair(Action action, String entry, String copy, String reason, String check) {
+  private TaskRepair(
+      Action action, String entry, String copy, String reason, String check, boolean isForced) {
     this.action = Objects.requireNonNull(action, "the action is null");
     this.entry = Objects.requireNonNull(entry, "the entry is null");
     this.copy = Objects.requireNonNull(copy, "the copy's id is null");
     this.reason = Objects.requireNonNull(reason, "the reason is null");
     this.check = check;
+    this.isForced = isForced;
   }
 
   /** Returns a repair whose action is not known in advance. */
   public static TaskRepair of(Action action, String entry) {
-    return new TaskRepair(action, entry, "", "", "");
+    return new TaskRepair(action, entry, "", "", "", false);
   }
 
   /** Runs the workflow again from a step or another entry; from its beginning for empty text. */
@@ -98,12 +118,20 @@ public final class TaskRepair {
 
   /** Sets the id of the copy; {@code ID:copy} by default. */
   public TaskRepair copy(String id) {
-    return new TaskRepair(action, entry, id, reason, check);
+    return new TaskRepair(action, entry, id, reason, check, isForced);
   }
 
   /** Sets a text for the note in the task's attempts. */
   public TaskRepair reason(String text) {
-    return new TaskRepair(action, entry, copy, text, check);
+    return new TaskRepair(action, entry, copy, text, check, isForced);
+  }
+
+  /**
+   * Sets whether the mesh only warns of a repair that would go on from undone work, or leave an
+   * open parent with an old result. A forced copy may also undo the work of its original.
+   */
+  public TaskRepair force(boolean is) {
+    return new TaskRepair(action, entry, copy, reason, check, is);
   }
 
   /**
@@ -116,7 +144,7 @@ public final class TaskRepair {
       throw new IllegalArgumentException(
           "'%.60s' is not the check of a plan; copy it from the preview".formatted(ofPlan));
     }
-    return new TaskRepair(action, entry, copy, reason, ofPlan);
+    return new TaskRepair(action, entry, copy, reason, ofPlan, isForced);
   }
 
   public Action action() {
@@ -140,6 +168,10 @@ public final class TaskRepair {
     return check;
   }
 
+  public boolean isForced() {
+    return isForced;
+  }
+
   /** Returns the ledger's form, with the text for its note. */
   @API(status = API.Status.INTERNAL)
   public Repair toLedger(String by) {
@@ -148,6 +180,7 @@ public final class TaskRepair {
         entry,
         copy,
         by,
-        check.isEmpty() ? 0 : Long.parseUnsignedLong(check, 16));
+        check.isEmpty() ? 0 : Long.parseUnsignedLong(check, 16),
+        isForced);
   }
 }

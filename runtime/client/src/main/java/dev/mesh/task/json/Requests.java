@@ -28,7 +28,8 @@ public final class Requests {
       String copy,
       String reason,
       boolean preview,
-      Optional<String> check) {
+      Optional<String> check,
+      @Wire.Sparse boolean force) {
     public static Repair of(TaskRepair it, boolean preview) {
       return new Repair(
           nameOf(it.action()),
@@ -36,7 +37,8 @@ public final class Requests {
           it.copy(),
           it.reason(),
           preview,
-          Optional.of(it.check()).filter(text -> !text.isEmpty()));
+          Optional.of(it.check()).filter(text -> !text.isEmpty()),
+          it.isForced());
     }
 
     private static String nameOf(Action action) {
@@ -53,7 +55,7 @@ public final class Requests {
                       new WireException(
                           "'action' must be rerun, copy, dropSignal or delete, not \"%.100s\""
                               .formatted(action)));
-      TaskRepair repair = TaskRepair.of(known, entry).copy(copy).reason(reason);
+      TaskRepair repair = TaskRepair.of(known, entry).copy(copy).reason(reason).force(force);
       try {
         return check.map(repair::check).orElse(repair);
       } catch (IllegalArgumentException e) {

@@ -101,6 +101,9 @@ final class ChildCalls {
                   "the payload of child '%s'".formatted(entry),
                   WrittenValue.withoutTrailer(child.payload()));
       Task packed = child.payload(values.pack(payload));
+      if (cancels.isShielded()) {
+        history.markUncancellable(entry);
+      }
       history.startChild(new StepRequest.Child(entry, check, request.isDetached(), packed));
     }
     return new Awaitable.Event(entry);

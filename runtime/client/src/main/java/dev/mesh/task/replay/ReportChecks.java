@@ -60,6 +60,8 @@ public final class ReportChecks {
           Behaviour.LAST_ATTEMPT,
           EntryKind.LATE_RESULT,
           Behaviour.LATE_RESULTS,
+          EntryKind.UNCANCELLABLE,
+          Behaviour.CAREFUL_REPAIRS,
           EntryKind.STATE_COUNTS,
           Behaviour.STATE_OF_CLEANUP);
 
@@ -170,7 +172,9 @@ public final class ReportChecks {
         "'%s' is a note that peers of 0.4 cannot store; send it only if the claimed task has a 'level' of at least %s",
         note.name(),
         needed.level());
-    if (note.isTag()) {
+    if (note.kind() == EntryKind.UNCANCELLABLE) {
+      checkName(note.value().asUtf8(), true, "a step or a child");
+    } else if (note.isTag()) {
       require(
           Bytes.utf8(note.value().asUtf8()).equals(note.value()),
           "the value of '%s' is not UTF-8; give the tag a text",

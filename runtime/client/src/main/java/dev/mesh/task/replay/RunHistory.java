@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
@@ -367,6 +368,13 @@ final class RunHistory {
   void note(WaitNote note) throws InterruptedException {
     if (host.takesNotes()) {
       unsent.add(UnsentRequests.store(EntryKind.NOTE.entry(), note.toBytes()));
+    }
+  }
+
+  /** Marks a step or a child that begins inside {@code uncancellable}, for later repairs. */
+  void markUncancellable(String call) throws InterruptedException {
+    if (Behaviour.CAREFUL_REPAIRS.isAt(host.level())) {
+      unsent.add(UnsentRequests.store(EntryKind.UNCANCELLABLE.entry(), Bytes.utf8(call)));
     }
   }
 

@@ -137,6 +137,11 @@ final class Waits {
     if (due.isEmpty()) {
       return;
     }
+    for (StepWork step : due) {
+      if (step.isShielded) {
+        history.markUncancellable(step.name);
+      }
+    }
     steps.unseen.markStarts(due);
     history.flush();
     hasRunStep = true;

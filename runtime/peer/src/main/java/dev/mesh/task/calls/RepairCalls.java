@@ -82,7 +82,8 @@ public final class RepairCalls {
   }
 
   CompletionStage<TaskRepair.Plan> plan(String id, TaskRepair repair) {
-    return plan(id, checked(repair)).thenApply(it -> TaskRepair.Plan.of(it, false));
+    return plan(id, checked(repair, values.ledgers().level()))
+        .thenApply(it -> TaskRepair.Plan.of(it, false));
   }
 
   private CompletionStage<RepairPlan> plan(String id, Repair repair) {
@@ -91,7 +92,7 @@ public final class RepairCalls {
   }
 
   CompletionStage<TaskRepair.Plan> repair(String id, TaskRepair wanted) {
-    Repair repair = checked(wanted);
+    Repair repair = checked(wanted, values.ledgers().level());
     // A changed plan for a signal or a deletion is about another signal or task.
     boolean mayReplan =
         repair.check() == 0
@@ -102,6 +103,7 @@ public final class RepairCalls {
               if (repair.action() == Repair.Action.DELETE) {
                 LOG.info("Task '{}' was deleted by {}", id, repair.by());
               }
+              plan.warnings().forEach(it -> LOG.warn("After the repair of task '{}': {}", id, it));
               return TaskRepair.Plan.of(plan, true);
             });
   }
@@ -110,9 +112,7 @@ public final class RepairCalls {
     return plan(id, repair)
         .thenCompose(
             plan -> {
-              String copy = repair.action() == Repair.Action.COPY ? plan.task() : "";
-              Repair planned =
-                  new Repair(repair.action(), repair.entry(), copy, repair.by(), plan.check());
+              Repair planned = repair.following(plan);
               return call(id, number -> new Call.RepairTask(number, id, planned))
                   .thenApply(taken -> plan)
                   .exceptionallyCompose(
@@ -128,7 +128,7 @@ public final class RepairCalls {
   }
 
   /** Returns the ledger's form of a repair, or throws if the repair is invalid. */
-  public static Repair checked(TaskRepair repair) {
+  public static Repair checked(TaskRepair repair, int level) {
     checkText("entry", repair.entry());
     checkText("reason", repair.reason());
     if (repair.action() == TaskRepair.Action.DELETE && !repair.entry().isEmpty()) {
@@ -142,8 +142,10 @@ public final class RepairCalls {
     } else if (!repair.copy().isEmpty()) {
       Task.checkId(repair.copy());
     }
-    return repair.toLedger(
-        "an operator" + (repair.reason().isEmpty() ? "" : ": " + repair.reason()));
+    // Below that level, no refusal can be forced.
+    return repair
+        .force(repair.isForced() && Behaviour.CAREFUL_REPAIRS.isAt(level))
+        .toLedger("an operator" + (repair.reason().isEmpty() ? "" : ": " + repair.reason()));
   }
 
   private static void checkText(String what, String text) {

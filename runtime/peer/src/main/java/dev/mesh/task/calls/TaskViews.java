@@ -192,7 +192,7 @@ public final class TaskViews {
     return task.history().entries().isEmpty()
         ? List.of()
         : task.history().previews(LedgerBounds.DEFAULT).stream()
-            .filter(it -> !EntryKind.SENT.matches(it.name()))
+            .filter(it -> it.kind() != EntryKind.SENT && it.kind() != EntryKind.SUCCESSORS)
             .filter(it -> it.kind() != EntryKind.STACK || !(isCompleted || it.result().isEmpty()))
             .map(TaskViews::step)
             .toList();

@@ -1,0 +1,139 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.Compensations;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.Notes;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.protocols.tasks.state.Parents.Parent;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Warns of the other tasks that have acted on the end of a task, and will not see another end: its
+ * ancestors, its successors and its copy. A retry and a repair share these warnings. Changes
+ * nothing.
+ */
+final class Audience {
+  /** The most ancestors that are looked at. */
+  private static final int MAX_DEPTH = 16;
+
+  private Audience() {}
+
+  /** Returns a failed task with the warnings that a retry would give. */
+  static TaskRecord warned(LedgerState state, TaskRecord task) {
+    return task.withData(
+        task.content().payload(),
+        withWarnings(task.history(), of(state, task), state.entry.wall()));
+  }
+
+  static History withWarnings(History history, List<String> warnings, long now) {
+    History warned = history;
+    for (String warning : warnings) {
+      warned = Notes.withWarning(warned, warning, now);
+    }
+    return warned;
+  }
+
+  /** Returns what stays wrong if a task runs again. */
+  static List<String> of(LedgerState state, TaskRecord task) {
+    if (!state.has(Behaviour.CAREFUL_REPAIRS)) {
+      return List.of();
+    }
+    return Stream.of(ofAncestors(state, task), ofSuccessors(state, task), ofCopy(task))
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  private static Optional<String> ofSuccessors(LedgerState state, TaskRecord task) {
+    return Optional.of(state.followers.successorsBeyond(task))
+        .filter(it -> !it.isEmpty())
+        .map(
+            it ->
+                "successors such as '%s' have got an earlier end of task '%s', and get no new one; submit their work again if it depends on that"
+                    .formatted(String.join("', '", it), task.id()));
+  }
+
+  private static Optional<String> ofCopy(TaskRecord task) {
+    return task.history()
+        .find(EntryKind.COPIED_TO)
+        .map(
+            it ->
+                "the copy '%s' may have done the rest of the work of task '%s', which then happens twice if that task runs on; look at the copy first"
+                    .formatted(it.result().asUtf8(), task.id()));
+  }
+
+  /** Goes up until an ancestor has gone on, or still waits for the work. */
+  private static Optional<String> ofAncestors(LedgerState state, TaskRecord task) {
+    TaskRecord child = task;
+    for (int depth = 0; depth < MAX_DEPTH; depth++) {
+      Optional<String> proxy = proxyOf(child);
+      Optional<TaskRecord> next;
+      if (proxy.isPresent() && !state.entry.ledger().keeps(proxy.get())) {
+        return Optional.of(child).filter(TaskRecord::hasFailed).map(it -> ofProxy(it, proxy.get()));
+      } else if (proxy.isPresent()) {
+        next = state.findBrief(proxy.get()).map(TaskRow::record);
+      } else {
+        Optional<Parent> parent = Parents.of(state, child.id());
+        Optional<String> warning = ofParent(state, child, parent);
+        if (warning.isPresent()) {
+          return warning;
+        }
+        next = parent.map(Parent::task).filter(TaskRecord::hasFailed);
+      }
+      if (next.isEmpty()) {
+        break;
+      }
+      child = next.get();
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> proxyOf(TaskRecord task) {
+    return task.content().readQueueing().serial().flatMap(Serial::caller).map(Serial.Caller::task);
+  }
+
+  private static String ofProxy(TaskRecord child, String proxy) {
+    return "task '%s' stands in for task '%s', and shows whether their parent has gone on from the failure; look at it before this work runs again"
+        .formatted(proxy, child.id());
+  }
+
+  private static Optional<String> ofParent(
+      LedgerState state, TaskRecord child, Optional<Parent> parent) {
+    Optional<String> handledBy =
+        parent
+            .filter(Parent::hasHandledFailure)
+            .map(it -> it.task().id())
+            .or(() -> child.history().find(EntryKind.HANDLED).map(it -> it.result().asUtf8()));
+    if (handledBy.isPresent()) {
+      return Optional.of(
+          "task '%s' has gone on without the work of task '%s', and may have undone or replaced it, so that work must not count twice; to finish the whole, run task '%1$s' again instead"
+              .formatted(handledBy.get(), child.id()));
+    } else if (state.findBrief(child.id()).isEmpty()) {
+      return parent
+          .filter(Parent::hasOutcome)
+          .map(
+              it ->
+                  "the parent '%s' keeps the earlier outcome of task '%s'; to change that, run the parent again from '%s'"
+                      .formatted(it.task().id(), child.id(), it.call()));
+    }
+    return parent.filter(any -> child.hasFailed()).flatMap(it -> ofCompensation(child, it));
+  }
+
+  /** A parent may compensate for a reason of its own, without asking for its child. */
+  private static Optional<String> ofCompensation(TaskRecord child, Parent parent) {
+    return Optional.of(parent.task().history())
+        .filter(it -> it.has(EntryKind.UNCANCELLABLE))
+        .map(Compensations::new)
+        .filter(it -> !it.isMarked(parent.entry()))
+        .flatMap(Compensations::first)
+        .map(
+            it ->
+                "the parent '%s' has compensated with '%s', so nothing would undo the work of task '%s'; to finish the whole, run the parent again instead"
+                    .formatted(parent.task().id(), it, child.id()));
+  }
+}

@@ -1,0 +1,202 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.data.Repair.Action;
+import dev.mesh.protocols.tasks.history.Compensations;
+import dev.mesh.protocols.tasks.history.Cut;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.state.Parents.Parent;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
+import dev.mesh.protocols.tasks.workflows.EarlierTasks;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Says what a repair would leave wrong. An <i>objection</i> refuses the repair unless it is forced,
+ * and a <i>warning</i> goes into its plan. {@link Audience} has the warnings about other tasks.
+ * Changes nothing.
+ */
+final class Hazards {
+  private final LedgerState state;
+  private final TaskRecord task;
+  private final Repair repair;
+  private final Cut cut;
+  private final Compensations compensations;
+
+  /** Looks at a cut of the task's history; a deletion cuts at the beginning. */
+  Hazards(LedgerState state, TaskRecord task, Repair repair, Cut cut, Compensations compensations) {
+    this.state = state;
+    this.task = task;
+    this.repair = repair;
+    this.cut = cut;
+    this.compensations = compensations;
+  }
+
+  /** Returns the objections, each as the rest of a sentence about the task. */
+  List<String> objections() {
+    return present(undoneByCleanup(), undoneInHistory(), openParent());
+  }
+
+  List<String> warnings() {
+    return switch (repair.action()) {
+      case RERUN ->
+          Stream.of(ofCut(), present(detachedChild()), Audience.of(state, task))
+              .flatMap(List::stream)
+              .toList();
+      case COPY -> Stream.of(ofCut(), ofCopy()).flatMap(List::stream).toList();
+      case DELETE -> present(failedCleanup(), missingCleanup());
+      case DROP_SIGNAL -> List.of();
+    };
+  }
+
+  @SafeVarargs
+  private static List<String> present(Optional<String>... texts) {
+    List<String> all = new ArrayList<>();
+    for (Optional<String> text : texts) {
+      text.ifPresent(all::add);
+    }
+    return all;
+  }
+
+  // ---- objections
+
+  private Optional<String> undoneByCleanup() {
+    return Optional.of(RepairPlanner.CLEANED_UP)
+        .filter(any -> !repair.entry().isEmpty() && task.history().has(EntryKind.CLEANUP));
+  }
+
+  private Optional<String> undoneInHistory() {
+    return compensations
+        .undoing(cut)
+        .filter(any -> !task.history().has(EntryKind.CANCEL)) // a clean-up always gets its cancel
+        .map(
+            it ->
+                "has compensated with '%s', which may have undone work from before '%s'; run it again from the beginning"
+                    .formatted(it, repair.entry()));
+  }
+
+  /** The parent of an open or a failed task gets its new end, unless it has gone on. */
+  private Optional<String> openParent() {
+    boolean tellsParent = task.isOpen() || task.hasFailed();
+    return Parents.of(state, task.id())
+        .filter(it -> repair.action() == Action.RERUN && it.task().isOpen())
+        .filter(tellsParent ? Parent::hasHandledFailure : Parent::hasOutcome)
+        .map(
+            it ->
+                "has given its outcome to the open task '%s', which would go on with the old one; run that task again from '%s'"
+                    .formatted(it.task().id(), it.call()));
+  }
+
+  // ---- warnings about the history
+
+  private List<String> ofCut() {
+    return present(
+        compensations
+            .suspect(cut)
+            .map(
+                it ->
+                    "if '%s' has undone work from before '%s', that work stays undone; then run the task again from the beginning"
+                        .formatted(it, repair.entry())),
+        compensations
+            .unfinished(cut)
+            .map(
+                "the compensation '%s' has not finished, so the task's earlier work may still count; undo that work by hand, or let the compensation end first"
+                    ::formatted),
+        failedCleanup(),
+        repeatedCleanup(),
+        reply());
+  }
+
+  private Optional<TaskRecord> cleanup() {
+    return state
+        .findBrief(
+            task.history()
+                .find(EntryKind.CLEANUP)
+                .map(it -> it.result().asUtf8())
+                .orElse(Cleanups.idFor(task.id())))
+        .map(TaskRow::record);
+  }
+
+  private Optional<String> failedCleanup() {
+    return cleanup()
+        .map(
+            it ->
+                "the clean-up '%s' has not finished, so the task's earlier work may still count; %s first"
+                    .formatted(it.id(), it.isOpen() ? "wait for it" : "retry it"));
+  }
+
+  private Optional<String> missingCleanup() {
+    return state
+        .findBrief(task.id())
+        .flatMap(any -> state.find(task.id()))
+        .filter(it -> state.cleanups.canUndo(it) && compensations.first().isEmpty())
+        .map(
+            any ->
+                "nothing undoes the work of the failed workflow; to let it clean up, cancel it first");
+  }
+
+  private Optional<String> repeatedCleanup() {
+    return Optional.of(
+            "the task is a clean-up, so it repeats its compensations, and it no longer undoes the work that is cut off; to finish a failed clean-up, retry it")
+        .filter(any -> cut.position() < task.history().positionOf(EntryKind.CANCELLED.entry()));
+  }
+
+  private Optional<String> reply() {
+    return cut.again().stream()
+        .filter(EntryKind.REPLY::matches)
+        .findFirst()
+        .map(
+            it ->
+                "callers may have the earlier replies, such as that to '%s'; tell them if the replies change"
+                    .formatted(EntryKind.REPLY.subjectOf(it)));
+  }
+
+  private Optional<String> detachedChild() {
+    return cut.children(task.history()).entrySet().stream()
+        .filter(it -> it.getValue().isDetached() && !compensations.isMarked(it.getKey()))
+        .filter(it -> !task.history().hasOutcome(it.getKey()))
+        .map(it -> it.getValue().id())
+        .findFirst()
+        .map(
+            "detached children such as '%s' go on beside the new ones; cancel them if their work must not happen twice"
+                ::formatted);
+  }
+
+  // ---- warnings about a copy
+
+  private List<String> ofCopy() {
+    boolean shares = compensations.hasWorkBefore(cut);
+    boolean mayGoOn = task.isOpen() || task.hasFailed();
+    String id = task.id();
+    return present(
+        Optional.of(
+                (repair.isForced()
+                        ? "a cancel or a failure of the copy can undo the work of task '%s' from before '%s'"
+                        : "the work from before '%2$s' belongs to task '%1$s', so the copy gets no clean-up, and stops before it compensates for a failed call; it can still undo that work if its handler decides so by itself")
+                    .formatted(id, repair.entry()))
+            .filter(any -> shares),
+        Optional.of(
+                "task '%s' can still do the same work as the copy%s; to end it without a clean-up, let it fail and delete it"
+                    .formatted(id, shares ? ", or undo work that the copy rests on" : ""))
+            .filter(any -> mayGoOn && task.history().hasBegun()),
+        Optional.of(
+                "no parent, successor or URL that waits for task '%s' hears of the copy; to reach them, run the task itself again"
+                    .formatted(id))
+            .filter(any -> isAwaited()),
+        Optional.of(
+                "task '%s' is an earlier run, and a later one may have repeated or undone its work"
+                    .formatted(id))
+            .filter(any -> EarlierTasks.isEarlier(task)));
+  }
+
+  private boolean isAwaited() {
+    return Parents.of(state, task.id()).isPresent()
+        || state.findBrief(task.id()).filter(TaskRow::isWatched).isPresent()
+        || task.history().has(EntryKind.SUCCESSORS)
+        || state.followers.notificationOf(task).isPresent();
+  }
+}
