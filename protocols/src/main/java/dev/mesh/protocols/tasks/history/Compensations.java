@@ -16,9 +16,9 @@ import java.util.stream.Stream;
  * Reads from a history which of its calls may have undone earlier ones. Immutable.
  *
  * <p>The libraries <i>mark</i> each step and child inside {@code uncancellable}, see {@link
- * EntryKind#UNCANCELLABLE}. A marked call is a <i>compensation</i>, unless nothing had gone wrong
- * before it and ordinary work has followed it. No history says what a compensation has undone, so
- * that may be any earlier work.
+ * EntryKind#UNCANCELLABLE}. A marked call is a <i>compensation</i> if it follows a failure, a
+ * time-out or a cancel, or if the history has none of these and ends with marked calls. No history
+ * says what a compensation has undone, so that may be any earlier work.
  */
 public final class Compensations {
   /** The position of a call that has begun, and has no entry. */
@@ -134,7 +134,8 @@ public final class Compensations {
   }
 
   private boolean isCompensation(Work work) {
-    return isMarked(work) && (firstMishap < work.position() || lastOrdinary < work.position());
+    boolean isLast = firstMishap == UNSTORED && lastOrdinary < work.position();
+    return isMarked(work) && (firstMishap < work.position() || isLast);
   }
 
   // ---- questions
@@ -174,8 +175,11 @@ public final class Compensations {
    * another way than to that compensation.
    */
   public Optional<String> undoing(Cut cut) {
+    int mishap = firstMishap(history.entries(), cut.position()).orElse(UNSTORED);
     Stream<Work> later =
-        beginsWithCompensation(cut) ? worksOf(cut).dropWhile(this::isCompensation) : worksOf(cut);
+        beginsWithCompensation(cut)
+            ? worksOf(cut).dropWhile(it -> isCompensation(it) && it.position() <= mishap)
+            : worksOf(cut);
     return firstName(later.filter(this::isCompensation)).filter(any -> hasWorkBefore(cut));
   }
 
@@ -203,6 +207,14 @@ public final class Compensations {
             .filter(it -> isCompensation(it) && !history.has(it.name()))
             .filter(it -> it.position() > cut.position() && hasWorkBefore(it.position()))
             .filter(it -> !EntryKind.of(it.name()).isChild() || history.hasOutcome(it.name())));
+  }
+
+  /** Returns whether the last work is a compensation for a failure, a time-out or a cancel. */
+  public boolean isCompensating() {
+    return works.stream()
+        .reduce((earlier, later) -> later)
+        .filter(it -> isMarked(it) && firstMishap < it.position())
+        .isPresent();
   }
 
   private static Optional<String> firstName(Stream<Work> works) {

@@ -28,7 +28,7 @@ final class Audience {
   static TaskRecord warned(LedgerState state, TaskRecord task) {
     return task.withData(
         task.content().payload(),
-        withWarnings(task.history(), of(state, task), state.entry.wall()));
+        withWarnings(task.history(), ofRetry(state, task), state.entry.wall()));
   }
 
   static History withWarnings(History history, List<String> warnings, long now) {
@@ -39,14 +39,43 @@ final class Audience {
     return warned;
   }
 
-  /** Returns what stays wrong if a task runs again. */
-  static List<String> of(LedgerState state, TaskRecord task) {
+  /** Returns what stays wrong after a retry. One that ends a compensation does no new work. */
+  static List<String> ofRetry(LedgerState state, TaskRecord task) {
+    return of(state, task, !isCompensating(task));
+  }
+
+  static List<String> ofRerun(LedgerState state, TaskRecord task) {
+    return of(state, task, true);
+  }
+
+  private static boolean isCompensating(TaskRecord task) {
+    return task.history().has(EntryKind.UNCANCELLABLE)
+        && new Compensations(task.history()).isCompensating();
+  }
+
+  private static List<String> of(LedgerState state, TaskRecord task, boolean doesNewWork) {
     if (!state.has(Behaviour.CAREFUL_REPAIRS)) {
       return List.of();
     }
-    return Stream.of(ofAncestors(state, task), ofSuccessors(state, task), ofCopy(task))
+    return Stream.of(
+            doesNewWork ? ofAncestors(state, task) : Optional.<String>empty(),
+            ofReplacement(state, task),
+            ofSuccessors(state, task),
+            ofCopy(task))
         .flatMap(Optional::stream)
         .toList();
+  }
+
+  /** The clean-up of a child that a repair has cancelled must not run after the next child. */
+  private static Optional<String> ofReplacement(LedgerState state, TaskRecord task) {
+    return task.history()
+        .find(EntryKind.CANCEL)
+        .map(it -> it.result().asUtf8())
+        .filter(child -> !task.isOpen() && Parents.of(state, child).isEmpty())
+        .flatMap(child -> Parents.former(state, child))
+        .map(
+            "task '%s' has run on since, so this clean-up may undo newer work, too; look at that task afterwards"
+                ::formatted);
   }
 
   private static Optional<String> ofSuccessors(LedgerState state, TaskRecord task) {
@@ -83,10 +112,10 @@ final class Audience {
         if (warning.isPresent()) {
           return warning;
         }
-        next = parent.map(Parent::task).filter(TaskRecord::hasFailed);
+        next = parent.map(Parent::task).filter(it -> it.hasFailed() && !isCompensating(it));
       }
-      if (next.isEmpty()) {
-        break;
+      if (next.isEmpty() || ofCopy(next.get()).isPresent()) {
+        return next.flatMap(Audience::ofCopy);
       }
       child = next.get();
     }
@@ -113,6 +142,12 @@ final class Audience {
       return Optional.of(
           "task '%s' has gone on without the work of task '%s', and may have undone or replaced it, so that work must not count twice; to finish the whole, run task '%1$s' again instead"
               .formatted(handledBy.get(), child.id()));
+    } else if (state.findBrief(child.id()).isEmpty() && parent.isEmpty()) {
+      return Parents.former(state, child.id())
+          .map(
+              it ->
+                  "task '%s' is no child of the present run of task '%s', so nothing gets its result or undoes its work; to finish the whole, run task '%2$s' again instead"
+                      .formatted(child.id(), it));
     } else if (state.findBrief(child.id()).isEmpty()) {
       return parent
           .filter(Parent::hasOutcome)

@@ -44,7 +44,7 @@ final class Hazards {
   List<String> warnings() {
     return switch (repair.action()) {
       case RERUN ->
-          Stream.of(ofCut(), present(detachedChild()), Audience.of(state, task))
+          Stream.of(ofCut(), present(detachedChild()), Audience.ofRerun(state, task))
               .flatMap(List::stream)
               .toList();
       case COPY -> Stream.of(ofCut(), ofCopy()).flatMap(List::stream).toList();
@@ -141,8 +141,8 @@ final class Hazards {
 
   private Optional<String> repeatedCleanup() {
     return Optional.of(
-            "the task is a clean-up, so it repeats its compensations, and it no longer undoes the work that is cut off; to finish a failed clean-up, retry it")
-        .filter(any -> cut.position() < task.history().positionOf(EntryKind.CANCELLED.entry()));
+            "the task is a clean-up, so it repeats compensations, and no longer knows of work that is cut off; to finish a failed clean-up, retry it")
+        .filter(any -> task.history().has(EntryKind.CANCEL) && !cut.again().isEmpty());
   }
 
   private Optional<String> reply() {

@@ -398,7 +398,7 @@ final class LedgerRules {
       return Verdict.STALE;
     }
     TaskRecord task = failed.get().record();
-    List<String> warnings = Audience.of(state, task);
+    List<String> warnings = Audience.ofRetry(state, task);
     Optional<Followers.Notification> notification =
         entry.has(Behaviour.CAREFUL_REPAIRS)
             ? state.followers.notificationOf(task)

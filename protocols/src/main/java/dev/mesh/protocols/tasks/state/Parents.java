@@ -7,10 +7,14 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Finds the task whose history names another task as its child. Changes nothing. */
 final class Parents {
+  /** The endings of the ids that the mesh derives for other tasks than children. */
+  private static final Pattern OF_THE_MESH = Pattern.compile(":(cleanup|notify|copy)(\\.\\d+)?");
+
   /**
    * A task that has started a child, or the clean-up that has taken over its history.
    *
@@ -48,12 +52,23 @@ final class Parents {
                       .findWhole(state.children.parentOf(row.get()).orElseThrow())
                       .flatMap(it -> naming(child, it, owner.step())));
     }
-    String stem = child.substring(0, Math.max(0, child.lastIndexOf(':')));
+    String stem = stemOf(child);
     return Stream.of(Cleanups.idFor(stem), stem)
         .filter(it -> !stem.isEmpty() && !it.equals(child) && state.isKnown(it))
         .flatMap(it -> state.kept.findWhole(it).stream())
         .flatMap(it -> naming(child, it).stream())
         .findFirst();
+  }
+
+  /** Returns the task that seems to have started a task in an earlier run, by their ids. */
+  static Optional<String> former(LedgerState state, String child) {
+    return Optional.of(stemOf(child))
+        .filter(it -> !it.isEmpty() && state.isKnown(it))
+        .filter(it -> !OF_THE_MESH.matcher(child.substring(it.length())).matches());
+  }
+
+  private static String stemOf(String id) {
+    return id.substring(0, Math.max(0, id.lastIndexOf(':')));
   }
 
   private static Optional<Parent> naming(String child, TaskRecord task, String entry) {
