@@ -36,7 +36,7 @@ class Kind(Generic[P, R]):
     retries: of a task, and of each step that names none; 0 to 100
     backoff: the pause before the first retry, and the longest one
     timeout: for one run of the handler; its waits do not count
-    retention: how long the mesh keeps a task that has not failed; a day by default
+    retention: how long the mesh keeps an ended task; by default the time that other workers have named, or a day
     strict: whether a value that would not arrive as it was is refused; else it gives a warning
     concurrency: gives the kind 1 to 10,000 slots of its own in each worker, in place of the shared ones
     """

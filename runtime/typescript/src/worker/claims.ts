@@ -15,6 +15,8 @@ import { type Host, type Registered, RemoteRun } from "./remote-run.js";
 import { Reports } from "./reports.js";
 import { CHECK_MILLIS, Runs } from "./runs.js";
 
+const DECLARE_AGAIN_MILLIS = 60_000;
+
 const MAX_CLAIM = 100;
 const STRAY_SEARCH_MILLIS = 5_000;
 
@@ -40,7 +42,8 @@ export class Claims {
   readonly #host: Host;
   readonly #stopped = new AbortController();
   readonly #retired = new Set<Session>();
-  readonly #declared = new Set<string>();
+  /** By kind: when to declare its retention next, by the monotonic clock. */
+  readonly #declareAt = new Map<string, number>();
   #asking = new AbortController();
   #session: Session | undefined;
   /** Undefined if the token has a name, which the mesh then uses. */
@@ -94,7 +97,7 @@ export class Claims {
   }
 
   async #claim(signal: AbortSignal): Promise<void> {
-    if (this.#declared.size < this.settings.handlers.size) await this.#declareKinds(signal);
+    await this.#declareKinds(signal);
     if (this.#session && (!this.#session.isAlive || this.#runs.doubted.has(this.#session))) this.#retire();
     const session = (this.#session ??= await this.#openSession(signal));
     try {
@@ -129,14 +132,15 @@ export class Claims {
     void this.#runs.follow(new RemoteRun(task, session, this.#host, this.settings.handlers.get(task.kind)!));
   }
 
-  /** Lets the mesh keep ended tasks for the retention of their kind. A mesh with peers of 0.3 refuses, and keeps its default. */
+  /** Lets the mesh keep ended tasks for the retention of their kind. A mesh with peers of 0.3 refuses, so the worker asks again. */
   async #declareKinds(signal: AbortSignal): Promise<void> {
     for (const [kind, { kind: { retention } }] of this.settings.handlers) {
-      if (this.#declared.has(kind)) continue;
+      if ((this.#declareAt.get(kind) ?? 0) > performance.now()) continue;
       const body = JSON.stringify({ retention: retention && durationText(retention) });
       const { status } = await this.api.transport.send({ method: "POST", path: route`/v1/work/kinds/${kind}`, body, signal, patienceMillis: 0 });
-      if (retention && status >= 300) this.api.warn(`the mesh has refused the retention of '${kind}' with the status ${status}; set it with 'mesh retention'`);
-      this.#declared.add(kind);
+      const isRefused = status >= 300;
+      if (retention && isRefused && !this.#declareAt.has(kind)) this.api.warn(`the mesh has refused the retention of '${kind}' with the status ${status}; set it with 'mesh retention'`);
+      this.#declareAt.set(kind, isRefused ? performance.now() + DECLARE_AGAIN_MILLIS : Infinity);
     }
   }
 

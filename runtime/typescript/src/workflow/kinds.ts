@@ -22,7 +22,7 @@ export interface KindOptions<P, R> {
   readonly backoff?: Backoff;
   /** Of one run; none by default. */
   readonly timeout?: Duration;
-  /** How long the mesh keeps ended tasks: 1 s to 3,650 days, a day by default. */
+  /** How long the mesh keeps ended tasks: 1 s to 3,650 days. By default, the time that other workers have named, or else a day. */
   readonly retention?: Duration;
   /** How many of its handlers each worker runs at a time, in slots of their own: 1 to 10,000. By default, kinds share the slots of the worker. */
   readonly concurrency?: number;

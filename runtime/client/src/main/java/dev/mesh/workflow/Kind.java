@@ -107,8 +107,9 @@ public final class Kind<P, R> {
   }
 
   /**
-   * Sets how long the mesh keeps a task that has ended without failing: 1 s to 3,650 days. The
-   * default is a day, or the mesh's retention if that is longer.
+   * Sets how long the mesh keeps an ended task: 1 s to 3,650 days. A failed one stays for at least
+   * the mesh's retention of failures. The default is the time that other workers have named for
+   * this kind, or else a day, or the mesh's retention if that is longer.
    */
   public Kind<P, R> retention(Duration time) {
     if (time.compareTo(Duration.ofMillis(KindRetention.MIN_MILLIS)) < 0

@@ -53,7 +53,7 @@ public @interface MeshHandler {
   /** How many tasks run at a time at each instance. */
   int concurrency() default -1;
 
-  /** How long the mesh keeps a task that has ended without failing, like {@code 7d}. */
+  /** How long the mesh keeps an ended task, like {@code 7d}. */
   String retention() default "";
 
   /** Whether a value of the handler that would not arrive as it was fails the task. */

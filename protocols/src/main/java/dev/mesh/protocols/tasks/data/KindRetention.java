@@ -4,7 +4,8 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 
 /**
- * How long the tasks of one kind are kept when they have ended without failing.
+ * How long the tasks of one kind are kept after their ends. Failed tasks stay for at least the
+ * mesh's retention of failures.
  *
  * @param millis 0 removes what this source has set
  */
@@ -22,7 +23,7 @@ public record KindRetention(String kind, Source source, long millis) {
   public enum Source {
     /** A typed kind names none. The mesh's retention counts if that is longer. */
     TYPED,
-    /** The code of the kind; it replaces {@link #TYPED}, and the other way round. */
+    /** The code of the kind; it replaces {@link #TYPED}, and only code replaces it. */
     CODE,
     /** An operator, whose choice comes before the others. */
     OPERATOR

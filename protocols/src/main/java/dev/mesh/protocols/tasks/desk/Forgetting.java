@@ -17,9 +17,10 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Decides how long ended tasks are kept. Failed tasks have a retention and a space of their own.
- * The ids of other tasks stay known for twice their retention, up to about {@link
- * LedgerBounds#droppedIds} ids beyond the kept tasks, because each takes heap at every replica.
+ * Decides how long ended tasks are kept. Failed tasks have a retention and a space of their own,
+ * see {@link OverdueFailures}. The ids of other tasks stay known for twice their retention, up to
+ * about {@link LedgerBounds#droppedIds} ids beyond the kept tasks, because each takes heap at every
+ * replica.
  *
  * <p>Archived tasks, and the values and streams of failed ones, have the space that the open tasks
  * leave, and at least as much as the pages. Beyond it, the kind that takes most loses its oldest
@@ -39,6 +40,7 @@ final class Forgetting {
   private final DeskSettings settings;
   private final long maxBytes;
   private final DiskShares shares;
+  private final OverdueFailures overdue;
   private boolean isClosing;
   private boolean isForgetting;
   private boolean isDropping;
@@ -59,6 +61,7 @@ final class Forgetting {
     this.desk = desk;
     this.state = state;
     this.settings = settings;
+    this.overdue = new OverdueFailures(state, settings.failedRetentionMillis());
     this.maxBytes = settings.maxEndedBytes() / ledgers;
   }
 
@@ -211,9 +214,11 @@ final class Forgetting {
             all.total(Counter.FAILED_BYTES) - state.blockedHeads().total().records(), maxBytes);
     boolean hasDropped = false;
     long work = state.bounds().lotBytes();
+    int limit = (int) Math.min(state.bounds().lot(), all.total(Counter.FAILED));
+    boolean needsRoom = excess > 0;
     for (Failures.Failure it :
-        state.failures().oldest((int) Math.min(state.bounds().lot(), all.total(Counter.FAILED)))) {
-      if (work > 0 && (excess > 0 || it.at() <= desk.now() - settings.failedRetentionMillis())) {
+        needsRoom ? state.failures().oldest(limit) : overdue.next(limit, desk.now())) {
+      if (work > 0 && (excess > 0 || !needsRoom)) {
         long own =
             LedgerBounds.TOUCH_BYTES + it.bytes() + state.attachments().streams().bytesOf(it.id());
         work -= own;

@@ -14,6 +14,8 @@ import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.state.RepairPlanner;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Handles the calls that read a whole history, repair a task, or set the retention of a kind. */
@@ -23,6 +25,9 @@ final class OperatorCalls {
   private final Desk.Parts parts;
   private final Replies replies;
   private final Submissions submissions;
+
+  /** The kind of each retention from code that is in the log, but not committed yet. */
+  private final List<String> uncommittedOfCode = new ArrayList<>();
 
   OperatorCalls(Desk desk, LedgerState state, Desk.Parts parts, Submissions submissions) {
     this.desk = desk;
@@ -107,10 +112,23 @@ final class OperatorCalls {
               .formatted(it.kind(), it.millis()));
       return;
     }
+    // The leader keeps this rule, so that it also holds while replicas of 0.4 apply the log.
+    if (state.kept().retentions().yieldsToCode(it)
+        || (it.source() == KindRetention.Source.TYPED && uncommittedOfCode.contains(it.kind()))) {
+      replies.answer(caller, new Answer.Taken(call.number()));
+      return;
+    }
+    boolean isOfCode = it.source() == KindRetention.Source.CODE;
+    if (isOfCode) {
+      uncommittedOfCode.add(it.kind());
+    }
     Draft draft = desk.draft();
     draft.entry.add(new Change.SetRetention(it));
     draft.then(
         verdict -> {
+          if (isOfCode) {
+            uncommittedOfCode.remove(it.kind());
+          }
           if (verdict == Verdict.DONE) {
             replies.answer(caller, new Answer.Taken(call.number()));
           } else {

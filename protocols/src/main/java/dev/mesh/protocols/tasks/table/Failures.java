@@ -35,15 +35,26 @@ public final class Failures {
   }
 
   public List<Failure> oldest(int limit) {
-    Key table = Table.FAILURES.key();
-    List<Failure> oldest = new ArrayList<>();
-    for (Row row : rows.first(table.plus(firstPage), table.end(), limit)) {
-      BinaryReader in = new BinaryReader(row.value());
-      int page = (int) row.key().partsAfter(table).i64();
-      oldest.add(new Failure(row.key().endingAfter(table, 1), page, in.i64(), in.i64(), in.i32()));
-    }
+    List<Failure> oldest = from(Table.FAILURES.key().plus(firstPage), limit);
     firstPage = oldest.isEmpty() ? firstPage : oldest.get(0).page();
     return oldest;
+  }
+
+  /** Returns the tasks that follow one, which need not be here any more. */
+  public List<Failure> after(Failure last, int limit) {
+    Key start = Table.FAILURES.key().plus(last.page()).endingIn(last.id());
+    return from(start, limit + 1).stream().filter(it -> !it.equals(last)).limit(limit).toList();
+  }
+
+  private List<Failure> from(Key start, int limit) {
+    Key table = Table.FAILURES.key();
+    List<Failure> found = new ArrayList<>();
+    for (Row row : rows.first(start, table.end(), limit)) {
+      BinaryReader in = new BinaryReader(row.value());
+      int page = (int) row.key().partsAfter(table).i64();
+      found.add(new Failure(row.key().endingAfter(table, 1), page, in.i64(), in.i64(), in.i32()));
+    }
+    return found;
   }
 
   /** Returns when the latest of the dropped tasks failed; 0 if none was dropped. */

@@ -45,6 +45,20 @@ public final class Retentions {
         .orElse(meshMillis);
   }
 
+  /** Returns how long a kind's failed tasks are kept in a mesh with this retention of failures. */
+  public long failedMillisOf(String kind, long meshMillis) {
+    return of(kind)
+        .filter(it -> it.source() != Source.TYPED)
+        .map(it -> Math.max(it.millis(), meshMillis))
+        .orElse(meshMillis);
+  }
+
+  /** Returns whether this is a default that would replace a retention which code has named. */
+  public boolean yieldsToCode(KindRetention it) {
+    KindRetention present = ofCode.get(it.kind());
+    return it.source() == Source.TYPED && present != null && present.source() == Source.CODE;
+  }
+
   public List<KindRetention> all() {
     Map<String, KindRetention> all = new TreeMap<>(ofCode);
     all.putAll(ofOperators);
@@ -70,7 +84,7 @@ public final class Retentions {
 
   /** Takes the retentions of another ledger over, for a restore. */
   public void copy(Retentions source) {
-    source.ofCode.values().forEach(this::set);
+    source.ofCode.values().stream().filter(it -> !yieldsToCode(it)).forEach(this::set);
     source.ofOperators.values().forEach(this::set);
   }
 }

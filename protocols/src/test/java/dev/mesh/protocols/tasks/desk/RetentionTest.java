@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import dev.mesh.protocols.tasks.data.KindRetention;
+import dev.mesh.protocols.tasks.data.KindRetention.Source;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
@@ -16,6 +18,7 @@ import dev.mesh.protocols.tasks.messages.Call.Phase;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -76,6 +79,51 @@ class RetentionTest {
     assertEquals(
         new Answer.Retention(RETENTION, 11_000, 2 * RETENTION),
         ((Answer.Counted) desk.answers.get(0)).retention());
+  }
+
+  private Call setting(Source source, long millis) {
+    return new Call.SetRetention(desk.nextCall(), new KindRetention("work", source, millis));
+  }
+
+  private long retentionOfKind() {
+    return desk.state.kept().retentions().millisOf("work", RETENTION);
+  }
+
+  @Test
+  void aDefaultNeverReplacesANamedRetention() {
+    long named = 10 * KindRetention.TYPED_MILLIS;
+    desk.receive(setting(Source.CODE, named));
+    desk.call(setting(Source.TYPED, KindRetention.TYPED_MILLIS));
+    assertEquals(named, retentionOfKind());
+
+    desk.restart();
+    desk.call(setting(Source.TYPED, KindRetention.TYPED_MILLIS));
+    assertInstanceOf(Answer.Taken.class, desk.answers.get(0));
+    assertEquals(named, retentionOfKind());
+
+    desk.call(setting(Source.CODE, 5_000));
+    assertEquals(5_000, retentionOfKind());
+  }
+
+  @Test
+  void failedTasksStayForTheLongerRetentionOfTheirKindAndHoldUpNoOthers() {
+    desk.call(setting(Source.CODE, 3 * FAILED_RETENTION));
+    int moreThanALot = desk.state.bounds().lot() + 1;
+    for (int i = 0; i < moreThanALot; i++) {
+      desk.submit("kept" + i, spec().build(), "");
+      run("kept" + i, Outcome.FAILURE, "");
+    }
+    desk.submit("other", spec().kind("other").build(), "");
+    desk.offer(A, 1, "other");
+    desk.end(A, desk.award(A), Outcome.FAILURE, "");
+
+    desk.pass(2 * FAILED_RETENTION);
+    desk.pass(1_000);
+    assertEquals(Reason.NOT_FOUND, refusalOf("other"));
+    assertEquals(moreThanALot, desk.counts("work").counts().get(Counter.FAILED));
+
+    desk.pass(FAILED_RETENTION);
+    assertEquals(List.of(), desk.state.failures().oldest(1));
   }
 
   @Test

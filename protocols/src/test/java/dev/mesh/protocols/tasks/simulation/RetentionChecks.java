@@ -29,6 +29,7 @@ final class RetentionChecks {
   }
 
   void set(KindRetention next) {
+    assertFalse(yieldsToCode(next), () -> next + " replaces the retention that code has named");
     chosen.removeIf(it -> it.kind().equals(next.kind()) && isOfOperator(it) == isOfOperator(next));
     if (next.millis() > 0) {
       chosen.add(next);
@@ -37,6 +38,16 @@ final class RetentionChecks {
         .tasks()
         .filter(it -> it.hasOwnRetention)
         .forEach(it -> it.retention = Math.min(it.retention, retentionOf(it.kind)));
+    ledger
+        .tasks()
+        .filter(ModelTask::isFailed)
+        .forEach(it -> it.retention = Math.min(it.retention, retentionOfFailed(it.kind)));
+  }
+
+  private boolean yieldsToCode(KindRetention next) {
+    return next.source() == Source.TYPED
+        && chosen.stream()
+            .anyMatch(it -> it.kind().equals(next.kind()) && it.source() == Source.CODE);
   }
 
   private static boolean isOfOperator(KindRetention retention) {
@@ -44,7 +55,7 @@ final class RetentionChecks {
   }
 
   void takeOver(RetentionChecks old) {
-    old.chosen.forEach(this::set);
+    old.chosen.stream().filter(it -> !yieldsToCode(it)).forEach(this::set);
   }
 
   /** Returns the retention that counts for each kind that has one, in alphabetical order. */
@@ -60,14 +71,17 @@ final class RetentionChecks {
     return own == null ? usual : Math.max(own.millis(), own.source() == Source.TYPED ? usual : 0);
   }
 
+  private long retentionOfFailed(String kind) {
+    KindRetention own = byKind().get(kind);
+    long usual = world.scenario.settings().failedRetentionMillis();
+    return own == null || own.source() == Source.TYPED ? usual : Math.max(own.millis(), usual);
+  }
+
   void ended(ModelTask task) {
     task.endedAt = now();
     task.hasEndedAtLevel2 = ledger.isAtLevel2();
     task.hasOwnRetention = !task.isFailed() && byKind().containsKey(task.kind);
-    task.retention =
-        task.isFailed()
-            ? world.scenario.settings().failedRetentionMillis()
-            : retentionOf(task.kind);
+    task.retention = task.isFailed() ? retentionOfFailed(task.kind) : retentionOf(task.kind);
   }
 
   /** Returns whether the ledger need not have a task any more. */

@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "retention",
     description =
-        "Set how long a kind's tasks are kept after they have ended without failing. Without DURATION: list the kinds with a retention of their own.")
+        "Set how long a kind's tasks are kept after they have ended; failed ones may stay longer. Without DURATION: list the kinds with a retention of their own.")
 public final class RetentionCommand implements Runnable {
   @Mixin private ClientOptions mesh;
 

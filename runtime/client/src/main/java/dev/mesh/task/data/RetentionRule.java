@@ -4,7 +4,7 @@ import dev.mesh.protocols.tasks.data.KindRetention;
 import java.time.Duration;
 import org.apiguardian.api.API;
 
-/** How long the mesh keeps the tasks of one kind that have ended without failing. */
+/** How long the mesh keeps the ended tasks of one kind. Failed tasks may stay longer. */
 public record RetentionRule(String kind, Duration retention, Source source) {
   /** Who has chosen a retention. */
   public enum Source {
