@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import codecs
 from typing import Iterator, Literal
 
 from ._values import Json
@@ -14,7 +15,7 @@ class StreamEvent:
     """An event of Client.stream(). Its `type` is one of these:
 
     chunk: the handler has emitted `data` in `step`, which is empty outside steps
-    reset: `step` runs again, so drop the chunks that this event withdraws()
+    reset: a try of `step` does not count, so drop the chunks that this event withdraws()
     gap: older events are no longer kept
     end: the task has ended with `status`
 
@@ -28,11 +29,15 @@ class StreamEvent:
         self.data: bytes = base64.b64decode(fields.get("base64", "")) or fields.get("text", "").encode()
         self.status: str | None = fields.get("status")
         self._fields = fields
+        self._characters = self.data
 
     @property
     def text(self) -> str:
-        """The text of a chunk; empty for other events. Raises UnicodeDecodeError unless it is UTF-8."""
-        return self.data.decode()
+        """The text of a chunk; empty for other events. Raises UnicodeDecodeError unless it is UTF-8.
+
+        A character that is split over chunks of a step belongs to the last of them.
+        """
+        return self._characters.decode()
 
     def withdraws(self, earlier: StreamEvent) -> bool:
         """Returns whether this is a reset that takes an earlier chunk back."""
@@ -43,10 +48,46 @@ class StreamEvent:
         return f"StreamEvent({self._fields})"
 
 
-def _events_of(page: Json) -> Iterator[StreamEvent]:
+class _WholeCharacters:
+    """Joins the characters that are split over the chunks of a step, for one reader."""
+
+    MAX_REMEMBERED = 10_000
+
+    def __init__(self) -> None:
+        self._begun: dict[str, tuple[int, bytes]] = {}  # by step: its last chunk, and the unfinished character
+        self._before: dict[int, bytes] = {}  # by chunk: the unfinished character in front of it, for a reset
+
+    def follow(self, event: StreamEvent) -> StreamEvent:
+        last, begun = self._begun.pop(event.step, (0, b""))
+        if event.type == "chunk":
+            if begun:
+                self._before[event.number] = begun
+            last, begun = event.number, self._cut(event, begun)
+        elif last >= event._fields["from"]:
+            begun = self._before.get(event._fields["from"], b"")
+        self._begun[event.step] = last, begun
+        if len(self._begun) > self.MAX_REMEMBERED:
+            del self._begun[next(iter(self._begun))]
+        if len(self._before) > self.MAX_REMEMBERED:
+            del self._before[next(iter(self._before))]
+        return event
+
+    @staticmethod
+    def _cut(chunk: StreamEvent, begun: bytes) -> bytes:
+        """Gives a chunk the characters that it completes, and returns the bytes behind those."""
+        joined = begun + chunk.data
+        try:
+            whole = codecs.utf_8_decode(joined, "strict", False)[1]
+        except UnicodeDecodeError:  # the handler emits other bytes than text
+            return b""
+        chunk._characters = joined[:whole]
+        return joined[whole:]
+
+
+def _events_of(page: Json, characters: _WholeCharacters) -> Iterator[StreamEvent]:
     if page["gap"]:
         last_lost = page["events"][0]["number"] - 1 if page["events"] else page["last"]
         yield StreamEvent({"type": "gap", "number": last_lost})
-    yield from map(StreamEvent, page["events"])
+    yield from (characters.follow(StreamEvent(it)) for it in page["events"])
     if "end" in page:
         yield StreamEvent({"type": "end", "number": page["last"], "status": page["end"]})

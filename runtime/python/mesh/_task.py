@@ -56,7 +56,8 @@ class Task(_BaseTask):
     def emit(self, chunk: str | bytes) -> None:
         """Adds up to 64 KiB to the stream that Client.stream() reads. Blocks while too much is unsent.
 
-        Call it inside a step; if that step runs again, readers get a reset. Outside steps, each run emits again.
+        Call it inside a step; if that step runs again, a reset withdraws its text since the last checkpoint.
+        If the handler goes on without the step's result, all of it is withdrawn. Outside steps, each run emits again.
         """
         if not isinstance(chunk, (str, bytes)):
             raise TypeError(f"the chunk is a {type(chunk).__name__}; emit text or bytes")

@@ -16,7 +16,7 @@ from ._large import _load_large, _needs_reference, _reference_in, _store_large
 from ._modes import _Async, _call, _calls, _written
 from ._packing import _is_repetition, _pack_at_client
 from ._routes import _id_with_key, _in_camel_case, _path, _query, _route, _task_fields, _with_time_fields
-from ._streams import StreamEvent, _events_of
+from ._streams import StreamEvent, _events_of, _WholeCharacters
 from ._transport import _Call, _Peers
 from ._typed import _read_as
 from ._values import Json, Seconds, T, _bytes_of, _dump, _duration_text, _field, _seconds, _waits
@@ -169,11 +169,12 @@ class _TaskCalls(_Peers):
         after: the number of the last known event
         timeout: raises TimeoutError when no event has come for so long
         """
+        characters = _WholeCharacters()
         with await self._spare_slot_for(task_id):
             while True:
                 for wait in _waits(timeout):
                     page = await self._json(_long_poll("GET", _path(task_id, "stream"), wait, after=after))
-                    events = list(_events_of(page))
+                    events = list(_events_of(page, characters))
                     if events or page["last"] != after:  # a page leaves withdrawn chunks out, which may be all
                         break
                 else:

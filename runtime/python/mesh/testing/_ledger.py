@@ -152,8 +152,12 @@ class _Ledger:
                 if sender := task.senders.get(kind.subject(name)):
                     task.replies[sender] = value
             else:
+                if kind is _EntryKind.CHECKPOINTS:
+                    task.stream.follow_checkpoints(task.token, task.history.get(name, b""), value)
+                elif kind is _EntryKind.FAILED:
+                    task.stream.finish(None, kind.subject(name))
                 task.store(name, value)
-                task.stream.finish(task.token, name)
+                task.stream.complete(task.token, name)
         task.end_timers(self.now)
 
     def take_late_results(self, task: _Record, requests: list[Json]) -> None:
@@ -189,7 +193,7 @@ class _Ledger:
 
     def _commit(self, task: _Record, token: int) -> bool:
         """Returns whether the key has got a new state."""
-        task.stream.finish(token, "")
+        task.stream.conclude(token)
         state = task.history.get(_EntryKind.NEXT_KEY_STATE.entry())
         self.release_key(task)
         if not task.key or state is None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 import math
 import re
 from datetime import datetime
@@ -54,11 +55,12 @@ def _time(what: str, text: Any, now: float) -> float:
 
 
 class _Stream:
-    """The chunks of a task, with a reset for each step that runs again."""
+    """The chunks of a task, with a reset for each try that does not count."""
 
     def __init__(self) -> None:
         self.events: list[Json] = []
         self.unfinished: dict[str, tuple[int, int]] = {}  # by step: the token of its run, and its first chunk
+        self.saved: dict[str, int] = {}  # by step: the first chunk before its checkpoint
 
     def emit(self, token: int, step: str, data: bytes) -> None:
         self.unfinished[step] = self.finish(token, step) or (token, len(self.events) + 1)
@@ -71,6 +73,31 @@ class _Stream:
             self._add("reset", step, {"from": mark[1]})
             return None
         return mark
+
+    def complete(self, token: int, step: str) -> None:
+        self.finish(token, step)
+        self.saved.pop(step, None)
+
+    def follow_checkpoints(self, token: int, old_note: bytes, note: bytes) -> None:
+        """Keeps the text of the steps that have got further, and withdraws that behind dropped checkpoints."""
+        before, after = json.loads(old_note or b"{}"), json.loads(note)
+        for step in [it for it in self.saved if it not in after]:
+            self._withdraw(step)
+        for step, checkpoint in after.items():
+            if checkpoint != before.get(step) and (mark := self.finish(token, step)):
+                self.saved.setdefault(step, mark[1])
+
+    def conclude(self, token: int) -> None:
+        """Ends the text outside steps, and withdraws that of all steps without a result."""
+        self.finish(token, "")
+        for step in [*self.saved, *self.unfinished]:
+            self._withdraw(step)
+
+    def _withdraw(self, step: str) -> None:
+        if step in self.saved:
+            self.unfinished.pop(step, None)
+            self._add("reset", step, {"from": self.saved.pop(step)})
+        self.finish(None, step)
 
     def _add(self, event: str, step: str, fields: Json) -> None:
         self.events.append({"type": event, "number": len(self.events) + 1, "step": step, **fields})
@@ -223,7 +250,6 @@ class _Record:
         old, senders, taking = self.history, self.senders, set(map(_signal_in, last_taken))
         self.history, self.senders, self.timers = {_EntryKind.NOTE.entry(): b""}, {}, {}
         self.payload, self.error, self.failures, self.has_begun = payload, "", 0, True
-        self.stream.unfinished.clear()
         self.keyed_results.clear()
         for entry, value in old.items():
             if entry in (_EntryKind.STATE.entry(), _EntryKind.WARNINGS.entry()):

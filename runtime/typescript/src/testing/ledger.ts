@@ -190,8 +190,10 @@ export class Ledger {
         const sender = task.senders.get(name.slice("reply:".length));
         if (sender) task.replies.set(sender, value);
       } else {
+        if (name === "note:checkpoints") task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
+        else if (name.startsWith("failed:")) task.stream.finish(undefined, name.slice("failed:".length));
         task.store(name, value);
-        task.stream.finish(task.token, name);
+        task.stream.complete(task.token, name);
       }
     }
     task.endTimers(this.now);
@@ -237,7 +239,7 @@ export class Ledger {
         " or its parent hears only of the cancel; compare that state with the effects of the task";
       task.store("note:warnings", `${task.text("note:warnings")}\n${warning}`.trim());
     }
-    task.stream.finish(task.token, "");
+    task.stream.conclude(task.token);
     this.releaseKey(task);
     return counts;
   }

@@ -38,11 +38,13 @@ function timeOf(text: string, now: number): number {
   return text.includes("T") ? Date.parse(text) : now + millis(text as Duration);
 }
 
-/** The chunks of a task, with a reset for each step that runs again. */
+/** The chunks of a task, with a reset for each try that does not count. */
 class Stream {
   events: object[] = [];
   /** By step: the run that has emitted its chunks, and the number of the first. */
   readonly unfinished = new Map<string, { token: number; from: number }>();
+  /** By step: the number of the first chunk before its checkpoint. */
+  readonly #saved = new Map<string, number>();
 
   emit(token: number, step: string, data: Data): void {
     const { text, textBase64: base64 } = field("text", data);
@@ -56,6 +58,35 @@ class Stream {
     this.unfinished.delete(step);
     if (!mark || mark.token === token) return mark?.from;
     this.events.push({ type: "reset", number: this.events.length + 1, step, from: mark.from });
+  }
+
+  complete(token: number, step: string): void {
+    this.finish(token, step);
+    this.#saved.delete(step);
+  }
+
+  /** Keeps the text of the steps that have got further, and withdraws that behind dropped checkpoints. */
+  followCheckpoints(token: number, oldNote: Data, note: Data): void {
+    const read = (it: Data) => new Map(Object.entries(JSON.parse(textOf(it) || "{}") as Record<string, string>));
+    const [before, after] = [read(oldNote), read(note)];
+    for (const step of this.#saved.keys()) if (!after.has(step)) this.#withdraw(step);
+    for (const [step, checkpoint] of after) {
+      const from = checkpoint === before.get(step) ? undefined : this.finish(token, step);
+      if (from && !this.#saved.has(step)) this.#saved.set(step, from);
+    }
+  }
+
+  /** Ends the text outside steps, and withdraws that of all steps without a result. */
+  conclude(token: number): void {
+    this.finish(token, "");
+    for (const step of [...this.#saved.keys(), ...this.unfinished.keys()]) this.#withdraw(step);
+  }
+
+  #withdraw(step: string): void {
+    const from = this.#saved.get(step) ?? this.unfinished.get(step)?.from;
+    this.#saved.delete(step);
+    this.unfinished.delete(step);
+    if (from) this.events.push({ type: "reset", number: this.events.length + 1, step, from });
   }
 }
 
@@ -242,7 +273,6 @@ export class TaskRecord {
     this.senders = new Map();
     this.timers.clear();
     this.keyedResults.clear();
-    this.stream.unfinished.clear();
     [this.payload, this.error, this.failures, this.hasBegun] = [payload, undefined, 0, true];
     for (const [entry, value] of history) {
       const sender = senders.get(entry);

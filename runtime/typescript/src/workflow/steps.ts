@@ -20,10 +20,22 @@ const MAX_CHUNK_BYTES = 64 * 1024;
 
 type Outcome = { readonly result: Data } | { readonly error: unknown };
 
+/** Holds back the first half of a surrogate pair until the next text of its source, because UTF-8 has no form for it. */
+class Halves {
+  private half = "";
+
+  join(text: string): string {
+    const all = this.half + text;
+    this.half = /[\uD800-\uDBFF]/.test(all.slice(-1)) ? all.slice(-1) : "";
+    return all.slice(0, all.length - this.half.length);
+  }
+}
+
 /** One call of a step's work. */
 class Try implements ResumableStep {
   readonly controller = new AbortController();
   isOver = false;
+  private readonly halves = new Halves();
 
   /** @param isSpared whether the work goes on when the mesh stops the run */
   constructor(readonly name: string, readonly isSpared: boolean, private readonly steps: Steps) {}
@@ -39,7 +51,7 @@ class Try implements ResumableStep {
   }
 
   readonly emit = (chunk: Data): Promise<void> =>
-    this.isOver ? this.steps.rejection(this, this.whyOver("emit")) : this.steps.emit(this.name, chunk);
+    this.isOver ? this.steps.rejection(this, this.whyOver("emit")) : this.steps.emit(this.name, chunk, this.halves);
 
   private whyOver(action: string): Error {
     return (this.signal.reason as Error | undefined) ?? new Error(`step '${this.name}' has ended; ${action} before its work returns`);
@@ -66,6 +78,7 @@ export class Steps {
   private readonly tries = new Map<Try, Promise<void>>();
   /** The steps with late results, until those are kept. */
   private readonly ending = new Set<Promise<void>>();
+  private readonly halvesOutsideSteps = new Halves();
   private stopWatching: (() => void) | undefined;
 
   constructor(
@@ -271,7 +284,7 @@ export class Steps {
   }
 
   /** Adds a chunk of a step, or with an empty name of the handler. Never rejects. */
-  async emit(step: string, chunk: unknown): Promise<void> {
+  async emit(step: string, chunk: unknown, halves = this.halvesOutsideSteps): Promise<void> {
     const { host } = this;
     try {
       host.checkGoesOn();
@@ -279,8 +292,9 @@ export class Steps {
       if (typeof chunk !== "string" && !(chunk instanceof Uint8Array)) {
         throw host.refuse(`a chunk has the type ${typeof chunk}; emit text or bytes`);
       }
-      if (sizeOf(chunk) > MAX_CHUNK_BYTES) throw host.refuse(`a chunk has ${sizeOf(chunk)} bytes, more than ${MAX_CHUNK_BYTES}; split it`);
-      if (chunk.length > 0) await this.history.outbox.addChunk(step, chunk);
+      const whole = typeof chunk === "string" ? halves.join(chunk) : chunk;
+      if (sizeOf(whole) > MAX_CHUNK_BYTES) throw host.refuse(`a chunk has ${sizeOf(whole)} bytes, more than ${MAX_CHUNK_BYTES}; split it`);
+      if (whole.length > 0) await this.history.outbox.addChunk(step, whole);
     } catch {
       await new Promise(setImmediate); // the run is over, and a loop of chunks must not starve its end
     }

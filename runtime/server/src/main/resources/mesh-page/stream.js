@@ -43,11 +43,23 @@ function apply(stream, { events, last, gap }) {
   let chunks = gap ? [] : stream.chunks; // a lost reset may have withdrawn them
   for (const { type, number, step = '', from, text, base64 } of events) {
     if (type === 'reset') chunks = chunks.filter(it => it.step !== step || it.number < from);
-    else chunks.push({ number, step, text: base64 ? `[Base64: ${base64}]` : text ?? '' });
+    else chunks.push({ number, step, ...decode(text ?? '', base64, chunks.findLast(it => it.step === step)?.begun) });
   }
   let chars = 0;
   const tooOld = chunks.findLastIndex(it => (chars += it.text.length + 1) > MAX_CHARS);
   Object.assign(stream, { chunks: chunks.slice(tooOld + 1), last, isCut: stream.isCut || gap || tooOld >= 0 });
+}
+
+/** Returns the characters that a chunk completes, and the bytes of the one that it has only begun. */
+function decode(text, base64, begun = []) {
+  if (!base64) return { text };
+  const bytes = Uint8Array.from([...begun, ...Array.from(atob(base64), it => it.charCodeAt(0))]);
+  try {
+    const whole = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: true });
+    return { text: whole, begun: bytes.slice(new TextEncoder().encode(whole).length) };
+  } catch {
+    return { text: `[Base64: ${base64}]` };
+  }
 }
 
 /** Joins the neighbouring chunks of one step. */

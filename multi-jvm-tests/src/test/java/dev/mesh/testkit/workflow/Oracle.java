@@ -73,7 +73,7 @@ final class Oracle {
   }
 
   void check() {
-    new OutputOracle(story).check();
+    new OutputOracle(story, promises).check();
     if (story.rerun.isPresent()) {
       new RerunOracle(story, plan, story.rerun.get()).check();
       return;

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Checks what readers, callers and lists have got against what the handlers have done. */
-record OutputOracle(Story story) {
+record OutputOracle(Story story, Promises promises) {
   void check() {
     story.screens.forEach(this::checkScreen);
     for (Run run : story.runs) {
@@ -79,22 +79,43 @@ record OutputOracle(Story story) {
       }
     }
     checkTextOutsideSteps(screen);
+    if (promises.hasExactStreams()
+        && endsBefore(screen).stream().anyMatch(it -> it.hasEnded(End.COMPLETED))) {
+      checkFinalText(screen, works);
+    }
+  }
+
+  private static void checkFinalText(Screen screen, List<Work> works) {
+    screen
+        .texts()
+        .forEach(
+            (step, text) ->
+                require(
+                    step.isEmpty()
+                        || works.stream().anyMatch(it -> it.code == 0 && it.chunks.equals(text)),
+                    "a completed task shows the text of a step without a result",
+                    step,
+                    screen));
   }
 
   private static boolean hasGoneOn(Run run, Screen screen) {
     return run.confirmed.filter(it -> it.isBefore(screen.at())).isPresent();
   }
 
+  /** Returns the runs that have completed the task, or continued it as new. */
+  private List<Run> endsBefore(Screen screen) {
+    return story.runs.stream()
+        .filter(
+            it ->
+                it.stream().equals(screen.stream())
+                    && it.hasEnded(End.COMPLETED, End.CONTINUED)
+                    && hasGoneOn(it, screen))
+        .filter(it -> isAfterRerun(it.confirmed.orElseThrow()) == isAfterRerun(screen.at()))
+        .toList();
+  }
+
   private void checkTextOutsideSteps(Screen screen) {
-    List<Run> ends =
-        story.runs.stream()
-            .filter(
-                it ->
-                    it.stream().equals(screen.stream())
-                        && it.hasEnded(End.COMPLETED, End.CONTINUED)
-                        && hasGoneOn(it, screen))
-            .filter(it -> isAfterRerun(it.confirmed.orElseThrow()) == isAfterRerun(screen.at()))
-            .toList();
+    List<Run> ends = endsBefore(screen);
     List<String> emitted =
         ends.stream().flatMap(it -> entered(it, Verb.EMIT, screen.at())).map(Op::id).toList();
     require(

@@ -315,6 +315,9 @@ final class Play extends KitLedger {
   }
 
   private final class Witness implements Interpreter.World {
+    /** A checkpoint has the number of its try, plus so much for each chunk before it. */
+    private static final int PER_CHUNK = 1_000;
+
     private final Run run;
 
     Witness(Run run) {
@@ -323,22 +326,34 @@ final class Play extends KitLedger {
 
     @Override
     public int work(Op step, Consumer<String> stream) {
-      return finish(begin(step), stream);
+      return finish(begin(step), 0, stream);
     }
 
     @Override
     public int resume(Op step, Consumer<String> stream, Checkpoint checkpoint)
         throws InterruptedException {
       Work work = begin(step);
-      work.resumesFrom = checkpoint.load(Integer.class).orElse(0);
+      List<Work> tries = story.worksOf(run.part, step);
+      int loaded = checkpoint.load(Integer.class).orElse(0);
+      int emitted = loaded / PER_CHUNK;
+      work.resumesFrom = loaded % PER_CHUNK;
+      for (int i = 0; i < emitted; i++) {
+        work.chunks.set(i, tries.get(work.resumesFrom - 1).chunks.get(i));
+      }
+      int number = tries.size();
       try {
-        checkpoint.save(story.worksOf(run.part, step).size());
+        checkpoint.save(emitted * PER_CHUNK + number);
         work.hasSaved = true;
+        if (new Promises(plan).hasExactStreams() && emitted < work.chunks.size()) {
+          stream.accept(work.chunks.get(emitted++));
+          point(true);
+          checkpoint.save(emitted * PER_CHUNK + number);
+        }
       } catch (CancellationException stopped) {
         work.end = Optional.of(now()); // the step has had its effect all the same
         return work.code;
       }
-      return finish(work, stream);
+      return finish(work, emitted, stream);
     }
 
     private Work begin(Op step) {
@@ -354,10 +369,10 @@ final class Play extends KitLedger {
       return work;
     }
 
-    private int finish(Work work, Consumer<String> stream) {
+    private int finish(Work work, int emitted, Consumer<String> stream) {
       point(true);
       try {
-        for (String chunk : work.chunks) {
+        for (String chunk : work.chunks.subList(emitted, work.chunks.size())) {
           stream.accept(chunk);
           point(true);
         }

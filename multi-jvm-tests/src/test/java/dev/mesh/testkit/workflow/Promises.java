@@ -1,5 +1,6 @@
 package dev.mesh.testkit.workflow;
 
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.testkit.workflow.Op.Flag;
 
 /** The manual's promises to the handlers of a play, with or without a typed kind. */
@@ -20,6 +21,11 @@ record Promises(Play.Plan plan) {
 
   boolean keepsCheckpoints() {
     return plan.level() > 1;
+  }
+
+  /** Returns whether a stream keeps the text before a checkpoint, and none of a failed step. */
+  boolean hasExactStreams() {
+    return Behaviour.TEXT_THAT_COUNTS.isAt(plan.level());
   }
 
   int retriesOf(Op step) {

@@ -64,7 +64,7 @@ final class Story {
 
     Optional<When> end = Optional.empty();
 
-    /** The chunks that the work wants to emit. */
+    /** The chunks that the work wants to emit, behind those from before its checkpoint. */
     final List<String> chunks = new ArrayList<>();
 
     /** The number of the try whose checkpoint this one has loaded, or 0. */

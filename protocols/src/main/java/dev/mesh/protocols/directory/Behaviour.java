@@ -123,6 +123,8 @@ public enum Behaviour {
   STATE_OF_CLEANUP(LEVEL_3),
   /** A clean-up gets the results of uncancellable steps that end late. Before, it repeats them. */
   LATE_RESULTS(LEVEL_3),
+  /** A stream keeps text before a checkpoint, and none of a caught failure. Before, the reverse. */
+  TEXT_THAT_COUNTS(LEVEL_3),
   /** A failed proxy keeps the result of its retried child. Before, it may start that child anew. */
   RETRY_OF_PROXY(LEVEL_3),
   /** A keyed child fails only in a true deadlock. Before, it fails if one is possible. */

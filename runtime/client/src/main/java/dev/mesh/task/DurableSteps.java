@@ -257,14 +257,15 @@ public interface DurableSteps {
 
   /**
    * Adds up to 64 KiB to the task's {@linkplain Tasks#stream stream}. Unlike the other calls, this
-   * works inside a step. If that step runs again, readers drop its earlier chunks. Each run
-   * replaces the chunks from outside steps. Blocks while too much is unsent.
+   * works inside a step. If that step runs again, readers drop its chunks since its last
+   * checkpoint; if the handler goes on without its result, they drop all. Each run replaces the
+   * chunks from outside steps. Blocks while too much is unsent.
    */
   default void emit(byte[] chunk) {
     throw unsupported();
   }
 
-  /** Emits a text as UTF-8. */
+  /** Emits a text as UTF-8. Half of a surrogate pair at its end waits for the next text. */
   default void emit(String text) {
     emit(text.getBytes(StandardCharsets.UTF_8));
   }

@@ -3,6 +3,7 @@ package dev.mesh.workflow;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.data.StreamItem;
+import dev.mesh.task.transfer.WholeCharacters;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -12,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A reader of the chunks that a task emits. It drops the chunks of a step that runs again.
+ * A reader of the chunks that a task emits. It drops the chunks that a reset withdraws.
  *
  * <pre>{@code
  * Kind<String, String> chat = Kind.of("chat", String.class, String.class);
@@ -102,10 +103,15 @@ public final class TaskStream {
     return List.copyOf(chunks);
   }
 
-  /** Returns the {@link #chunks} as one text. */
+  /**
+   * Returns the {@link #chunks} as one text. A character that is split over chunks of its step
+   * appears once it is whole.
+   */
   public String text() {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
-    chunks.forEach(it -> all.writeBytes(it.data().toArray()));
+    WholeCharacters characters = new WholeCharacters();
+    chunks.forEach(it -> all.writeBytes(characters.of(it)));
+    end().ifPresent(any -> all.writeBytes(characters.rest()));
     return all.toString(StandardCharsets.UTF_8);
   }
 

@@ -104,7 +104,7 @@ final class Readers {
     long last = events.isEmpty() ? after : events.get(events.size() - 1).number();
     Optional<Call.Phase> end =
         task.get().end().filter(any -> last == log.last()).map(it -> Call.Phase.of(it.status()));
-    events.removeIf(new Chunks(log)::isWithdrawn);
+    Chunks.removeWithdrawn(events, log);
     replies.answer(caller, new Answer.Streamed(call.number(), events, last, hasGap, end));
     return true;
   }

@@ -167,9 +167,9 @@ public sealed interface StepCommand {
   }
 
   /**
-   * Moves the chunks and outcomes of steps in front of the child at a position, so that they are
-   * stored even if that child has to wait. A step begins only when all earlier commands are stored,
-   * so such a step has begun before the child.
+   * Moves the chunks, checkpoints and outcomes of steps in front of the child at a position, so
+   * that they are stored even if that child has to wait. A step begins only when all earlier
+   * commands are stored, so such a step has begun before the child.
    */
   static List<StepCommand> withStepsBefore(int child, List<StepCommand> commands) {
     List<StepCommand> all = new ArrayList<>(commands);
@@ -181,6 +181,7 @@ public sealed interface StepCommand {
     return command instanceof Store
         && (command.kind() == EntryKind.STEP
             || command.isChunk()
+            || command.kind() == EntryKind.CHECKPOINTS
             || EntryKind.UNSEEN.matches(command.name()));
   }
 

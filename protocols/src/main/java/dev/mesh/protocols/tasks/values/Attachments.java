@@ -179,7 +179,11 @@ public final class Attachments {
   }
 
   public Optional<Chunks> chunksOf(String id) {
-    return streams.find(id, Channel.CHUNKS).map(Chunks::new);
+    return streams.find(id, Channel.CHUNKS).map(this::chunksIn);
+  }
+
+  private Chunks chunksIn(EventLog log) {
+    return new Chunks(log, entry.has(Behaviour.TEXT_THAT_COUNTS));
   }
 
   /** Adds the chunks and the new replies among the commands of a run to the task's streams. */
@@ -195,7 +199,7 @@ public final class Attachments {
     }
     Optional<Chunks> chunks =
         hasChunk
-            ? Optional.of(new Chunks(streams.open(task.id(), Channel.CHUNKS, task.kind())))
+            ? Optional.of(chunksIn(streams.open(task.id(), Channel.CHUNKS, task.kind())))
             : chunksOf(task.id());
     chunks.ifPresent(it -> it.follow(token, history, commands));
   }

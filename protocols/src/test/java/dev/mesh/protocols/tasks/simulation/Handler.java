@@ -281,6 +281,7 @@ final class Handler {
 
   private boolean emitOutsideSteps(int count) {
     emit("", count);
+    emit("loser", draws.below(2)); // a step that never gets its result
     return true;
   }
 

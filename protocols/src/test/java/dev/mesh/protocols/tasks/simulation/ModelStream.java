@@ -21,6 +21,7 @@ final class ModelStream {
   private final List<Chunk> earlier = new ArrayList<>();
   private final List<Chunk> recent = new ArrayList<>();
   private final Set<Chunk> emitted = new HashSet<>();
+  private final Set<String> withoutResult = new HashSet<>();
 
   /** Counts all chunks and replies so far. */
   int events() {
@@ -39,6 +40,7 @@ final class ModelStream {
     if (isNew) {
       keepOnly(step, token);
       recent.add(chunk);
+      withoutResult.add(step);
     }
     return isNew;
   }
@@ -48,14 +50,30 @@ final class ModelStream {
     recent.removeIf(it -> it.step().equals(step) && it.token() != token);
   }
 
+  /** Notes that a step has its result. */
+  void finish(String step, long token) {
+    keepOnly(step, token);
+    withoutResult.remove(step);
+  }
+
+  /**
+   * Notes that a run has completed the task, or has started it afresh.
+   *
+   * @param isAtLevel3 whether only the steps with a result keep their text
+   */
+  void conclude(long token, boolean isAtLevel3) {
+    finish("", token);
+    recent.removeIf(it -> isAtLevel3 && withoutResult.contains(it.step()));
+  }
+
   /** Withdraws the text of all other steps. */
   void keepSteps(Set<String> steps) {
     recent.removeIf(it -> !steps.contains(it.step()));
   }
 
   /** Keeps the text for good, because the task starts afresh after this run. */
-  void startAfresh(long token) {
-    keepOnly("", token);
+  void startAfresh(long token, boolean isAtLevel3) {
+    conclude(token, isAtLevel3);
     earlier.addAll(recent);
     recent.clear();
   }

@@ -234,7 +234,7 @@ final class RunChecks {
     world.coverage.add(end.status());
     world.values.used(end.output());
     if (end.status() == Status.COMPLETED && task.award != null) {
-      task.stream.keepOnly("", task.award.token);
+      task.stream.conclude(task.award.token, ledger.isAtLevel3());
     }
     boolean wasHeld = task.isHeld;
     model.end(task, end.status(), end.output());

@@ -123,7 +123,9 @@ final class SignalChecks {
               .filter(it -> isWhole || history.has("sent:" + it.name() + ":" + it.id().get()))
               .forEach(task.received::add);
           task.stream = ended.stream;
-          task.stream.startAfresh(ended.award == null ? 0 : ended.award.token);
+          task.stream.startAfresh(
+              ended.award == null ? 0 : ended.award.token,
+              ended.award != null && ledger.isAtLevel3());
         });
     return task;
   }

@@ -234,7 +234,7 @@ final class WorkflowChecks {
       task.stream.replies.add(
           new ModelStream.Reply(request, ((StepCommand.Store) command).value()));
     } else {
-      task.stream.keepOnly(name, task.award.token);
+      task.stream.finish(name, task.award.token);
     }
   }
 
@@ -379,7 +379,7 @@ final class WorkflowChecks {
         !next.lastTaken().isEmpty() && !task.generation.signals.isEmpty(),
         Situation.SIGNAL_OVER_CONTINUATION);
     world.values.used(next.payload());
-    task.stream.startAfresh(task.award.token);
+    task.stream.startAfresh(task.award.token, ledger.isAtLevel3());
     task.hasStartedAfresh = true;
     task.children.removeIf(child -> !child.isOpen());
     task.failures = 0;

@@ -11,6 +11,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.data.StreamItem;
+import dev.mesh.task.transfer.WholeCharacters;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -84,7 +85,7 @@ public final class StreamCommand implements Callable<Integer> {
       after = page.last();
       take(answer);
       if (isLive) {
-        printNewChunks();
+        printNewChunks(page.end().isPresent());
       }
       if (mesh.console().isClosed()) {
         return ExitCode.FAILED;
@@ -129,7 +130,7 @@ public final class StreamCommand implements Callable<Integer> {
     chunks.removeIf(reset::withdraws);
     bytes = chunks.stream().mapToLong(StreamCommand::sizeOf).sum();
     String note =
-        "mesh: %s runs again, and withdraws its text"
+        "mesh: %s runs again or is given up, and withdraws its text"
             .formatted(reset.step().isEmpty() ? "the handler" : "step " + reset.step());
     if (isPrinted && Terminal.isStdout()) {
       mesh.console().printOnNewPage(note);
@@ -139,11 +140,18 @@ public final class StreamCommand implements Callable<Integer> {
     }
   }
 
-  private void printNewChunks() {
+  private void printNewChunks(boolean isEnd) {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
-    chunks.stream()
-        .filter(it -> it.number() > printed)
-        .forEach(it -> text.writeBytes(it.data().toArray()));
+    WholeCharacters characters = new WholeCharacters();
+    for (StreamItem chunk : chunks) {
+      byte[] whole = characters.of(chunk);
+      if (chunk.number() > printed) {
+        text.writeBytes(whole);
+      }
+    }
+    if (isEnd) {
+      text.writeBytes(characters.rest());
+    }
     mesh.console().printPart(Bytes.wrap(text.toByteArray()));
     printed = after;
     while (bytes > MAX_BYTES) {

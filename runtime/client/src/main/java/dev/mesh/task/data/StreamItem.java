@@ -5,8 +5,8 @@ import dev.mesh.protocols.tasks.data.StreamEvent;
 import org.apiguardian.api.API;
 
 /**
- * An event of a task's stream: a chunk, or a reset that withdraws chunks because their step runs
- * again.
+ * An event of a task's stream: a chunk, or a reset that withdraws chunks because their try does not
+ * count.
  *
  * @param number the place in the stream, from 1
  * @param step the step that has emitted the chunk; empty text outside steps
@@ -32,7 +32,10 @@ public record StreamItem(long number, String step, long resetsFrom, Bytes data) 
     return new StreamEvent(number, step, resetsFrom, data);
   }
 
-  /** Returns the data as UTF-8; empty text for a reset. */
+  /**
+   * Returns the data as UTF-8; empty text for a reset. If the handler emits bytes, a chunk may end
+   * inside a character: then join the {@link #data} of a step's chunks first.
+   */
   public String text() {
     return data.asUtf8();
   }

@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.WrongVersion;
+import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.wire.ExactJson;
 import dev.mesh.wire.JsonFields;
 import java.io.IOException;
@@ -39,9 +40,8 @@ final class Checkpoints {
     this.host = host;
   }
 
-  /** Returns the checkpoint of a step. Call this on the handler's thread. */
-  synchronized Checkpoint of(String step) {
-    load();
+  /** Returns the checkpoint for one try of a step. Call {@link #load} before. */
+  Checkpoint of(String step, ChunkSources.Source attempt) {
     return new Checkpoint() {
       @Override
       public <T> Optional<T> load(Class<T> type) {
@@ -55,7 +55,9 @@ final class Checkpoints {
 
       @Override
       public void save(Object value) throws InterruptedException {
-        put(step, jsonOf(step, value));
+        String json = jsonOf(step, value);
+        // A try that has timed out must not move the next one past text that is withdrawn.
+        attempt.unlessEnded(() -> put(step, json));
         unsent.sendResults();
       }
     };
@@ -70,8 +72,10 @@ final class Checkpoints {
     return json.asUtf8();
   }
 
-  /** Also drops the checkpoints of the steps that have ended. */
-  private void load() {
+  /**
+   * Reads the note, and drops the checkpoints of ended steps. Call this on the handler's thread.
+   */
+  synchronized void load() {
     if (byStep == null) {
       byStep = JsonNodeFactory.instance.objectNode();
       history

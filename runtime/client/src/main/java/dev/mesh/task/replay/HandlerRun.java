@@ -558,6 +558,11 @@ public final class HandlerRun implements KindHandler.Run {
   }
 
   @Override
+  public void emit(String text) {
+    outputCalls.emitter().accept(text);
+  }
+
+  @Override
   public Consumer<String> emitter() {
     return outputCalls.emitter();
   }

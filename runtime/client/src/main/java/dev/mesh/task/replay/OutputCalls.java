@@ -59,7 +59,7 @@ final class OutputCalls {
 
   Consumer<String> emitter() {
     ChunkSources.Source source = source();
-    return text -> emit(source, Bytes.utf8(text));
+    return text -> emit(source, Bytes.utf8(source.wholeCharactersOf(text)));
   }
 
   private ChunkSources.Source source() {

@@ -133,8 +133,9 @@ final class StepCalls {
                 given.name(),
                 () -> Fingerprint.ofCaptures(given.code()),
                 given.isAtMostOnce());
-    Checkpoint checkpoint = checkpoints.of(entry);
-    Callable<byte[]> work = () -> body.run(entry, checkpoint);
+    checkpoints.load();
+    Callable<byte[]> work =
+        () -> body.run(entry, checkpoints.of(entry, steps.sources.ofThisStep()));
     StepWork step =
         new StepWork(entry, steps.hasResult(entry) ? work : context.wrap(entry, work), given);
     step.isShielded = cancels.isShielded();

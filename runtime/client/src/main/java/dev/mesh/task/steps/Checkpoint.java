@@ -9,7 +9,8 @@ public interface Checkpoint {
 
   /**
    * Stores a value as JSON, and returns when a majority has it. The checkpoints of a task's open
-   * steps may have 32 KiB together.
+   * steps may have 32 KiB together. The text that the step has emitted so far stays if the step
+   * resumes here. A try that has timed out saves nothing.
    */
   void save(Object value) throws InterruptedException;
 }

@@ -16,6 +16,9 @@ public final class ChunkSources {
     private final String step;
     private boolean hasEnded;
 
+    /** The first half of a surrogate pair with which the latest text has ended, or empty text. */
+    private String half = "";
+
     /**
      * @param step empty text outside steps
      */
@@ -32,12 +35,29 @@ public final class ChunkSources {
       queue.accept(step);
     }
 
+    /** Returns the characters that a further text completes. UTF-8 has no form for half of one. */
+    public synchronized String wholeCharactersOf(String text) {
+      String all = half.concat(text);
+      boolean isSplit = !all.isEmpty() && Character.isHighSurrogate(all.charAt(all.length() - 1));
+      int whole = all.length() - (isSplit ? 1 : 0);
+      half = all.substring(whole);
+      return all.substring(0, whole);
+    }
+
+    /** Does an action strictly before the {@link #end}, or not at all. */
+    public synchronized void unlessEnded(Runnable action) {
+      if (!hasEnded) {
+        action.run();
+      }
+    }
+
     public synchronized void end() {
       hasEnded = true;
     }
   }
 
   private final Map<Thread, Source> working = new ConcurrentHashMap<>();
+  private final Source outsideSteps = new Source("");
 
   /** Does the work of a try on this thread. */
   public <T> T during(Source source, Callable<T> work) throws Exception {
@@ -49,9 +69,14 @@ public final class ChunkSources {
     }
   }
 
+  /** Returns the try whose work this thread does. */
+  public Source ofThisStep() {
+    return working.getOrDefault(Thread.currentThread(), outsideSteps);
+  }
+
   /** Returns the source of this thread; empty if a step works that the thread might belong to. */
   public Optional<Source> ofThisThread(boolean isHandler) {
     return Optional.ofNullable(working.get(Thread.currentThread()))
-        .or(() -> Optional.of(new Source("")).filter(any -> isHandler || working.isEmpty()));
+        .or(() -> Optional.of(outsideSteps).filter(any -> isHandler || working.isEmpty()));
   }
 }
