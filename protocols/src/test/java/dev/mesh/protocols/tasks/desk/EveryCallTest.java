@@ -8,6 +8,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -215,6 +216,9 @@ class EveryCallTest {
       return number;
     } else if (plain == Letter.class) {
       return filled(Letter.Watch.class);
+    } else if (plain == StepCommand.class) {
+      // The order of the permitted subclasses depends on the order in which javac meets the files.
+      return filled(StepCommand.StartChild.class);
     }
     return plain.isRecord() ? filledRecord(plain) : filled(plain.getPermittedSubclasses()[0]);
   }
