@@ -8,6 +8,8 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Letter;
@@ -80,6 +82,14 @@ class EveryCallTest {
     Answer answer = (Answer) filled(type);
     assertEquals(answer, received(answer, 2));
     assertReleasedForms(type, level -> bytes(out -> TaskCodec.write(answer, level, out)));
+  }
+
+  @Test
+  void aRepairKeepsItsForceAndAPlanItsWarnings() {
+    Repair repair = (Repair) filledRecord(Repair.class);
+    RepairPlan plan = (RepairPlan) filledRecord(RepairPlan.class);
+    assertEquals(repair, BinaryReader.readWhole(bytes(repair::writeTo), Repair::readFrom));
+    assertEquals(plan, BinaryReader.readWhole(bytes(plan::writeTo), RepairPlan::readFrom));
   }
 
   @Test
@@ -214,6 +224,13 @@ class EveryCallTest {
       return OptionalDouble.of(number);
     } else if (plain == Integer.class) {
       return number;
+    } else if (plain == Repair.class) { // force and warnings exist only from level 3 on
+      Repair it = (Repair) filledRecord(plain);
+      return new Repair(it.action(), it.entry(), it.copy(), it.by(), it.check());
+    } else if (plain == RepairPlan.class) {
+      RepairPlan it = (RepairPlan) filledRecord(plain);
+      return new RepairPlan(
+          it.task(), it.again(), it.cancels(), it.unlisted(), it.stopsRun(), it.check(), List.of());
     } else if (plain == Letter.class) {
       return filled(Letter.Watch.class);
     } else if (plain == StepCommand.class) {
