@@ -3,6 +3,12 @@
 groups:
   - name: mesh-work
     rules:
+      - alert: MeshSealed
+        expr: max by (job) (mesh_alert{type="sealed"})
+        labels: { severity: critical }
+        annotations:
+          summary: "The mesh has stopped for a final backup: it starts no tasks, and refuses writes."
+          description: "Restore that backup, or go on with this mesh: `mesh unseal`."
       - alert: MeshLedgerStalled
         expr: max by (job, subject) (mesh_alert{type="stalled-ledger"})
         labels: { severity: critical }

@@ -14,6 +14,7 @@ const folded = (label, items) => items.length > 0 && el('details.folded', el('su
 
 /** The tone and the words of each type of alerts, and the link to its subject. */
 const TYPES = {
+  'sealed': { tone: 'bad', topic: 'the seal' },
   'stalled-ledger': { tone: 'bad', topic: 'stalled ledgers' },
   'unhandled': { tone: 'bad', topic: 'kinds that nobody handles', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
   'blocked-key': { tone: 'bad', topic: 'blocked keys', label: 'Show the key', href: key => `#/keys/${encodeURIComponent(key)}` },

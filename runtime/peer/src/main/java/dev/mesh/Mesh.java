@@ -63,8 +63,8 @@ import org.apache.pekko.actor.typed.ExtensionId;
  *
  * <p>{@link #start} gives a peer an actor system of its own. In a Pekko application, {@link #get}
  * makes its actor system a peer. The file {@code reference.conf} has the settings. Thread-safe.
- * Only these calls block: the start, {@link #close}, {@link #backUp}, and those of {@link
- * #workflows}.
+ * Only these calls block: the start, {@link #close}, {@link #backUp}, {@link #backUpFinal}, and
+ * those of {@link #workflows}.
  *
  * <p>The stages of this API complete, and its listeners run, on callback threads, where the
  * application may block and wait for other calls. The stages complete in any order.
@@ -376,6 +376,27 @@ public final class Mesh implements Extension, LockFactory, AutoCloseable {
    */
   public Path backUp(Path folder) throws IOException, InterruptedException {
     return peer.backUp(folder);
+  }
+
+  /**
+   * Makes a backup that lacks no acknowledged write, like {@code mesh backup --final}. The mesh
+   * starts no more tasks, waits for its runs, and then refuses all writes until {@link #unseal}.
+   * After a failure, repeat the call or unseal the mesh. Blocks, and fails like {@link #backUp}.
+   *
+   * @param wait the longest wait for the runs, up to 24 hours
+   * @throws OperatorException below feature level 3, or if a peer does not answer
+   */
+  public FinalBackup backUpFinal(Path folder, Duration wait)
+      throws IOException, InterruptedException {
+    return operator.backUpFinal(folder, wait);
+  }
+
+  /**
+   * Lets the mesh start tasks and take writes again after {@link #backUpFinal}. The stage fails
+   * with {@link OperatorException}.
+   */
+  public CompletionStage<Void> unseal() {
+    return FACADE.call(() -> operator.unseal());
   }
 
   /**

@@ -1,16 +1,21 @@
 package dev.mesh;
 
 import dev.mesh.OperatorException.Reason;
+import dev.mesh.backup.FinalCopy;
+import dev.mesh.client.operator.SealState;
 import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.operator.Operator;
 import dev.mesh.peer.Peer;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
+import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.Directory;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -91,6 +96,43 @@ final class OperatorCalls {
                         .formatted(id, LEAVE_TIMEOUT.toMinutes()));
               }
             });
+  }
+
+  FinalBackup backUpFinal(Path folder, Duration wait) throws IOException, InterruptedException {
+    FinalCopy<Path> made = FinalCopy.make(new FinalSteps(folder), folder, wait);
+    return new FinalBackup(made.copy(), made.unfinished());
+  }
+
+  private final class FinalSteps implements FinalCopy.Steps<Path> {
+    private final Path folder;
+
+    FinalSteps(Path folder) {
+      this.folder = folder;
+    }
+
+    @Override
+    public SealState drain() throws InterruptedException {
+      return Stages.await(call(() -> operator.seals().drain()));
+    }
+
+    @Override
+    public SealState seal() throws InterruptedException {
+      return Stages.await(call(() -> operator.seals().seal()));
+    }
+
+    @Override
+    public SealState state() throws InterruptedException {
+      return Stages.await(call(() -> operator.seals().state()));
+    }
+
+    @Override
+    public Path copy() throws IOException, InterruptedException {
+      return peer.backUp(folder);
+    }
+  }
+
+  CompletionStage<Void> unseal() {
+    return call(() -> operator.seals().unseal().thenAccept(open -> {}));
   }
 
   CompletionStage<DataLoss> forget(Set<PeerId> lost) {

@@ -80,6 +80,10 @@ final class Claims implements Extension {
     underWay.remove(persistenceId, claim);
   }
 
+  synchronized void drop(String persistenceId) {
+    claims.remove(persistenceId);
+  }
+
   /** Records a new claim, or a later index of the same claim. */
   synchronized void update(String persistenceId, Claim claim) {
     claims.merge(persistenceId, claim, Claim::newest);

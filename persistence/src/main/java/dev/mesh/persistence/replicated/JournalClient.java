@@ -8,6 +8,7 @@ import dev.mesh.persistence.ReplicatedLogException.Reason;
 import dev.mesh.persistence.ReplicatedLogExtension;
 import dev.mesh.persistence.ReplicatedSettings;
 import dev.mesh.persistence.Slices;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.persistence.machine.journal.JournalAnswer;
 import dev.mesh.persistence.machine.journal.JournalAnswer.Status;
 import dev.mesh.persistence.machine.journal.JournalCommand;
@@ -36,12 +37,14 @@ final class JournalClient {
   private final OpenCalls calls;
   private final ReplicatedLogExtension logs;
   private final Claims claims;
+  private final SealGate seal;
   private final ReplicatedSettings settings;
 
   JournalClient(ActorSystem system) {
     this.calls = OpenCalls.get(system);
     this.logs = ReplicatedLogExtension.get(system);
     this.claims = Claims.get(system);
+    this.seal = SealGate.get(system);
     this.settings = ReplicatedSettings.of(system.settings().config());
   }
 
@@ -58,6 +61,18 @@ final class JournalClient {
   /** Returns the timestamp for a write. Timestamps play no part in order or offsets. */
   long nowMillis() {
     return logs.clock().millis();
+  }
+
+  /**
+   * Begins a recovery with a {@link #claim}. A sealed mesh stores none, so there the actor only
+   * reads, and its first write after the seal makes the claim.
+   */
+  CompletionStage<JournalAnswer> beginRecovery(String persistenceId) {
+    if (!seal.isSealed()) {
+      return claim(persistenceId);
+    }
+    claims.drop(persistenceId);
+    return state(persistenceId);
   }
 
   /** Fences all earlier writers of a persistence id and returns its state. */

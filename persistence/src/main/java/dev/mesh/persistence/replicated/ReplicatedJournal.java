@@ -132,7 +132,7 @@ public final class ReplicatedJournal extends AsyncWriteJournal {
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
     rejectedEvents.remove(persistenceId);
     return FutureConverters.asScala(
-        client.claim(persistenceId).thenApply(JournalAnswer::highestSeqNr));
+        client.beginRecovery(persistenceId).thenApply(JournalAnswer::highestSeqNr));
   }
 
   @Override

@@ -64,7 +64,7 @@ public final class ReplicatedSnapshotStore extends SnapshotStore {
       String persistenceId, SnapshotSelectionCriteria criteria) {
     return FutureConverters.asScala(
         client
-            .claim(persistenceId)
+            .beginRecovery(persistenceId)
             .thenCompose(claimed -> list(persistenceId, criteria, 1))
             .thenCompose(
                 found ->

@@ -31,6 +31,7 @@ import java.util.function.Predicate;
  * @param ledgerReplicas the number of replicas of each task ledger, if the mesh has enough peers
  * @param discards the latest tasks that operators have taken out of ledgers, oldest first
  * @param leaders where the leaders should be, and should not be
+ * @param seal whether the mesh has stopped for a final backup
  */
 public record Directory(
     long version,
@@ -40,7 +41,8 @@ public record Directory(
     FeatureLevels levels,
     int ledgerReplicas,
     List<Discard> discards,
-    LeaderPolicy leaders) {
+    LeaderPolicy leaders,
+    MeshSeal seal) {
   /** The directory before the mesh is founded. */
   public static final Directory EMPTY =
       new Directory(0, 0, Collections.emptySortedMap(), Collections.emptySortedMap());
@@ -50,6 +52,28 @@ public record Directory(
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     discards = List.copyOf(discards);
     leaders = leaders.withPeers(peers.keySet(), drainedIn(peers));
+  }
+
+  /** Creates a directory that is not sealed. */
+  public Directory(
+      long version,
+      int slicedGroups,
+      SortedMap<PeerId, PeerEntry> peers,
+      SortedMap<GroupId, GroupEntry> groups,
+      FeatureLevels levels,
+      int ledgerReplicas,
+      List<Discard> discards,
+      LeaderPolicy leaders) {
+    this(
+        version,
+        slicedGroups,
+        peers,
+        groups,
+        levels,
+        ledgerReplicas,
+        discards,
+        leaders,
+        MeshSeal.NONE);
   }
 
   /** Creates a directory without discards and without a policy for leaders. */
@@ -212,19 +236,42 @@ public record Directory(
         newLevels,
         ledgerReplicas,
         discards,
-        leaders);
+        leaders,
+        seal);
   }
 
   /** Returns the next version of this directory, with these discards. */
   public Directory next(List<Discard> newDiscards) {
     return new Directory(
-        version + 1, slicedGroups, peers, groups, levels, ledgerReplicas, newDiscards, leaders);
+        version + 1,
+        slicedGroups,
+        peers,
+        groups,
+        levels,
+        ledgerReplicas,
+        newDiscards,
+        leaders,
+        seal);
   }
 
   /** Returns the next version of this directory, with this policy for leaders. */
   public Directory next(LeaderPolicy policy) {
     return new Directory(
-        version + 1, slicedGroups, peers, groups, levels, ledgerReplicas, discards, policy);
+        version + 1, slicedGroups, peers, groups, levels, ledgerReplicas, discards, policy, seal);
+  }
+
+  /** Returns the next version of this directory, with this seal. */
+  public Directory next(MeshSeal newSeal) {
+    return new Directory(
+        version + 1,
+        slicedGroups,
+        peers,
+        groups,
+        levels,
+        ledgerReplicas,
+        discards,
+        leaders,
+        newSeal);
   }
 
   public List<Discard> discardsOf(GroupId ledger) {
@@ -280,7 +327,7 @@ public record Directory(
               group.membersIndex());
         });
     return new Directory(
-        version, slicedGroups, left, held, levels, ledgerReplicas, discards, leaders);
+        version, slicedGroups, left, held, levels, ledgerReplicas, discards, leaders, seal);
   }
 
   /**

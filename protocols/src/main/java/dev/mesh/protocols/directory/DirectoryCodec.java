@@ -19,8 +19,8 @@ import java.util.TreeMap;
 /**
  * Reads and writes the binary form of a {@link Directory}: the format version (1 byte), the fields
  * in order, and for peers and groups a count followed by the entries in the order of their keys.
- * The feature levels, the replicas of a ledger, the discards and the policy for leaders come last,
- * and are left out from the end while they have their usual values.
+ * The feature levels, the replicas of a ledger, the discards, the policy for leaders and the seal
+ * come last, and are left out from the end while they have their usual values.
  */
 final class DirectoryCodec {
   private static final int FORMAT = 1;
@@ -39,7 +39,8 @@ final class DirectoryCodec {
     directory.peers().forEach((id, peer) -> write(id, peer, out));
     out.i32(directory.groups().size());
     directory.groups().forEach((id, group) -> write(id, group, out));
-    boolean hasPolicy = !directory.leaders().equals(LeaderPolicy.NONE);
+    boolean hasSeal = !directory.seal().equals(MeshSeal.NONE);
+    boolean hasPolicy = hasSeal || !directory.leaders().equals(LeaderPolicy.NONE);
     boolean hasDiscards = hasPolicy || !directory.discards().isEmpty();
     boolean hasReplicas = hasDiscards || directory.ledgerReplicas() != ReplicaPlacement.FULL;
     if (hasReplicas || !directory.levels().equals(FeatureLevels.BASE)) {
@@ -54,6 +55,9 @@ final class DirectoryCodec {
     }
     if (hasPolicy) {
       directory.leaders().writeTo(out);
+    }
+    if (hasSeal) {
+      directory.seal().writeTo(out);
     }
     return out.done();
   }
@@ -93,7 +97,8 @@ final class DirectoryCodec {
               levels(in),
               ledgerReplicas(in),
               discards(in),
-              in.hasMore() ? LeaderPolicy.readFrom(in) : LeaderPolicy.NONE);
+              in.hasMore() ? LeaderPolicy.readFrom(in) : LeaderPolicy.NONE,
+              in.hasMore() ? MeshSeal.readFrom(in) : MeshSeal.NONE);
       in.end();
       return directory;
     } catch (IllegalArgumentException e) {

@@ -25,6 +25,11 @@ public record LedgerChoice(int count, int replicas) {
   public static final List<Integer> REPLICAS =
       List.of(ReplicaPlacement.SMALL, ReplicaPlacement.FULL);
 
+  /** Returns this choice with the replicas of a restored mesh, unless it has its own. */
+  public LedgerChoice orReplicas(int restored) {
+    return replicas == ANY ? new LedgerChoice(count, restored) : this;
+  }
+
   /**
    * Returns the directory with which to found a mesh. Further ledgers get the next free group
    * numbers, and the ledgers with the highest numbers are dropped if there are too many. Ledger 0

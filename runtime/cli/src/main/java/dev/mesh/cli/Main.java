@@ -17,6 +17,7 @@ import dev.mesh.cli.operations.BackupCommand;
 import dev.mesh.cli.operations.DiscardCommand;
 import dev.mesh.cli.operations.DoctorCommand;
 import dev.mesh.cli.operations.RestoreCommand;
+import dev.mesh.cli.operations.UnsealCommand;
 import dev.mesh.cli.operations.UpgradeCommand;
 import dev.mesh.cli.run.RunCommand;
 import dev.mesh.cli.security.KeysCommand;
@@ -117,6 +118,7 @@ public final class Main implements Runnable {
               UpgradeCommand.class,
               DoctorCommand.class,
               BackupCommand.class,
+              UnsealCommand.class,
               RestoreCommand.class,
               inOwnJar("migrate.MigrateCommand"),
               KeysCommand.class,

@@ -164,6 +164,8 @@ final class CommandOutput {
   private void folders() throws IOException {
     String backup =
         print("backup", peer, folder.resolve("backups").toString()).get("backup").asText();
+    print("backup", peer, folder.resolve("final").toString(), "--final", "--wait=0s");
+    print("unseal", peer);
     print("restore", "", backup, "--data=" + folder.resolve("restored"));
     Path copy = StoreFixtures.killedCopy(data, folder.resolve("copy"));
     print("log inspect", "--entries", "--data=" + copy);

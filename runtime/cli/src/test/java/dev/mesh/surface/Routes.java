@@ -422,6 +422,10 @@ final class Routes {
         "GET" + backup + "?peer=%s&file=%s&offset=0".formatted(self, file.get("name").asText()));
     peer.ok("DELETE" + backup);
     samples.ok("GET /v1/backups/pbft?group=a");
+    peer.ok("POST /v1/seal/drain");
+    peer.ok("POST /v1/seal");
+    peer.ok("GET /v1/seal");
+    peer.ok("DELETE /v1/seal");
     peer.call("POST /v1/groups/{name=g}/begin").opaque("peers").expect(200);
     peer.call("POST /v1/groups/{name=g}/end").opaque("report").expect(200);
   }

@@ -69,12 +69,17 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
   /** Begins a {@link ProposalHold}, or ends it if the limit is 0. Needs feature level 2. */
   record Hold(long limitMillis) implements Command, WireMessage {}
 
+  /** Asks for an answer once this peer obeys a version of the directory. Needs feature level 3. */
+  record AwaitDirectory(long version, ActorRef<Answer> replyTo) implements Command, WireMessage {}
+
   record Read(String backup, String file, long offset, ActorRef<Answer> replyTo)
       implements Command, WireMessage {}
 
   record Delete(String backup) implements Command, WireMessage {}
 
   private record Retry(Request request, int count) implements Command {}
+
+  private record AwaitAgain(AwaitDirectory request, int count) implements Command {}
 
   /**
    * The files of a new checkpoint, a chunk of a file, or the reason why there is neither. A read
@@ -114,6 +119,8 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
         .onMessage(Retry.class, it -> onRequest(it.request(), it.count()))
         .onMessage(ListFiles.class, it -> answer(it.replyTo(), () -> listFiles(it.backup())))
         .onMessage(Hold.class, this::onHold)
+        .onMessage(AwaitDirectory.class, it -> onAwait(it, 0))
+        .onMessage(AwaitAgain.class, it -> onAwait(it.request(), it.count()))
         .onMessage(Read.class, it -> answer(it.replyTo(), () -> read(it)))
         .onMessage(Delete.class, this::onDelete)
         .build();
@@ -126,6 +133,17 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
       return this;
     }
     return answer(request.replyTo(), () -> checkpoint(request));
+  }
+
+  private Behavior<Command> onAwait(AwaitDirectory request, int retries) {
+    if (state.directory().version() >= request.version()) {
+      request.replyTo().tell(new Answer(List.of(), Bytes.EMPTY, Optional.empty()));
+    } else if (retries < MAX_RETRIES) {
+      getContext()
+          .scheduleOnce(
+              RETRY_INTERVAL, getContext().getSelf(), new AwaitAgain(request, retries + 1));
+    }
+    return this;
   }
 
   private Behavior<Command> onHold(Hold request) {

@@ -61,6 +61,9 @@ public final class Restore {
    */
   private int origin = Build.BASE_LEVEL;
 
+  /** The replicas of each ledger in the old mesh, from the same directories. */
+  private int ledgerReplicas = LedgerChoice.ANY;
+
   private Restore(Path backup, Manifest manifest, Path draft, Migrator migrator) {
     this.backup = backup;
     this.manifest = manifest;
@@ -125,7 +128,10 @@ public final class Restore {
           tasks.writeTo(store, founder, directory.ledgers(), tokenFloor);
         }
       }
-      metadata.save(directory.startingAt(manifest.level(), origin));
+      metadata.save(
+          new LedgerChoice(LedgerChoice.ANY, ledgerReplicas)
+              .applyTo(directory)
+              .startingAt(manifest.level(), origin));
       return founder;
     }
   }
@@ -165,7 +171,7 @@ public final class Restore {
         migrator,
         (group, copy) -> {
           GroupId id = new GroupId(group.number());
-          PeerMetadata.directory(copy.source()).ifPresent(it -> origin = it.levels().origin());
+          PeerMetadata.directory(copy.source()).ifPresent(this::keepSettingsOf);
           if (tasks.isPresent() && group.name().equals(Directory.LEDGER)) {
             tasks.get().add(id, copy);
           } else {
@@ -173,6 +179,11 @@ public final class Restore {
           }
         });
     raises.forEach((group, commands) -> GroupCopy.create(store, founder, group, commands));
+  }
+
+  private void keepSettingsOf(Directory old) {
+    origin = old.levels().origin();
+    ledgerReplicas = old.ledgerReplicas();
   }
 
   /** Returns the directory with the groups of the backup. */

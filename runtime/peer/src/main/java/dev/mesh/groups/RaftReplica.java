@@ -9,6 +9,7 @@ import dev.mesh.groups.calls.LocalReplica;
 import dev.mesh.groups.calls.ProposalHold;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.persistence.machine.directory.FeatureGate;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.persistence.raftlog.LogWriter;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.Bytes;
@@ -111,6 +112,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private final LogCompactor compactor;
   private final EffectExecutor effects;
   private final BooleanSupplier isHeld;
+  private final SealGate seal;
   private boolean flushScheduled;
   private boolean stopped;
 
@@ -133,6 +135,7 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
     ProposalHold hold = ProposalHold.get(context.getSystem());
     Runnable onHoldEnded = () -> self.tell(Turn.FLUSH);
     this.isHeld = () -> isLeader() && hold.defers(onHoldEnded);
+    this.seal = SealGate.get(context.getSystem());
     this.admins = new AdminRequests(parts.self(), raft);
     this.compactor = new LogCompactor(raft, machine, settings, parts.storage().store()::spareBytes);
     this.effects =
@@ -342,7 +345,9 @@ final class RaftReplica extends AbstractBehavior<GroupMessage> {
   private void flush() {
     compactor.nextCompaction().ifPresent(raft::step);
     raft.step(new Input.DiskBusy(parts.storage().log().busyReason()));
-    if (!isHeld.getAsBoolean()) {
+    if (seal.refuses(parts.group())) {
+      clients.refuseForSeal();
+    } else if (!isHeld.getAsBoolean()) {
       clients.takeBatches().forEach(raft::step);
     }
     effects.execute(raft.flush());

@@ -253,6 +253,12 @@ public class Operator {
     return backups().begin();
   }
 
+  /** Returns the calls that stop the mesh for a final backup. */
+  public SealCalls seals() {
+    return new SealCalls(
+        services().sealing(), peer().lifecycle().tasks().orElseThrow(Starting::new));
+  }
+
   /** Returns the service that has the files of the backups that are under way. */
   public Backups backups() {
     checkReady();

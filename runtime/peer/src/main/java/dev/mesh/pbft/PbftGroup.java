@@ -5,8 +5,10 @@ import dev.mesh.groups.link.EventLoop;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogException.Reason;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.pbft.ClientTable;
 import dev.mesh.protocols.pbft.PbftStatus;
 import dev.mesh.protocols.pbft.StableCheckpoint;
@@ -37,6 +39,7 @@ public final class PbftGroup {
   private final ReplicaSet replicas;
   private final Verifier verifier;
   private final OpenCalls calls;
+  private final SealGate seal;
   private final Consumer<PbftActor.Command> actor;
   private final Semaphore room = new Semaphore(MAX_PENDING_BYTES);
   private volatile Optional<PbftStatus> status = Optional.empty();
@@ -49,6 +52,7 @@ public final class PbftGroup {
     this.replicas = service.replicaSet(name);
     this.verifier = new Verifier(replicas, Limits.USUAL, service.keys);
     this.calls = OpenCalls.get(service.system);
+    this.seal = SealGate.get(service.system);
     this.actor =
         service.parent.spawn(
             Behaviors.supervise(PbftActor.create(this, machine))
@@ -111,6 +115,23 @@ public final class PbftGroup {
    * {@code mesh.replication.call-timeout}.
    */
   public CompletionStage<Bytes> propose(Bytes command) {
+    return seal.isSealed()
+        ? refuse(Reason.UNAVAILABLE, MeshSeal.REFUSAL)
+        : read(command).thenApply(this::checkNotSealed);
+  }
+
+  /** A final backup may lack a command that was under way when the mesh was sealed. */
+  private Bytes checkNotSealed(Bytes answer) {
+    if (seal.isSealed()) {
+      throw new ReplicatedLogException(
+          Reason.OUTCOME_UNKNOWN,
+          MeshSeal.REFUSAL + "; the backup may or may not have the command");
+    }
+    return answer;
+  }
+
+  /** Works like {@link #propose} for a command that changes nothing, and also in a sealed mesh. */
+  public CompletionStage<Bytes> read(Bytes command) {
     int bytes = BYTES_PER_CALL + command.length();
     if (command.length() > Limits.MAX_COMMAND_BYTES) {
       return refuse(
@@ -150,7 +171,7 @@ public final class PbftGroup {
   }
 
   private CompletionStage<Long> barrier() {
-    return propose(ClientTable.BARRIER).thenApply(ClientTable::sequenceOf);
+    return read(ClientTable.BARRIER).thenApply(ClientTable::sequenceOf);
   }
 
   private CompletionStage<StableCheckpoint> advance(long reached, long checkpoint) {

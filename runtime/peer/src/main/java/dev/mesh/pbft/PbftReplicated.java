@@ -26,7 +26,7 @@ record PbftReplicated(PbftGroup pbft, HostedMachine machine, EventLoopGroup loop
 
   @Override
   public CompletionStage<Bytes> read(Bytes query) {
-    return pbft.propose(HostedMachine.query(query)).thenApply(HostedMachine::read);
+    return pbft.read(HostedMachine.query(query)).thenApply(HostedMachine::read);
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.mesh.peer;
 
 import dev.mesh.backup.Backups;
+import dev.mesh.backup.Sealing;
 import dev.mesh.clock.MeshClock;
 import dev.mesh.events.MeshEvent;
 import dev.mesh.groups.PeerAdmission;
@@ -30,6 +31,7 @@ import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryClient;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.persistence.machine.directory.FeatureGate;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
@@ -37,6 +39,7 @@ import dev.mesh.protocols.directory.BuildReporter;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Directory.PeerEntry;
 import dev.mesh.protocols.directory.InitialDirectory;
+import dev.mesh.protocols.directory.LedgerChoice;
 import dev.mesh.protocols.discovery.ClusterView;
 import dev.mesh.protocols.discovery.Contact;
 import dev.mesh.protocols.discovery.FoundedMesh;
@@ -217,7 +220,8 @@ final class GroupService {
             ReplicatedLogExtension.get(system)::log,
             peer.refs(),
             state,
-            operations));
+            operations),
+        new Sealing(OpenCalls.get(system), ReplicatedLogExtension.get(system), peer.refs(), admin));
   }
 
   private FolderStampActor.Environment stampEnvironment() {
@@ -260,9 +264,9 @@ final class GroupService {
     Directory known = state.directory();
     int level = gate.build().maxLevel();
     int origin = isRestored ? known.levels().origin() : level;
-    return known.isFounded()
-        ? known
-        : settings.replication().ledgers().applyTo(known.startingAt(level, origin));
+    LedgerChoice own = settings.replication().ledgers();
+    LedgerChoice ledgers = isRestored ? own.orReplicas(known.ledgerReplicas()) : own;
+    return known.isFounded() ? known : ledgers.applyTo(known.startingAt(level, origin));
   }
 
   /**
@@ -388,6 +392,7 @@ final class GroupService {
   private void publish(Directory latest) {
     Directory before = state.directory();
     gate.updateLevel(latest.levels().current());
+    SealGate.get(system).update(latest.seal()); // before a backup can see this directory
     peer.updates().publish(new DirectoryChanged(latest));
     if (before.isFounded()) {
       difference(latest, before).forEach(id -> peer.record(new MeshEvent.PeerRegistered(id)));

@@ -11,6 +11,7 @@ import dev.mesh.peer.shards.LedgerFinder;
 import dev.mesh.peer.shards.Shards;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -199,7 +200,7 @@ final class TaskService {
   void startActors(ActorContext<?> guardian, Runnable onStarted) {
     if (ledgers.isEmpty()) {
       WorkerId worker = new WorkerId(peer.id(), peer.incarnation());
-      ledgers = Optional.of(actors.createClient(OpenCalls.get(system)));
+      ledgers = Optional.of(actors.createClient(OpenCalls.get(system), SealGate.get(system)));
       LedgerFinder.Ledgers known =
           new LedgerFinder.Ledgers(
               peer.state().directory().ledgers(), peer.state()::group, actors::leaderOf);

@@ -6,6 +6,7 @@ import dev.mesh.client.operator.KeySpaceText;
 import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
+import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
@@ -51,6 +52,13 @@ public final class AlertRules {
                 all.add(
                     new Alert(Alert.STALLED_LEDGER, ledger.toString(), it.what(), it.remedy())));
     return Alerts.first(all);
+  }
+
+  /** Reports a mesh that has stopped for a final backup. */
+  public static Alerts ofSeal(MeshSeal seal) {
+    return Alerts.first(
+        seal.finding().map(it -> new Alert(Alert.SEALED, "mesh", it.what(), it.remedy())).stream()
+            .toList());
   }
 
   /** Returns the kinds that {@link #ofKinds} may complain of, those with most waiting first. */

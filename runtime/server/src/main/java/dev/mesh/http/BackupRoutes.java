@@ -1,11 +1,13 @@
 package dev.mesh.http;
 
+import dev.mesh.client.operator.SealState;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Route;
 import dev.mesh.operator.Operator;
+import dev.mesh.operator.SealCalls;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
@@ -17,11 +19,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
  * The routes below {@code /v1/backups}, which {@code mesh backup} uses: begin a backup, read its
- * files, end it. The pBFT snapshots are a separate download.
+ * files, end it. The pBFT snapshots are a separate download. A final backup first uses those of
+ * {@code /v1/seal}.
  */
 final class BackupRoutes {
   private final ServedPeer mesh;
@@ -39,9 +43,18 @@ final class BackupRoutes {
                 .taking("group"),
             Route.get("/v1/backups/{id}", call -> read(call.path("id"), call.parameters()))
                 .taking("peer", "file", "offset"),
-            Route.delete("/v1/backups/{id}", call -> end(call.path("id"))))
+            Route.delete("/v1/backups/{id}", call -> end(call.path("id"))),
+            Route.get("/v1/seal", call -> onSeal(SealCalls::state)),
+            Route.post("/v1/seal/drain", call -> onSeal(SealCalls::drain)),
+            Route.post("/v1/seal", call -> onSeal(SealCalls::seal)),
+            Route.delete("/v1/seal", call -> onSeal(SealCalls::unseal)))
         .map(route -> route.needing(Role.ADMIN))
         .toList();
+  }
+
+  private CompletionStage<Response> onSeal(Function<SealCalls, CompletionStage<SealState>> step) {
+    return mesh.operate(it -> step.apply(it.seals()))
+        .thenApply(state -> JsonResponses.json(200, Wire.write(state)));
   }
 
   private CompletionStage<Response> begin() {

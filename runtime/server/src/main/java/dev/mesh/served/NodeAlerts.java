@@ -7,6 +7,7 @@ import dev.mesh.alerts.WaitingKind;
 import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.client.operator.PeerInfo;
+import dev.mesh.peer.Peer;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.task.TaskCounts;
@@ -60,6 +61,13 @@ final class NodeAlerts {
 
   NodeAlerts(ServedPeer mesh) {
     this.mesh = mesh;
+  }
+
+  /** Reads the seal from this peer's directory. */
+  Alerts ofSeal() {
+    return mesh.mesh()
+        .map(it -> AlertRules.ofSeal(Peer.get(it.system()).state().directory().seal()))
+        .orElse(Alerts.NONE);
   }
 
   /** Finds the stalled ledgers. The facts come from the peers, so no ledger has to answer. */

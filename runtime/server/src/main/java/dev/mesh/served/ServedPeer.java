@@ -331,7 +331,8 @@ public class ServedPeer {
     return tasksIfStarted()
         .flatMap(tasks -> mesh().map(it -> alerts.alerts(tasks, ScheduleClient.get(it.system()))))
         .orElse(CompletableFuture.completedStage(NodeAlerts.WORK_UNKNOWN))
-        .thenCombine(alerts.ofLedgers(), Alerts::plus);
+        .thenCombine(alerts.ofLedgers(), Alerts::plus)
+        .thenApply(alerts.ofSeal()::plus);
   }
 
   /** Groups the newest failed tasks by their errors. */

@@ -11,6 +11,7 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.FeatureLevels;
+import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.leaders.LeaderPolicy;
 import dev.mesh.protocols.leaders.Weakness;
 import dev.mesh.protocols.raft.NumberedCommands;
@@ -45,7 +46,8 @@ public sealed interface DirectoryCommand {
         || this instanceof HoldLevel
         || this instanceof Leave
         || this instanceof PinLeader
-        || this instanceof PreferZone) {
+        || this instanceof PreferZone
+        || this instanceof SealMesh) {
       NumberedCommands.Sender sender = new NumberedCommands.Sender(UUID.randomUUID().toString());
       return sender.wrap(sender.begin(), encode());
     }
@@ -214,6 +216,16 @@ public sealed interface DirectoryCommand {
     }
   }
 
+  /** Changes the stage of the {@link MeshSeal}. Needs {@link Behaviour#FINAL_BACKUP}. */
+  record SealMesh(MeshSeal.Stage stage) implements DirectoryCommand {
+    static final int KIND = 16;
+
+    @Override
+    public void writeTo(BinaryWriter out) {
+      stage.writeTo(out.u8(KIND));
+    }
+  }
+
   /** A change of the {@link LeaderPolicy}. Needs {@link Behaviour#LEADER_POLICY}. */
   sealed interface ForLeaders extends DirectoryCommand {}
 
@@ -285,6 +297,7 @@ public sealed interface DirectoryCommand {
               new FeatureLevels.Report(new PeerId(in.text()), Build.readFrom(in), in.i64()));
       case HoldLevel.KIND -> new HoldLevel(in.flag());
       case DiscardTask.KIND -> new DiscardTask(Discard.readFrom(in));
+      case SealMesh.KIND -> new SealMesh(MeshSeal.Stage.readFrom(in));
       case PinLeader.KIND ->
           new PinLeader(new GroupId(in.i32()), unlessEmpty(in.text()).map(PeerId::new));
       case PreferZone.KIND -> new PreferZone(unlessEmpty(in.text()));

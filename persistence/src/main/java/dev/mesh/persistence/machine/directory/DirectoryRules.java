@@ -10,6 +10,7 @@ import dev.mesh.protocols.directory.Directory.PeerStatus;
 import dev.mesh.protocols.directory.Discard;
 import dev.mesh.protocols.directory.FeatureLevels;
 import dev.mesh.protocols.directory.ForgetImpact;
+import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.directory.ReplicaPlacement;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.raft.log.Membership;
@@ -69,6 +70,8 @@ final class DirectoryRules {
       return put(now.levels().withHold(it.held(), now.peers().keySet()), now);
     } else if (command instanceof DirectoryCommand.DiscardTask it) {
       return discard(it.discard(), now);
+    } else if (command instanceof DirectoryCommand.SealMesh it) {
+      return seal(it.stage(), now);
     } else if (command instanceof DirectoryCommand.ForLeaders it) {
       return LeaderRules.apply(it, now);
     }
@@ -267,6 +270,17 @@ final class DirectoryRules {
                     now,
                     "%s tasks are discarded already, and their ledgers have not gone on; restart the peers with a corrected build"
                         .formatted(Discard.MAX)));
+  }
+
+  private static Outcome seal(MeshSeal.Stage stage, Directory now) {
+    if (!now.levels().has(Behaviour.FINAL_BACKUP)) {
+      return refused(
+          now,
+          "a seal needs feature level %s; finish the upgrade first"
+              .formatted(Behaviour.FINAL_BACKUP.level()));
+    }
+    MeshSeal seal = now.seal().after(stage, now.version() + 1);
+    return done(seal.equals(now.seal()) ? now : now.next(seal));
   }
 
   private static Outcome membersChanged(DirectoryCommand.MembersChanged change, Directory now) {

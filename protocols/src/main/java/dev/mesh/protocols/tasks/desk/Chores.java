@@ -114,7 +114,7 @@ final class Chores {
   private void grantTickets() {
     List<String> heldBack = new ArrayList<>();
     tickets.serve(
-        it -> !state.isPaused(Requirement.kindOf(it)),
+        it -> !desk.isPaused(Requirement.kindOf(it)),
         ticket -> {
           String id = ticket.position().id();
           if (uncommitted >= 2 * lotBytes()

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
@@ -142,6 +143,7 @@ public final class Desk {
   private HashPlacement ring;
   private WorkerLiveness latestPresent = WorkerLiveness.NONE;
   private long checkAt;
+  private MeshSeal.Stage sealStage = MeshSeal.Stage.OPEN;
 
   /**
    * Creates the desk of a replica that has become the leader. The desk follows the state until
@@ -220,6 +222,35 @@ public final class Desk {
     return clock.stamp();
   }
 
+  // ---- a final backup
+
+  /**
+   * Notes the stage of the {@link MeshSeal}. A draining mesh pauses all kinds. In a sealed mesh the
+   * desk only answers reads: it drops changes and results, which their senders repeat, and lets its
+   * chores wait, so that its drafts do not grow.
+   */
+  public void updateSeal(MeshSeal.Stage stage) {
+    if (stage != sealStage) {
+      sealStage = stage;
+      updateWaiting();
+    }
+  }
+
+  public boolean isMeshSealed() {
+    return sealStage == MeshSeal.Stage.SEALED;
+  }
+
+  /** Returns whether the tasks of a kind must not get a worker now. */
+  boolean isPaused(String kind) {
+    return sealStage != MeshSeal.Stage.OPEN || state.isPaused(kind);
+  }
+
+  String whyPaused(String kind) {
+    return state.isPaused(kind)
+        ? "kind '%s' is paused until it is resumed".formatted(kind)
+        : "the mesh starts no tasks because of a final backup; see 'mesh status'";
+  }
+
   // ---- time
 
   /**
@@ -235,6 +266,9 @@ public final class Desk {
     queue.tick(now);
     calls.tick(now);
     readers.tick(now);
+    if (isMeshSealed()) {
+      return Optional.empty();
+    }
     timeouts.tick(now);
     chores.tick();
     if (drafts.isEmpty() && state.isStalled()) {
@@ -266,7 +300,9 @@ public final class Desk {
    */
   public void forgetOld(Moment time) {
     clock.advance(time);
-    forgetting.run();
+    if (!isMeshSealed()) {
+      forgetting.run();
+    }
   }
 
   /**
@@ -316,6 +352,9 @@ public final class Desk {
 
   /** Returns the next entry for the log, if there is one. The host proposes it at once. */
   public Optional<Bytes> takeEntry() {
+    if (isMeshSealed()) {
+      return Optional.empty();
+    }
     chores.run();
     calls.claims().assignAheadOfPeers();
     queue.assign();
@@ -374,6 +413,9 @@ public final class Desk {
   /** Processes a call from an application. */
   public void receive(PeerId caller, Call call, Moment time) {
     clock.advance(time);
+    if (isMeshSealed() && call instanceof Call.Change) {
+      return;
+    }
     try {
       if (LedgerCalls.bytesOf(call) == 0 || !drafts.isCongested()) {
         receive(caller, call);
@@ -417,7 +459,7 @@ public final class Desk {
   /** Returns whether a peer offers to run such tasks, or a program has recently asked for some. */
   boolean hasAnyWorkerFor(Bytes requirement) {
     Requirement wanted = Requirement.fromBytes(requirement);
-    return !state.isPaused(wanted.kind())
+    return !isPaused(wanted.kind())
         && (hasWorkerFor(wanted) || calls.claims().isWanted(wanted.kind(), now()));
   }
 
@@ -468,6 +510,9 @@ public final class Desk {
   private void receive(WorkerAccount worker, WorkerReport report, double reputation) {
     if (worker.update(report, reputation)) {
       updateWaiting();
+    }
+    if (isMeshSealed()) {
+      return;
     }
     if (!drafts.isCongested()) {
       report.results().forEach(result -> results.receive(worker, result));

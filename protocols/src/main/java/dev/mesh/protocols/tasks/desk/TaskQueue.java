@@ -56,7 +56,7 @@ final class TaskQueue {
     this.state = state;
     this.maxHeldBytes = maxHeldBytes;
     this.lines = lines;
-    this.waiting = new WaitingTasks(lines, ring, state::isPaused);
+    this.waiting = new WaitingTasks(lines, ring, desk::isPaused, desk::whyPaused);
   }
 
   /** Keeps a task that is being returned from its next award, until {@link #resumeSoon}. */
@@ -105,7 +105,7 @@ final class TaskQueue {
     return claim.wanted().kinds().contains(kind)
         && claim.wanted().task().isEmpty()
         && mayStart(spec)
-        && !state.isPaused(kind)
+        && !desk.isPaused(kind)
         && accepts(claim, Requirement.fromBytes(spec.requirement()))
         && nextFor(claim).isEmpty();
   }
@@ -156,7 +156,7 @@ final class TaskQueue {
       return Optional.of(
           "the peer is away, or has no handler for kind '%s'".formatted(task.kind()));
     } else if (task.isBlocked(desk.now())
-        || state.isPaused(task.kind())
+        || desk.isPaused(task.kind())
         || !state.hasPermitFor(task, desk.now())) {
       return view(task).why();
     }
@@ -255,7 +255,7 @@ final class TaskQueue {
       return Optional.empty();
     } else if (wanted.task().isPresent()) {
       return waitingTask(wanted.task().get())
-          .filter(it -> !state.isPaused(it.kind()) && !it.kind().equals(Wanted.VOTE_KIND))
+          .filter(it -> !desk.isPaused(it.kind()) && !it.kind().equals(Wanted.VOTE_KIND))
           .filter(this::mayGetPermits)
           .filter(it -> !Requirement.fromBytes(it.requirement()).avoided().contains(name))
           .flatMap(it -> it.isBehindInLane() ? it.ownTurn() : it.turn())

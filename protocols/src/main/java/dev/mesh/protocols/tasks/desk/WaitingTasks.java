@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Matches the tasks that wait for a worker with the workers: the auction. Each {@link Requirement}
@@ -37,6 +38,7 @@ final class WaitingTasks {
 
   private final LineHeads lines;
   private final Predicate<String> isPaused;
+  private final UnaryOperator<String> whyPaused;
 
   /** The markets by the binary form of their requirements. */
   private final Map<Bytes, Market> markets = new HashMap<>();
@@ -46,10 +48,16 @@ final class WaitingTasks {
 
   /**
    * @param isPaused returns whether a kind is paused, so that its tasks must not get a worker
+   * @param whyPaused returns the reason for the pause of a kind, as a text for users
    */
-  WaitingTasks(LineHeads lines, HashPlacement ring, Predicate<String> isPaused) {
+  WaitingTasks(
+      LineHeads lines,
+      HashPlacement ring,
+      Predicate<String> isPaused,
+      UnaryOperator<String> whyPaused) {
     this.lines = lines;
     this.isPaused = isPaused;
+    this.whyPaused = whyPaused;
     this.ring = ring;
   }
 
@@ -154,7 +162,7 @@ final class WaitingTasks {
     Market market = market(requirement);
     List<Candidate<WorkerAccount>> candidates = market.candidates();
     if (isPaused.test(market.requirement().kind())) {
-      return "kind '" + market.requirement().kind() + "' is paused until it is resumed";
+      return whyPaused.apply(market.requirement().kind());
     } else if (candidates.isEmpty()) {
       return Candidate.whyNone(workers, market.requirement());
     } else if (market.rule() == ring) {

@@ -24,7 +24,7 @@ public final class AlertText {
     Map<String, Integer> seen = new HashMap<>();
     int more = status.alerts().count();
     for (Alert alert : status.alerts().listed()) {
-      if (alert.type().equals(Alert.STALLED_LEDGER)) {
+      if (alert.type().equals(Alert.SEALED) || alert.type().equals(Alert.STALLED_LEDGER)) {
         more--; // printed as a problem
       } else if (seen.merge(alert.type(), 1, Integer::sum) <= MAX_OF_TYPE) {
         lines.add("  " + alert.what());

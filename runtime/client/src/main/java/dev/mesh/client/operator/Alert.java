@@ -3,14 +3,15 @@ package dev.mesh.client.operator;
 import java.util.List;
 
 /**
- * A sign that work does not get done. Only a stalled ledger is also a problem of the mesh, and
- * changes its verdict.
+ * A sign that work does not get done. Only a seal and a stalled ledger are also problems of the
+ * mesh, and change its verdict.
  *
  * @param type one of the {@link #TYPES}, unless a newer peer has sent the alert
  * @param subject the name of the kind, the key or the schedule, or the number of the ledger; {@code
- *     keys} for the space of all keys
+ *     keys} for the space of all keys, and {@code mesh} for the seal
  */
 public record Alert(String type, String subject, String what, String remedy) {
+  public static final String SEALED = "sealed";
   public static final String STALLED_LEDGER = "stalled-ledger";
   public static final String UNHANDLED = "unhandled";
   public static final String BLOCKED_KEY = "blocked-key";
@@ -21,5 +22,13 @@ public record Alert(String type, String subject, String what, String remedy) {
 
   /** The types of alerts, worst first. */
   public static final List<String> TYPES =
-      List.of(STALLED_LEDGER, UNHANDLED, BLOCKED_KEY, KEY_SPACE, BACKLOG, LATE_SCHEDULE, FAILURES);
+      List.of(
+          SEALED,
+          STALLED_LEDGER,
+          UNHANDLED,
+          BLOCKED_KEY,
+          KEY_SPACE,
+          BACKLOG,
+          LATE_SCHEDULE,
+          FAILURES);
 }

@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
  */
 public record RemoteOperator(MeshClient client) {
   private static final String ZONE = "/v1/consensus/leaders/zone";
+  private static final String SEAL = "/v1/seal";
   private static final String HOLD = "/v1/upgrade/hold";
 
   public Reply<Health> health() {
@@ -136,6 +137,24 @@ public record RemoteOperator(MeshClient client) {
   /** Begins a backup, and returns its manifest, whose record is in the peer's library. */
   public <T extends Record> T beginBackup(Class<T> manifest) {
     return Reply.of(client.post("/v1/backups", object()), manifest).value();
+  }
+
+  public SealState sealState() {
+    return Reply.of(client.get(SEAL), SealState.class).value();
+  }
+
+  /** Stops the awards of tasks, for a final backup. */
+  public SealState drainForSeal() {
+    return Reply.of(client.post(SEAL + "/drain", object()), SealState.class).value();
+  }
+
+  /** Stops all writes, for a final backup. */
+  public SealState seal() {
+    return Reply.of(client.post(SEAL, object()), SealState.class).value();
+  }
+
+  public SealState unseal() {
+    return Reply.of(client.delete(SEAL), SealState.class).value();
   }
 
   /** Returns a chunk of a file in a peer's checkpoint. */

@@ -123,7 +123,7 @@ final class PbftProtocol implements VotingProtocol {
 
   @Override
   public CompletionStage<DecisionAnswer> find(String id) {
-    return order(PbftDecisionMachine.find(id));
+    return group.read(PbftDecisionMachine.find(id)).thenApply(DecisionAnswer::fromBytes);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.mesh.groups.calls;
 import dev.mesh.persistence.machine.StateMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.raft.Effect;
 import dev.mesh.protocols.raft.Input;
 import java.util.ArrayList;
@@ -135,6 +136,18 @@ public final class ClientRequests {
     List<Input.Propose> taken = List.copyOf(batches);
     batches.clear();
     return taken;
+  }
+
+  /**
+   * Keeps everything that was gathered out of the log. The routers get their calls back, and fail
+   * them once their own peers know of the seal.
+   */
+  public void refuseForSeal() {
+    for (Input.Propose batch : takeBatches()) {
+      List<Caller> refused = proposing.remove(batch.id());
+      proposals(refused).forEach(it -> it.refused(MeshSeal.REFUSAL));
+      reroute(refused);
+    }
   }
 
   private void endBatch() {

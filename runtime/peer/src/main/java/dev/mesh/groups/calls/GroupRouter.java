@@ -2,8 +2,10 @@ package dev.mesh.groups.calls;
 
 import static dev.mesh.persistence.ReplicatedLogException.Reason.UNAVAILABLE;
 
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.MeshSeal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -67,6 +69,7 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
   private final CallSettings settings;
   private final ActorRef<GroupCall.Reply> replies;
   private final PendingCalls pending;
+  private final SealGate seal;
   private final Deque<Long> toSend = new ArrayDeque<>();
   private boolean sendScheduled;
   private Replicas replicas;
@@ -97,6 +100,7 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     this.replicas = group.replicas();
     this.settings = settings;
     this.pending = new PendingCalls(settings);
+    this.seal = SealGate.get(context.getSystem());
     this.replies = context.messageAdapter(GroupCall.Reply.class, Replied::new);
     this.target = replicas.here().orElse(replicas.voters().get(0));
   }
@@ -196,7 +200,9 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
     boolean isOwn =
         waiting.call().kind == LocalCall.Kind.QUERY && own.isPresent() && !waiting.isRepeated();
     Optional<Consumer<GroupCall>> replica = isOwn ? own : leader;
-    if (replica.isEmpty()) {
+    if (waiting.call().kind.isCommand() && seal.refuses(group.id())) {
+      pending.fail(id, UNAVAILABLE, MeshSeal.REFUSAL);
+    } else if (replica.isEmpty()) {
       toSend.add(id);
     } else if (waiting.beginAttempt(isOwn ? replicas.here().get() : target, System.nanoTime())) {
       outgoing.add(id, waiting.call(), replica.get());

@@ -3,6 +3,7 @@ package dev.mesh.groups.calls;
 import static dev.mesh.persistence.ReplicatedLogException.Reason.OVERLOADED;
 
 import dev.mesh.persistence.ReplicatedLog.Applied;
+import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.PeerId;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -125,6 +126,11 @@ final class PendingCalls {
               refused.call.attemptRefused();
               refused.call.fail(OVERLOADED, why);
             });
+  }
+
+  /** Fails a call that has no attempt under way. */
+  void fail(long id, ReplicatedLogException.Reason reason, String why) {
+    remove(id).ifPresent(it -> it.call.fail(reason, why));
   }
 
   /** Removes the calls that have ended without an answer, for example by a time-out. */

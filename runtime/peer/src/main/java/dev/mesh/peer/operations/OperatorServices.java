@@ -1,6 +1,7 @@
 package dev.mesh.peer.operations;
 
 import dev.mesh.backup.Backups;
+import dev.mesh.backup.Sealing;
 import dev.mesh.groups.admin.GroupOperations;
 
 /**
@@ -14,4 +15,5 @@ public record OperatorServices(
     GroupOperations groups,
     HealthCheck healthCheck,
     MajorityRecovery majorityRecovery,
-    Backups backups) {}
+    Backups backups,
+    Sealing sealing) {}

@@ -34,6 +34,10 @@ public final class Diagnoses {
         .thenApply(it -> it.with(List.copyOf(MeshClock.get(system).time().warnings().values())))
         .thenApply(it -> it.with(peer.shards().obstacle().stream().toList()))
         .thenApply(it -> it.with(LeaderWarnings.of(peer.state().directory())))
+        .thenApply(
+            it ->
+                it.withCauses(
+                    peer.state().directory().seal().finding().stream().toList(), it.stalls()))
         .thenCombine(peer.memory().usage(), Diagnoses::withFullGroups)
         .thenCombine(
             counts, (it, tasks) -> tasks.map(known -> FullKinds.addTo(it, known)).orElse(it));

@@ -2,6 +2,7 @@ package dev.mesh.task.actor;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.lock.Locks;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.ledger.Letter;
@@ -51,6 +52,7 @@ final class AuctionActor extends BatchingActor {
   private final DeskHost host;
   private final Locks sessions;
   private final InstantSource clock;
+  private final SealGate seal;
 
   AuctionActor(
       ActorContext<TaskMessage> context,
@@ -65,6 +67,7 @@ final class AuctionActor extends BatchingActor {
     this.host = parts.host();
     this.sessions = parts.sessions();
     this.clock = MeshClock.get(context.getSystem());
+    this.seal = SealGate.get(context.getSystem());
     host.attach(this::scheduleFlush);
     scheduleFlush();
   }
@@ -114,6 +117,11 @@ final class AuctionActor extends BatchingActor {
       host.open(parts.ledger(), peer.ring().get(), now());
       announce(restarted);
     }
+    updateSeal();
+  }
+
+  private void updateSeal() {
+    host.desk().ifPresent(desk -> desk.updateSeal(seal.stage()));
   }
 
   /**
@@ -176,6 +184,7 @@ final class AuctionActor extends BatchingActor {
 
   @Override
   protected void tick() {
+    updateSeal();
     host.checkProgress();
     host.desk()
         .ifPresent(

@@ -135,6 +135,8 @@ final class DeskHost implements LeaderService {
   void checkProgress() {
     if (log.isPresent() && unsettled > 0) {
       watch.onWaiting(Cause.NOT_COMMITTED, "");
+    } else if (desk.filter(Desk::isMeshSealed).isPresent()) {
+      watch.onProgress(); // an entry that the seal has refused is no stall
     }
   }
 

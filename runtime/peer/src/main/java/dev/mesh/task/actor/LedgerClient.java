@@ -2,8 +2,10 @@ package dev.mesh.task.actor;
 
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Stages;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.FeatureLevels;
+import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Refused;
 import dev.mesh.protocols.tasks.messages.Call;
@@ -33,6 +35,7 @@ public final class LedgerClient {
   private final Supplier<FeatureLevels> levels;
   private final TaskRouter router;
   private final OpenCalls calls;
+  private final SealGate seal;
 
   /**
    * Generates call numbers. The numbers start at the current time, because late answers to calls
@@ -40,12 +43,13 @@ public final class LedgerClient {
    */
   private final AtomicLong numbers = new AtomicLong(System.currentTimeMillis() << 20);
 
-  LedgerClient(TaskActors.Environment peer, TaskRouter router, OpenCalls calls) {
+  LedgerClient(TaskActors.Environment peer, TaskRouter router, OpenCalls calls, SealGate seal) {
     this.count = peer.ledgers();
     this.readOnly = peer.readOnly();
     this.levels = () -> peer.directory().get().levels();
     this.router = router;
     this.calls = calls;
+    this.seal = seal;
   }
 
   /** Returns the number of ledgers of the mesh. */
@@ -122,7 +126,7 @@ public final class LedgerClient {
   }
 
   /**
-   * Sends a call. The answer may be a refusal.
+   * Sends a call. The answer may be a refusal. The stage of a change fails in a sealed mesh.
    *
    * @param make creates the call with its number
    * @param limit the longest wait for the answer; empty for no limit
@@ -130,6 +134,9 @@ public final class LedgerClient {
   public CompletionStage<Answer> open(
       int ledger, Function<Long, Call> make, Optional<Duration> limit) {
     Call message = make.apply(nextNumber());
+    if (message instanceof Call.Change && seal.isSealed()) {
+      return CompletableFuture.failedStage(new TasksException(Code.READ_ONLY, MeshSeal.REFUSAL));
+    }
     TaskCall call = new TaskCall(ledger, message, this::giveUp);
     TaskCall opened =
         limit.isPresent() ? calls.open(call, limit.get()) : calls.openWithoutLimit(call);

@@ -4,6 +4,7 @@ import dev.mesh.clock.MeshClock;
 import dev.mesh.groups.calls.LeaderService;
 import dev.mesh.lock.Locks;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.persistence.machine.tasks.TaskMachine;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
@@ -99,8 +100,8 @@ public final class TaskActors {
   }
 
   /** Creates the client for calls. The mesh must be founded, so that its ledgers are known. */
-  public LedgerClient createClient(OpenCalls calls) {
-    return new LedgerClient(peer, router, calls);
+  public LedgerClient createClient(OpenCalls calls, SealGate seal) {
+    return new LedgerClient(peer, router, calls, seal);
   }
 
   /**

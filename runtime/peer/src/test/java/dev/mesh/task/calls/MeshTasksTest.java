@@ -13,6 +13,7 @@ import dev.mesh.peer.Peer;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLogExtension;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.task.InvalidTaskException;
@@ -458,7 +459,8 @@ class MeshTasksTest {
     ReplicatedLog log = ReplicatedLogExtension.get(app.system()).log();
     Tasks there =
         new MeshTasks(
-            new TaskActors(minority, settings).createClient(OpenCalls.get(app.system())),
+            new TaskActors(minority, settings)
+                .createClient(OpenCalls.get(app.system()), SealGate.get(app.system())),
             (ledger, query) -> log.query(directory.ledgers().get(ledger), 0, query),
             Peer.get(app.system()).locks(),
             new Handlers(() -> {}),

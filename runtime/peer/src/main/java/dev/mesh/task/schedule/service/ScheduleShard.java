@@ -2,6 +2,7 @@ package dev.mesh.task.schedule.service;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.persistence.Failures;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.persistence.replicated.InternalJournal;
 import dev.mesh.task.schedule.rules.DueTimes;
 import dev.mesh.task.schedule.rules.Entry;
@@ -199,7 +200,7 @@ final class ScheduleShard
   /** Stores the outcomes of attempts and the runs that are due. Then makes the next attempts. */
   private Effect<List<Event>, ScheduleTable> tick(ScheduleTable table) {
     isTickQueued.set(false);
-    if (peer.readOnly().get().isPresent()) {
+    if (peer.readOnly().get().isPresent() || SealGate.get(context.getSystem()).isSealed()) {
       return Effect().none().thenRun(() -> sleep(RETRY_SLEEP_MILLIS));
     }
     List<Event> events = new ArrayList<>();

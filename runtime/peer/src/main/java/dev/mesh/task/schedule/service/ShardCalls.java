@@ -2,6 +2,8 @@ package dev.mesh.task.schedule.service;
 
 import dev.mesh.clock.MeshClock;
 import dev.mesh.persistence.OpenCalls;
+import dev.mesh.persistence.machine.directory.SealGate;
+import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.schedule.service.ScheduleHost.Locate;
@@ -96,6 +98,8 @@ final class ShardCalls {
           readOnly.get().filter(why -> access == Access.WRITE || attempts > 1);
       if (refusal.isPresent()) {
         return CompletableFuture.failedStage(unavailable(refusal.get()));
+      } else if (access == Access.WRITE && SealGate.get(system).isSealed()) {
+        return CompletableFuture.failedStage(unavailable(MeshSeal.REFUSAL));
       } else if (MeshClock.monotonicMillis() > deadlineMillis) {
         return CompletableFuture.failedStage(
             unavailable(
