@@ -13,5 +13,5 @@ import java.util.List;
 public record SealState(String stage, long since, List<String> unfinished, String message) {
   public static final String OPEN = "open";
   public static final String SEALED = "sealed";
-  public static final int MAX_UNFINISHED = 1000;
+  public static final int MAX_UNFINISHED = 500;
 }
