@@ -207,6 +207,11 @@ class FinalBackupTest {
       assertTrue(refusal.getMessage().contains("mesh unseal"), refusal.getMessage());
       assertTrue(refusal.outcomeKnown() && refusal.isTemporary(), refusal.toString());
     }
+    MeshException noLock =
+        assertThrows(
+            MeshException.class,
+            () -> Stages.await(mesh.lock("lock").acquire(Duration.ofHours(1))));
+    assertTrue(noLock.getMessage().contains("mesh unseal"), noLock.getMessage());
     writers.forEach(it -> assertEquals(List.of(), it.missingIn(mesh)));
     assertTrue(saysSealed(Stages.await(mesh.status())));
   }

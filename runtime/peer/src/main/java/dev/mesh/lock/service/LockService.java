@@ -11,6 +11,7 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.Stages;
+import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.Bytes;
@@ -168,11 +169,18 @@ public final class LockService implements Locks {
   }
 
   /**
-   * Sends a command, and repeats it until it is answered, the time is over, or it becomes obsolete.
+   * Sends a command, and repeats it until it is answered, the time is over, it becomes obsolete, or
+   * the mesh is sealed.
    *
    * @param isObsolete returns true once the command is no longer needed
    */
   CompletionStage<LockAnswer> propose(
+      LockCommand command, Duration retryTimeout, BooleanSupplier isObsolete) {
+    SealGate seal = SealGate.get(system());
+    return repeat(command, retryTimeout, () -> isObsolete.getAsBoolean() || seal.isSealed());
+  }
+
+  private CompletionStage<LockAnswer> repeat(
       LockCommand command, Duration retryTimeout, BooleanSupplier isObsolete) {
     if (command.session().length() > MAX_SESSION) {
       return CompletableFuture.failedStage(
@@ -319,7 +327,7 @@ public final class LockService implements Locks {
    * time-out.
    */
   CompletionStage<Void> proposeWithRetries(LockCommand command) {
-    return propose(command, LONGEST_TIMEOUT).thenAccept(answer -> {});
+    return repeat(command, LONGEST_TIMEOUT, () -> false).thenAccept(answer -> {});
   }
 
   @Override
