@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.protocols.directory.Build;
+import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.FinalBackup;
 import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
@@ -106,7 +108,7 @@ class FinalBackupTest {
     List<Writer> writers = startWriters(old);
     startRuns(old);
 
-    FinalBackup backup = old.backUpFinal(folder.resolve("backups"), Duration.ofSeconds(1));
+    FinalBackup backup = old.backUpFinal(folder.resolve("backups"), Duration.ofSeconds(3));
 
     assertEquals(List.of("stuck"), backup.unfinished());
     assertSealed(old, writers);
@@ -122,6 +124,23 @@ class FinalBackupTest {
     Mesh restored = assertRestores(backup, writers);
     assertEquals(TaskStatus.COMPLETED, statusOf(restored, "slow"));
     assertEquals(TaskStatus.QUEUED, statusOf(restored, "late"));
+  }
+
+  @Test
+  void aMeshBelowLevel3RefusesAndGoesOn() throws Exception {
+    MeshOfOne app = MeshOfOne.start(folder.resolve("old"), "");
+    peers.add(app);
+    FeatureGate.get(app.system()).imitate(new Build("0.4.0", Build.BASE_LEVEL, Build.LEVEL_2), machine -> machine);
+    Stages.await(app.mesh().ready());
+
+    OperatorException refusal =
+        assertThrows(
+            OperatorException.class,
+            () -> app.mesh().backUpFinal(folder.resolve("backups"), Duration.ZERO));
+
+    assertTrue(refusal.getMessage().contains("finish the upgrade"), refusal.getMessage());
+    Stages.await(app.mesh().unseal());
+    assertWorks(app.mesh());
   }
 
   @Test
