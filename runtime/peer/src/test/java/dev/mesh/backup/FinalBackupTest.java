@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.protocols.directory.Build;
-import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.FinalBackup;
 import dev.mesh.Mesh;
 import dev.mesh.MeshOfOne;
@@ -15,7 +13,9 @@ import dev.mesh.MeshStatus;
 import dev.mesh.OperatorException;
 import dev.mesh.peer.Peer;
 import dev.mesh.persistence.Stages;
+import dev.mesh.persistence.machine.directory.FeatureGate;
 import dev.mesh.protocols.MeshException;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.task.Task;
@@ -130,7 +130,8 @@ class FinalBackupTest {
   void aMeshBelowLevel3RefusesAndGoesOn() throws Exception {
     MeshOfOne app = MeshOfOne.start(folder.resolve("old"), "");
     peers.add(app);
-    FeatureGate.get(app.system()).imitate(new Build("0.4.0", Build.BASE_LEVEL, Build.LEVEL_2), machine -> machine);
+    FeatureGate.get(app.system())
+        .imitate(new Build("0.4.0", Build.BASE_LEVEL, Build.LEVEL_2), machine -> machine);
     Stages.await(app.mesh().ready());
 
     OperatorException refusal =
