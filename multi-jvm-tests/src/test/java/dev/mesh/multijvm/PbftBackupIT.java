@@ -65,7 +65,19 @@ class PbftBackupIT {
         .untilAsserted(
             () ->
                 Programs.mesh(
-                    0, "backup", laterBackups, "--mesh", cluster.peer(3).address().base()));
+                    0,
+                    "backup",
+                    laterBackups,
+                    "--final",
+                    "--mesh",
+                    cluster.peer(3).address().base()));
+
+    // A sealed mesh reads its pBFT groups, and refuses their commands.
+    assertHas("approved", cluster.client(0).get("/v1/decisions/" + decision).body().toString());
+    assertHas(
+        "mesh unseal",
+        Programs.mesh(
+            3, "propose", "b", "--protocol=pbft", "--mesh", cluster.peer(0).address().base()));
 
     Files.writeString(file, "damage");
     assertHas(
