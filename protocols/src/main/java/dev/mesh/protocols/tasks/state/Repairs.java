@@ -19,6 +19,8 @@ import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Signals;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -141,17 +143,18 @@ final class Repairs {
     Optional<Followers.Notification> notification =
         isCareful() && !old.isOpen() ? state.followers.notificationOf(old) : Optional.empty();
     // Without its tags, the discarded run passes for the task in no search.
-    String kept =
-        isCareful() && old.award().isPresent()
-            ? "; the earlier run is kept as '%s'"
-                .formatted(state.kept.keepEarlier(old.with(Tags.NONE)))
-            : "";
+    List<String> notes = new ArrayList<>();
+    if (isCareful() && old.award().isPresent()) {
+      String kept = state.kept.keepEarlier(old.with(Tags.NONE));
+      notes.add("the earlier run is kept as '%s'".formatted(kept));
+    }
+    notes.add(note);
     if (old.hasFailed()) {
       rules.reopen(state.children.settled(state.find(id).orElseThrow()));
     } else if (!old.isOpen()) {
       restart(old);
     }
-    cut(id, planned.cut(), note + kept);
+    cut(id, planned.cut(), notes);
     if (isCareful()) {
       notification.ifPresent(it -> state.followers.notifyAgain(id, it));
       for (String child : planned.failed()) {
@@ -166,7 +169,7 @@ final class Repairs {
     }
   }
 
-  private void cut(String id, Cut cut, String note) {
+  private void cut(String id, Cut cut, List<String> notes) {
     TaskRow task = state.find(id).orElseThrow();
     TaskRow next = withoutAddedTags(fenced(task)).with(cut.history());
     if (task.record().award().isPresent()) { // a clean-up that has not run keeps its start time
@@ -175,7 +178,11 @@ final class Repairs {
     // As after a fresh start, the children so far are not those of the next run, and a cancel needs
     // a clean-up.
     next = task.record().history().hasBegun() ? next.continued() : next;
-    state.tasks.replace(task, noted(state.workflows.retried(next), note));
+    next = state.workflows.retried(next);
+    for (String note : notes) {
+      next = noted(next, note);
+    }
+    state.tasks.replace(task, next);
     for (String orphan : cut.orphans()) {
       TaskRow child = state.find(orphan).orElseThrow();
       state.tasks.replace(
