@@ -47,6 +47,7 @@ class EntryKindTest {
           EntryKind.SIBLING,
           EntryKind.UNTAKEN,
           EntryKind.CLEANUP,
+          EntryKind.KEPT_FROM,
           EntryKind.OMITTED,
           EntryKind.EARLIER,
           EntryKind.UNKNOWN);
