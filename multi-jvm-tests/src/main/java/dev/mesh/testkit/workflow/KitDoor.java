@@ -103,7 +103,8 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   private Supplier<Optional<Bytes>> ask(String id, String name, String requestId, byte[] value) {
     kit.call(kit.signalOf(id, name, Optional.of(requestId), value));
     return () ->
-        SignalCalls.replyIn(kit.call(number -> new Call.GetReply(number, id, name, requestId, 0)));
+        SignalCalls.replyIn(
+            kit.call(number -> new Call.GetReply(number, id, name, requestId, 0)), requestId);
   }
 
   @Override

@@ -121,6 +121,14 @@ public enum Behaviour {
   ARCHIVE_OF_CANCELLED(LEVEL_3),
   /** A task stays readable when a later one takes its id. Before, it is deleted. */
   EARLIER_TASKS(LEVEL_3),
+  /** A signal that may start a task goes to the next one if it is not taken. Before, it is lost. */
+  NEXT_TASKS(LEVEL_3),
+  /**
+   * A task knows the ids of its latest 100,000 signals. Before, it keeps 1,000 when it restarts.
+   */
+  OLD_SIGNAL_IDS(LEVEL_3),
+  /** A caller gets the reply of a clean-up. Before, it is told that no reply will come. */
+  REPLIES_OF_CLEANUP(LEVEL_3),
   /** A clean-up stores the state that matches its effects. Before, it drops nearly every state. */
   STATE_OF_CLEANUP(LEVEL_3),
   /** A clean-up gets the results of uncancellable steps that end late. Before, it repeats them. */

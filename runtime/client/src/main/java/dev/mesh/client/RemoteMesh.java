@@ -233,7 +233,8 @@ public record RemoteMesh(MeshClient client) {
 
   /**
    * Queues a signal, and waits for the handler's reply; empty if the wait is over. Fails with the
-   * code {@code no-reply} if the task ends first. See {@link Tasks#request}.
+   * code {@code no-reply} if the task ends first, and {@code no-reply-yet} if it fails. See {@link
+   * Tasks#request}.
    */
   public Optional<Bytes> request(
       String id, String name, String requestId, byte[] value, Duration wait) {

@@ -161,7 +161,8 @@ public interface Tasks extends HandlerRegistry {
   /**
    * Queues a signal like {@link #queueSignal}, and waits for the handler's reply; empty if the wait
    * is over. A repeated call gets the same reply. Fails with {@link TasksException.NoReply} if the
-   * task has ended without one, and with {@code GONE} if none can come.
+   * task has ended without one, with {@code GONE} if none can come, and with {@link
+   * TasksException.NoReplyYet} if the task has failed.
    */
   default CompletionStage<Optional<Bytes>> request(
       String id, String name, String requestId, byte[] value, Duration wait) {

@@ -126,7 +126,19 @@ public class TasksException extends MeshException {
     }
   }
 
-  /** A task has ended without a reply to a request. The code is {@code NOT_COMPLETED}. */
+  /**
+   * A task has failed before its reply to a request, and may still reply after a retry. Repeat the
+   * call with the same request id. The code is {@code NOT_COMPLETED}, and the outcome is unknown.
+   */
+  public static final class NoReplyYet extends TasksException {
+    private static final long serialVersionUID = 1L;
+
+    public NoReplyYet(String message) {
+      super(Code.NOT_COMPLETED, message, false);
+    }
+  }
+
+  /** A task has ended for good without a reply to a request. The code is {@code NOT_COMPLETED}. */
   public static final class NoReply extends TasksException {
     private static final long serialVersionUID = 1L;
 

@@ -22,6 +22,14 @@ public record Refusal(
   /** The one error with the status 429 that a repetition does not cure. */
   public static final String NO_ROOM = "no-room";
 
-  /** The error of a request whose task has ended. The subject is the status of that task. */
+  /**
+   * The error of a request whose task has ended for good. The subject is the status of that task.
+   */
   public static final String NO_REPLY = "no-reply";
+
+  /**
+   * The error of a request whose task has failed. It has no subject, because clients of release 0.4
+   * take a status there for a final answer.
+   */
+  public static final String NO_REPLY_YET = "no-reply-yet";
 }

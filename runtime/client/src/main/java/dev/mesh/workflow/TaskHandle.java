@@ -126,6 +126,7 @@ public final class TaskHandle<R> {
    * Sends a request, and waits for the handler's reply.
    *
    * @throws TasksException.NoReply if the task ends first
+   * @throws TasksException.NoReplyYet if the task fails first; its message has the id to repeat
    */
   public <Q, A> A request(Request<Q, A> request, Q value) {
     return request(request, value, UUID.randomUUID().toString());

@@ -165,18 +165,19 @@ final class CallHandler {
    */
   void ended(TaskRecord task, End end, boolean hasSteps) {
     if (waiters.has(task.id())) {
-      Optional<TaskRecord> stored = hasSteps ? stored(task.id()) : Optional.empty();
+      Optional<TaskRecord> stored = hasSteps ? stored(task) : Optional.empty();
       waiters.ended(stored.orElseGet(() -> task.ended(end)));
     }
     groupWaiters.ended(task.content());
   }
 
-  private Optional<TaskRecord> stored(String id) {
+  private Optional<TaskRecord> stored(TaskRecord task) {
     return state
-        .find(id)
+        .find(task.id())
         .map(TaskRow::record)
-        .or(() -> state.ended().find(id))
-        .filter(task -> !task.isOpen());
+        .or(() -> state.ended().find(task.id()))
+        .filter(it -> !it.isOpen())
+        .or(() -> state.kept().findReplaced(task.id(), task.order()));
   }
 
   void receive(PeerId caller, Call call) {

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.ended.Archive;
 import dev.mesh.protocols.tasks.history.EntryNames;
@@ -14,6 +15,7 @@ import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.values.Chunks;
 import dev.mesh.protocols.tasks.values.EventLog;
 import dev.mesh.protocols.tasks.values.Streams.Channel;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +57,10 @@ final class Readers {
 
   /** Answers the calls for which a committed change of their task has brought news. */
   void changed(String id) {
+    if (byTask.isEmpty()) {
+      return;
+    }
+    Cleanups.stoppedBefore(id).ifPresent(this::changed);
     Map<Sender, Waiting> all = byTask.get(id);
     if (all != null) {
       all.entrySet().removeIf(it -> answer(it.getKey().caller(), it.getValue().call(), false));
@@ -109,33 +115,45 @@ final class Readers {
     return true;
   }
 
+  /** Answers with the reply, with a task that may still reply, or with why no reply will come. */
   private boolean answerReply(PeerId caller, Call.GetReply call, boolean isOver) {
+    String id = call.id();
     String sent = EntryNames.sent(call.name(), call.signalId());
-    Optional<TaskRecord> open = state.openTask(call.id());
-    if (open.filter(it -> Requests.isUnanswered(it.history(), sent)).isPresent()) {
-      if (isOver) {
-        replies.find(caller, call, call.id());
+    Optional<TaskRecord> open = state.openTask(id);
+    Optional<TaskRecord> cleanup =
+        state.has(Behaviour.REPLIES_OF_CLEANUP) && state.findBrief(id).isEmpty()
+            ? state.cleanups().find(id)
+            : Optional.empty();
+    Optional<TaskRecord> replier =
+        open.or(() -> cleanup.filter(it -> it.isOpen() || it.hasFailed()))
+            .filter(it -> Requests.isUnanswered(it.history(), sent));
+    if (replier.isPresent()) {
+      boolean answers = isOver || replier.get().hasFailed();
+      if (answers) {
+        replies.find(caller, call, replier.get().id());
       }
-      return isOver;
+      return answers;
     }
     Optional<StreamEvent> reply =
-        state
-            .attachments()
-            .streams()
-            .find(call.id(), Channel.REPLIES)
-            .flatMap(it -> it.latestOf(sent));
+        replyOf(id, sent).or(() -> cleanup.flatMap(it -> replyOf(it.id(), sent)));
     if (reply.isPresent()) {
       replies.answer(caller, new Answer.Value(call.number(), reply.get().data()));
+    } else if (state.nextTasks().isDue(id)) {
+      return false; // the next task may get the request
     } else if (open.isEmpty()) {
-      replies.find(caller, call, call.id());
+      replies.find(caller, call, id);
     } else {
       replies.refuse(
           caller,
           call,
           Reason.GONE,
-          "task '%s' has no reply to the request '%s' with the id '%s': the task has started afresh without one, the request was dropped, or the reply is no longer kept; ask again under a new id"
-              .formatted(call.id(), call.name(), call.signalId()));
+          "task '%s' has no reply to the request '%s' with the id '%s': the task has started afresh without one, the request was dropped, or the reply is no longer kept; the handler may have acted on the request, so check that before you ask under a new id"
+              .formatted(id, call.name(), call.signalId()));
     }
     return true;
+  }
+
+  private Optional<StreamEvent> replyOf(String id, String sent) {
+    return state.attachments().streams().find(id, Channel.REPLIES).flatMap(it -> it.latestOf(sent));
   }
 }

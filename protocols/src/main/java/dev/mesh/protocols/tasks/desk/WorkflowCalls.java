@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.state.Lookup;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
@@ -240,19 +241,31 @@ final class WorkflowCalls {
             .map(it -> it.at())
             .orElse(0L);
 
+    Optional<Long> order = state.findBrief(result.id()).map(it -> it.record().order());
     parts
         .results()
         .receive(
             result.startedAt(startedAt),
             verdict -> {
               if (result.outcome().isAnsweredWithTask()) {
-                replies.find(caller, call, result.id());
+                answerWithTask(caller, call, order.filter(any -> verdict == Verdict.DONE));
               } else if (verdict == Verdict.DONE) {
                 replies.answer(caller, new Answer.Taken(call.number()));
               } else {
                 refuseRun(caller, call, result.id(), result.token());
               }
             });
+  }
+
+  /** Answers with the task that a result has ended, although a later one may have its id. */
+  private void answerWithTask(PeerId caller, Call.Finish call, Optional<Long> order) {
+    String id = call.result().id();
+    order
+        .filter(it -> state.findBrief(id).filter(next -> next.record().order() != it).isPresent())
+        .flatMap(it -> state.kept().findReplaced(id, it))
+        .ifPresentOrElse(
+            it -> replies.answer(caller, Lookup.found(call, Answer.TaskView.of(it))),
+            () -> replies.find(caller, call, id));
   }
 
   /** Takes a task back from a program that no longer works on it, and answers with the task. */

@@ -192,6 +192,14 @@ public final class EndedTasks {
     return page < firstKnown ? UNKNOWN : page;
   }
 
+  /** Returns the last end on the page that knows an id. The task with that id ended no later. */
+  public Optional<Long> lastEndBeside(String id) {
+    int page = pageOf(id);
+    return page == current.number()
+        ? Optional.of(current.lastEnd())
+        : Optional.ofNullable(closed.get(page)).map(PageInfo::lastEnd);
+  }
+
   /** Returns whether a task is known to have completed. */
   public boolean hasCompleted(String id) {
     return pageOf(id) == UNKNOWN

@@ -117,7 +117,7 @@ public enum EntryKind {
 
   /** A signal, see {@link EntryNames#signal}. */
   SIGNAL("signal:", SENDER, VALUE, SHOWN),
-  /** {@code sent:NAME:ID} has a checksum of the signal with this id. */
+  /** {@code sent:NAME:ID} has a checksum of the signal with this id, see {@link Requests}. */
   SENT("sent:", SENDER, SHOWN),
 
   // ---- the outcomes that the ledger stores
@@ -177,6 +177,12 @@ public enum EntryKind {
   SIBLING("sibling:", LEDGER),
   /** In an ended task, {@code untaken:NAME} counts the signals of that name that have no mark. */
   UNTAKEN("untaken:", LEDGER, SHOWN, OF_LAST_RUN),
+  /**
+   * The digest and the spec of the task that untaken signals start, see {@link StartingSignals}.
+   */
+  NEXT_TASK("next:", LEDGER, EXACT, OUTLIVES_RUNS),
+  /** The payload of that task. */
+  NEXT_PAYLOAD("next:payload", LEDGER, EXACT, OUTLIVES_RUNS),
   /** The id of the task that this one cleans up after. */
   CANCEL("cancel:", LEDGER, SHOWN),
   /** The id of the task that cleans up after this one. */

@@ -15,9 +15,6 @@ import java.util.stream.IntStream;
  * no gaps.
  */
 public final class QueuedSignals {
-  /** How many ids of earlier signals a task remembers when it starts afresh. */
-  private static final int KEPT_IDS = 1_000;
-
   private QueuedSignals() {}
 
   /**
@@ -25,9 +22,10 @@ public final class QueuedSignals {
    *
    * @param keepsPairs whether each id stays in front of its signal, see {@link Requests}; at level
    *     1, all ids come last
+   * @param keptIds how many ids of other signals stay
    */
   public static List<HistoryEntry> left(
-      History history, List<String> lastTaken, boolean keepsPairs) {
+      History history, List<String> lastTaken, boolean keepsPairs, int keptIds) {
     List<HistoryEntry> all = history.entries();
     Set<String> unreached = new LinkedHashSet<>(lastTaken);
     Set<String> taking = new LinkedHashSet<>(lastTaken.stream().map(EntryNames::signalOf).toList());
@@ -42,7 +40,7 @@ public final class QueuedSignals {
       }
     }
     int[] ids = positions(history, EntryKind.SENT);
-    int firstKept = ids.length - left.size() - KEPT_IDS;
+    int firstKept = ids.length - left.size() - keptIds;
     for (int i = 0; i < ids.length; i++) {
       if (i >= firstKept || (keepsPairs && left.containsKey(ids[i] + 1))) {
         left.put(ids[i], all.get(ids[i]));
@@ -52,10 +50,10 @@ public final class QueuedSignals {
   }
 
   /** Returns the latest ids alone, for the next task under the same id. */
-  public static List<HistoryEntry> latestIds(History history) {
+  public static List<HistoryEntry> latestIds(History history, int count) {
     int[] ids = positions(history, EntryKind.SENT);
     return Arrays.stream(ids)
-        .skip(Math.max(0, ids.length - KEPT_IDS))
+        .skip(Math.max(0, ids.length - count))
         .mapToObj(history.entries()::get)
         .toList();
   }
@@ -77,6 +75,19 @@ public final class QueuedSignals {
       }
     }
     return new History(kept, history.awaits(), history.until());
+  }
+
+  /** Returns entries whose signals are numbered from 1. */
+  static List<HistoryEntry> renumbered(List<HistoryEntry> entries) {
+    Map<String, Integer> numbers = new LinkedHashMap<>();
+    List<HistoryEntry> all = new ArrayList<>();
+    for (HistoryEntry it : entries) {
+      all.add(
+          it.isSignal()
+              ? numbered(it, numbers.merge(EntryNames.signalOf(it.name()), 1, Integer::sum))
+              : it);
+    }
+    return all;
   }
 
   private static int[] positions(History history, EntryKind kind) {

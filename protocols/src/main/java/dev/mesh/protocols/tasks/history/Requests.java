@@ -10,18 +10,59 @@ import java.util.zip.CRC32C;
  * of its signal.
  */
 public final class Requests {
+  /** What becomes of a signal that its task does not take. It follows the checksum. */
+  public enum Role {
+    /** The signal ends with its task. */
+    PLAIN(""),
+    /** The signal starts the next task, see {@link StartingSignals}. */
+    STARTS(" starts"),
+    /** The same, but the task has begun with this signal. */
+    FIRST(" first");
+
+    private final String suffix;
+
+    Role(String suffix) {
+      this.suffix = suffix;
+    }
+  }
+
   private Requests() {}
 
   /** Returns the entry that remembers the id of a signal. */
-  public static HistoryEntry sent(HistoryEntry signal, String id) {
+  public static HistoryEntry sent(HistoryEntry signal, String id, Role role) {
     return new HistoryEntry(
-        EntryNames.sent(EntryNames.signalOf(signal.name()), id), signal.at(), checksum(signal));
+        EntryNames.sent(EntryNames.signalOf(signal.name()), id),
+        signal.at(),
+        valueOf(checksumOf(signal), role));
   }
 
-  private static Bytes checksum(HistoryEntry signal) {
+  private static Bytes valueOf(int checksum, Role role) {
+    return Bytes.utf8(Integer.toUnsignedString(checksum) + role.suffix);
+  }
+
+  public static int checksumOf(HistoryEntry signal) {
     CRC32C sum = new CRC32C();
     sum.update(signal.result().buffer());
-    return Bytes.utf8("" + sum.getValue());
+    return (int) sum.getValue();
+  }
+
+  /** Returns the checksum in the entry with an id. */
+  public static int checksumIn(HistoryEntry sent) {
+    int checksum = 0;
+    Bytes text = sent.result();
+    for (int i = 0; i < text.length() && text.at(i) != ' '; i++) {
+      checksum = 10 * checksum + text.at(i) - '0';
+    }
+    return checksum;
+  }
+
+  static boolean hasRole(HistoryEntry entry, Role role) {
+    return EntryKind.SENT.matches(entry.name())
+        && entry.result().equals(valueOf(checksumIn(entry), role));
+  }
+
+  static HistoryEntry withRole(HistoryEntry sent, Role role) {
+    return sent.withResult(valueOf(checksumIn(sent), role));
   }
 
   /**
@@ -37,7 +78,7 @@ public final class Requests {
     HistoryEntry signal = all.get(position + 1);
     return sent.name().startsWith(EntryNames.sent(EntryNames.signalOf(signal.name()), ""))
         && sent.at() == signal.at()
-        && sent.result().equals(checksum(signal));
+        && checksumIn(sent) == checksumOf(signal);
   }
 
   /** Returns the name of the entry with the id of a signal; empty if the signal has no id. */

@@ -120,6 +120,8 @@ public enum Table {
   UNSETTLED_LANES(73),
   /** By key, time and order: the tasks that wait for a time before they join the queue. */
   KEY_DELAYS(74),
+  /** By id: the completed tasks whose untaken signals have yet to start the next task. */
+  DUE_STARTS(77),
   /** By key: the size and the version of its state. */
   KEY_SIZES(80),
   /** By size and key: the keys with states, largest first. */

@@ -139,6 +139,7 @@ final class EntryFrame implements LedgerEntry.Applier {
       inLot(state.children::goOn);
       inLot(state.watchers::goOn);
       inLot(state.dependencies::goOn);
+      inLot(state.nextTasks::goOn);
       entry.beginLot(state.bounds.lotBytes()); // the leader has weighed most of these letters
       deliverToSelf();
       if (entry.has(Behaviour.LANES)) {

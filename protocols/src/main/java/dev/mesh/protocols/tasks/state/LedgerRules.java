@@ -27,6 +27,7 @@ import dev.mesh.protocols.tasks.values.Account;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.protocols.tasks.workflows.Followers;
 import dev.mesh.protocols.tasks.workflows.Keys;
+import dev.mesh.protocols.tasks.workflows.NextTasks;
 import dev.mesh.protocols.tasks.workflows.Signals;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +51,7 @@ import java.util.function.UnaryOperator;
  *   <tr><td>failed</td><td>{@link #dropFailed}</td><td>known by its id, or unknown</td></tr>
  *   <tr><td>ended on a page</td><td>{@link #forget}</td><td>known by its id, later unknown</td></tr>
  *   <tr><td>any</td><td>{@link Repairs}</td><td>waiting, the same, or unknown</td></tr>
- *   <tr><td>unknown, ended on a page</td><td>{@link Signals#queueOrStart}</td><td>waiting</td></tr>
+ *   <tr><td>unknown, ended on a page</td><td>{@link Signals#queueOrStart}, {@link NextTasks}</td><td>waiting</td></tr>
  * </table>
  *
  * <p>The guarantees for tasks are enforced here:
@@ -330,6 +331,9 @@ final class LedgerRules {
     close(task, last, state.workflows.ended(last, end), end);
     countEnd(task, how, token != 0);
     state.kinds.hourOf(task.kind()).ended(end, entry.steady());
+    if (how == Status.COMPLETED) {
+      state.nextTasks.completed(task);
+    }
   }
 
   /**

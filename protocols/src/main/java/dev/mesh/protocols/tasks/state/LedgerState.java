@@ -49,6 +49,7 @@ import dev.mesh.protocols.tasks.workflows.Holds;
 import dev.mesh.protocols.tasks.workflows.KeptTasks;
 import dev.mesh.protocols.tasks.workflows.Keys;
 import dev.mesh.protocols.tasks.workflows.NextStates;
+import dev.mesh.protocols.tasks.workflows.NextTasks;
 import dev.mesh.protocols.tasks.workflows.Release02;
 import dev.mesh.protocols.tasks.workflows.Release03;
 import dev.mesh.protocols.tasks.workflows.Signals;
@@ -119,6 +120,7 @@ public final class LedgerState {
   final Followers followers;
   final SharedResults shared;
   final Children children;
+  final NextTasks nextTasks;
   final Workflows workflows;
   final Cleanups cleanups;
   final Holds holds;
@@ -188,6 +190,7 @@ public final class LedgerState {
     children = rules.children;
     proxies = rules.proxies;
     signals = rules.signals;
+    nextTasks = rules.nextTasks;
     cleanups = rules.cleanups;
     holds = rules.holds;
     dependencies = rules.dependencies;
@@ -367,6 +370,10 @@ public final class LedgerState {
     return failures;
   }
 
+  public NextTasks nextTasks() {
+    return nextTasks;
+  }
+
   public Children children() {
     return children;
   }
@@ -422,6 +429,7 @@ public final class LedgerState {
     return dependencies.hasWorkLeft()
         || watchers.hasWorkLeft()
         || children.hasWorkLeft()
+        || nextTasks.hasWorkLeft()
         || lanes.hasWorkLeft()
         || mail.hasWorkLeft();
   }
@@ -481,6 +489,7 @@ public final class LedgerState {
     lanes.store();
     watchers.store();
     children.store();
+    nextTasks.store();
     BinaryWriter out = new BinaryWriter(128).i64(order).i64(token);
     out.i64(entry.wall())
         .i64(entry.steady())

@@ -59,6 +59,7 @@ public final class Redistribution {
     sources.forEach(this::copyTasks);
     sources.forEach(it -> state.children.copy(it.children, target::storeIfDue));
     sources.forEach(it -> state.holds.copy(it.holds, it.stamp().offset(), target::storeIfDue));
+    sources.forEach(it -> state.nextTasks.copy(it.nextTasks));
     sources.forEach(this::copyGroups);
     if (!state.groups("", "", 1).isEmpty()) {
       state.ended.beginPage(state.entry.steady()); // the counts of groups go with that page

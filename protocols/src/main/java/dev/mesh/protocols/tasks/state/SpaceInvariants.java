@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.values.Account;
 import dev.mesh.protocols.tasks.values.Attachments;
 import dev.mesh.protocols.tasks.values.EventLog;
+import dev.mesh.protocols.tasks.values.Streams;
 import dev.mesh.protocols.tasks.workflows.KeptTasks;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -112,7 +113,9 @@ final class SpaceInvariants {
         logs++;
         count(
             Attachments.accountOf(task),
-            log.after(0, Integer.MAX_VALUE).stream().mapToLong(StreamEvent::bytes).sum());
+            log.channel() == Streams.Channel.IDS
+                ? attachments.signalIds().countBytes(task.id())
+                : log.after(0, Integer.MAX_VALUE).stream().mapToLong(StreamEvent::bytes).sum());
       }
     }
     Invariants.checkEqual("streams", keys(Table.STREAMS).size(), logs);

@@ -61,6 +61,10 @@ public final class Attachments {
     return streams;
   }
 
+  public SignalIds signalIds() {
+    return new SignalIds(streams);
+  }
+
   public Overflow overflow() {
     return overflow;
   }

@@ -5,6 +5,7 @@ import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.rows.Row;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,7 @@ public final class EventLog {
   private static final int BLOCK_BYTES = 4 * 1024;
 
   private final Streams all;
+  private final Streams.Channel channel;
   private final Key headKey;
   private final Key blocks;
   private Account account;
@@ -35,6 +37,7 @@ public final class EventLog {
 
   EventLog(Streams all, String id, Streams.Channel channel, Account account) {
     this.all = all;
+    this.channel = channel;
     this.headKey = Streams.keyOf(Table.STREAMS, id, channel);
     this.blocks = Streams.keyOf(Table.STREAM_BLOCKS, id, channel);
     this.account = account;
@@ -50,6 +53,10 @@ public final class EventLog {
   }
 
   // ---- reading
+
+  public Streams.Channel channel() {
+    return channel;
+  }
 
   public Account account() {
     return account;
@@ -190,6 +197,31 @@ public final class EventLog {
       first += oldest.size();
     }
   }
+
+  // ---- rows in the place of blocks, for a log without events
+
+  /** Returns a row, whose numbers begin at 1; empty if there is none. */
+  Bytes row(long number) {
+    return all.rows.get(blocks.plus(number)).orElse(Bytes.EMPTY);
+  }
+
+  List<Bytes> rows() {
+    return all.rows.first(blocks, Integer.MAX_VALUE).stream().map(Row::value).toList();
+  }
+
+  void putRow(long number, Bytes value) {
+    long more = value.length() - row(number).length();
+    all.rows.put(blocks.plus(number), value);
+    all.space.add(account, more);
+    bytes += more;
+    latestBlock = Math.max(latestBlock, number);
+  }
+
+  long nextNumber() {
+    return ++last;
+  }
+
+  // ---- the whole log
 
   /** Lets the log count for another account. */
   public void moveTo(Account other) {

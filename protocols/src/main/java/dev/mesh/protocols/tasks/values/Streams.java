@@ -9,14 +9,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The streams of a ledger's tasks. A task has one {@link EventLog} for its chunks, and one for its
- * replies.
+ * The streams of a ledger's tasks. A task has one {@link EventLog} for its chunks, one for its
+ * replies, and one that holds its {@link SignalIds}.
  */
 public final class Streams {
-  /** The two logs of a task. */
+  /** The logs of a task. */
   public enum Channel {
     CHUNKS,
-    REPLIES
+    REPLIES,
+    IDS
   }
 
   final BufferedRows rows;

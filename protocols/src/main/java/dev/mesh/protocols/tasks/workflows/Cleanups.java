@@ -97,6 +97,14 @@ public final class Cleanups {
                     .map(TaskRecord::id));
   }
 
+  /** Returns the clean-up of a task in any state, with as much history as the ledger has. */
+  public Optional<TaskRecord> find(String stopped) {
+    return rules
+        .kept
+        .findWhole(rules.holds.cleanupOf(stopped).orElse(idFor(stopped)))
+        .filter(it -> isCleanupOf(stopped, it));
+  }
+
   /** Returns the clean-up of a task if it has ended, and shows this entry of its history. */
   public Optional<String> findEndedWith(String stopped, String name) {
     return tasks

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
@@ -57,6 +58,25 @@ public final class EarlierTasks {
         source.tries(),
         history,
         source.end().or(() -> Optional.of(new End(Status.CANCELLED, Bytes.EMPTY, 0, now))));
+  }
+
+  /** Returns a kept record as callers saw it at its end, if it had this id. */
+  static Optional<TaskRecord> asItWas(TaskRecord kept, String id, LedgerBounds bounds) {
+    return kept.history()
+        .find(EntryKind.KEPT_FROM)
+        .filter(it -> it.result().asUtf8().equals(id))
+        .map(
+            any ->
+                new TaskRecord(
+                        id,
+                        kept.content(),
+                        kept.order(),
+                        kept.submittedAt(),
+                        kept.award(),
+                        kept.tries(),
+                        kept.history().without(EntryKind.KEPT_FROM),
+                        kept.end())
+                    .ended(kept.end().orElseThrow(), bounds));
   }
 
   /** Returns a record whose mark of this kind, if it has one, names another task. */

@@ -152,6 +152,18 @@ public final class KeptTasks {
     return keepUnderFreeId(EarlierTasks.withoutGroup(task));
   }
 
+  /**
+   * Works like {@link #keepEarlier} for an ended task, and frees its id. The task stays in its
+   * group, and its streams stay under the id. A notification that is still under way stays, too.
+   */
+  void moveAside(TaskRecord task) {
+    List<String> companions =
+        companionsOf(task.id()).stream().filter(it -> ownObstacle(it).isEmpty()).toList();
+    keepUnderFreeId(task);
+    deleteOne(task.id(), /* keepsStreams= */ true);
+    companions.forEach(it -> deleteOne(it, false));
+  }
+
   private String keepUnderFreeId(TaskRecord task) {
     String id = tasks.freeId(EarlierTasks.idFor(task.id(), task.order()));
     Optional<String> cleanup =
@@ -165,18 +177,19 @@ public final class KeptTasks {
   }
 
   private Optional<TaskRecord> findEnded(String id) {
-    return findWhole(id).filter(it -> !it.isOpen());
+    return findWhole(id).filter(any -> ownObstacle(id).isEmpty());
   }
 
   private String keepAs(TaskRecord task, String id) {
     TaskRecord own = task.isOpen() ? shared.withCopies(TaskRow.of(task, 0)).record() : task;
     TaskRecord kept = EarlierTasks.renamed(own, id, entry.wall());
-    long age = Math.max(0, entry.wall() - kept.end().orElseThrow().at());
     long endedAt =
         archive
             .findBrief(task.id())
             .map(Archive.Entry::at)
-            .orElse(Math.max(0, entry.steady() - age));
+            .or(() -> endedTasks.lastEndBeside(task.id()))
+            .filter(any -> !task.isOpen() && !task.hasFailed())
+            .orElse(entry.steady());
     add(new Archive.Entry(kept, endedAt, EndedTasks.UNKNOWN, false, kept.bytes()));
     kinds.add(kept.content().readKind(), kept);
     entry.charge(kept.bytes());
@@ -242,6 +255,14 @@ public final class KeptTasks {
         .or(() -> endedTasks.find(id));
   }
 
+  /** Returns an ended task that a later one has replaced, as it was under its own id. */
+  public Optional<TaskRecord> findReplaced(String id, long order) {
+    return archive
+        .find(EarlierTasks.idFor(id, order))
+        .map(Archive.Entry::record)
+        .flatMap(it -> EarlierTasks.asItWas(it, id, bounds));
+  }
+
   /** Returns whether a task from {@link #findWhole} has all of its history. */
   public boolean isWhole(TaskRecord task) {
     return task.isOpen()
@@ -273,15 +294,20 @@ public final class KeptTasks {
       return Optional.of("task '" + id + "' is open; wait for its end, or cancel it");
     } else if (task.filter(TaskRow::isHead).isPresent()) {
       return Optional.of("task '" + id + "' blocks its key; retry or skip it first");
-    } else if (rules.watchers.isTelling(id)
-        || rules.children.hasEstate(id)
-        || rules.holds.isStopping(id)) {
+    } else if (hasUntoldEnd(id) || rules.nextTasks.isDue(id)) {
       return Optional.of(
           "the end of task '"
               + id
               + "' has yet to reach its run, its children or its successors; try again in a moment");
     }
     return Optional.empty();
+  }
+
+  /** Returns whether the end of a task has yet to reach its run, children or successors. */
+  boolean hasUntoldEnd(String id) {
+    return rules.watchers.isTelling(id)
+        || rules.children.hasEstate(id)
+        || rules.holds.isStopping(id);
   }
 
   /** Returns why a signal can neither reach a task of this kind nor start one. */
@@ -319,7 +345,8 @@ public final class KeptTasks {
    * now.
    */
   public boolean drop(String id, long order) {
-    Optional<Archive.Entry> archived = archive.find(id).filter(it -> it.record().order() == order);
+    Optional<Archive.Entry> archived =
+        archive.find(id).filter(it -> it.record().order() == order && !rules.nextTasks.isDue(id));
     if (archived.isPresent()) {
       if (archived.get().isOnPage() && attachments.hasAny(rowOf(archived.get()))) {
         removeFromPage(id);

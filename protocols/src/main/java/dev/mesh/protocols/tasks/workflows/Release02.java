@@ -100,7 +100,7 @@ public final class Release02 {
     boolean fits = others.size() < MAX_SIGNALS && bytes <= MAX_SIGNAL_BYTES;
     return rules
         .signals
-        .verdictOnRepeat(task.record().history(), signal, Optional.empty())
+        .verdictOnRepeat(task.record(), signal, Optional.empty())
         .orElseGet(() -> fits ? rules.signals.append(task, List.of(signal)) : Verdict.TOO_MANY);
   }
 

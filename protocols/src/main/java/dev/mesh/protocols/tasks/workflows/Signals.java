@@ -1,13 +1,16 @@
 package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Author;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
-import dev.mesh.protocols.tasks.history.QueuedSignals;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.Requests;
+import dev.mesh.protocols.tasks.history.Requests.Role;
+import dev.mesh.protocols.tasks.history.StartingSignals;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -24,6 +27,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** The rules for the signals of a task. The signals of one name are a queue in its history. */
 public final class Signals {
@@ -31,17 +36,24 @@ public final class Signals {
   /** An ended task counts its untaken signals for so many names, and the others together. */
   private static final int MAX_UNTAKEN_NAMES = 20;
 
+  /** So many ids of earlier signals stay in a history of the usual size when it starts afresh. */
+  private static final int IDS_IN_HISTORY = 1_000;
+
   private final WorkflowRules rules;
   private final CurrentEntry entry;
-
+  private final LedgerBounds bounds;
   private final TaskStore tasks;
   private final Attachments attachments;
 
-  Signals(WorkflowRules rules, CurrentEntry entry, TaskStore tasks, Attachments attachments) {
-
+  Signals(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      TaskStore tasks,
+      Attachments attachments) {
     this.rules = rules;
     this.entry = entry;
-
+    this.bounds = bounds;
     this.tasks = tasks;
     this.attachments = attachments;
   }
@@ -49,7 +61,7 @@ public final class Signals {
   /** Stores the first signal of a name. */
   public Verdict first(Change.Signal change) {
     return open(change.id())
-        .map(task -> add(task, change.signal(), Optional.empty()))
+        .map(task -> add(task, change.signal(), Optional.empty(), Optional.empty()))
         .orElse(Verdict.STALE);
   }
 
@@ -60,20 +72,20 @@ public final class Signals {
   /** Stores a signal behind the others of its name, unless the task has one with the same id. */
   public Verdict queue(Change.QueueSignal change) {
     return open(change.id())
-        .map(task -> queue(task, change.signal(), change.signalId()))
+        .map(task -> queue(task, change.signal(), change.signalId(), Optional.empty()))
         .orElse(Verdict.STALE);
   }
 
-  private Verdict queue(TaskRow task, HistoryEntry signal, String id) {
+  private Verdict queue(
+      TaskRow task, HistoryEntry signal, String id, Optional<TaskContent> nextTask) {
     String name = EntryNames.signalOf(signal.name());
     String next = EntryNames.signal(name, count(task.record().history(), name) + 1);
-    return add(task, new HistoryEntry(next, signal.at(), signal.result()), Optional.of(id));
+    return add(
+        task, new HistoryEntry(next, signal.at(), signal.result()), Optional.of(id), nextTask);
   }
 
   /**
-   * Queues a signal for the open task with an id, or for a new one. An ended task hands its streams
-   * and the ids of its signals on to the new one, so that a repeated call has no second effect, and
-   * a reader misses nothing.
+   * Queues a signal for the open task with an id, or for a new one, see {@link NextTasks}.
    *
    * @return {@code DONE} only if the task is new; {@code STALE} if the id cannot be used now
    */
@@ -84,25 +96,32 @@ public final class Signals {
     Optional<TaskRecord> known = rules.kept.findWhole(id);
     Optional<String> signalId = Optional.of(change.signalId());
     Optional<Verdict> repeated =
-        known.flatMap(it -> verdictOnRepeat(it.history(), signal, signalId));
+        known
+            .flatMap(it -> verdictOnRepeat(it, signal, signalId))
+            .or(
+                () ->
+                    known
+                        .flatMap(this::cleanupOf)
+                        .flatMap(it -> verdictOnRepeat(it, signal, signalId)));
     if (repeated.isPresent()) {
       return repeated.get();
     } else if (rules.kept.obstacleToStart(id, content.readKind()).isPresent()) {
       return Verdict.STALE;
     } else if (known.filter(TaskRecord::isOpen).isPresent()) {
-      Verdict queued = queue(open(id).orElseThrow(), signal, change.signalId());
+      Optional<TaskContent> nextTask =
+          Optional.of(content).filter(any -> entry.has(Behaviour.NEXT_TASKS));
+      Verdict queued = queue(open(id).orElseThrow(), signal, change.signalId(), nextTask);
       return queued == Verdict.DONE ? Verdict.EXISTS : queued;
     }
-    rules.kept.delete(id, /* keepsStreams= */ true);
-    known
-        .flatMap(TaskRecord::award)
-        .ifPresent(last -> attachments.chunksOf(id).ifPresent(it -> it.continued(last.token())));
-    List<HistoryEntry> ids =
-        known.map(it -> QueuedSignals.latestIds(it.history())).orElse(List.of());
-    tasks.accept(
-        tasks.newTask(id, content).with(plus(History.of(ids), entriesOf(signal, signalId))));
-    attachments.moveStreams(tasks.find(id).orElseThrow());
+    rules.nextTasks.start(id, known, content, entriesOf(signal, signalId, Role.PLAIN));
     return Verdict.DONE;
+  }
+
+  /** Returns the clean-up that has got the signals of a stopped task, and the later ones. */
+  Optional<TaskRecord> cleanupOf(TaskRecord task) {
+    return entry.has(Behaviour.OLD_SIGNAL_IDS) && task.end().filter(Cleanups::isStop).isPresent()
+        ? rules.cleanups.find(task.id())
+        : Optional.empty();
   }
 
   /** Counts the signals of a name by a binary search, because their numbers have no gaps. */
@@ -114,39 +133,81 @@ public final class Signals {
     return count;
   }
 
-  private Verdict add(TaskRow task, HistoryEntry signal, Optional<String> id) {
+  /**
+   * @param nextTask the task that the signal starts if this one completes without taking it
+   */
+  private Verdict add(
+      TaskRow task, HistoryEntry signal, Optional<String> id, Optional<TaskContent> nextTask) {
     History history = task.record().history();
-    Optional<Verdict> repeated = verdictOnRepeat(history, signal, id);
+    Optional<Verdict> repeated = verdictOnRepeat(task.record(), signal, id);
     if (repeated.isPresent()) {
       return repeated.get();
     }
-    List<HistoryEntry> entries = entriesOf(signal, id);
+    Role role = nextTask.isPresent() ? Role.STARTS : Role.PLAIN;
+    List<HistoryEntry> entries = entriesOf(signal, id, role);
     int bytes = entries.stream().mapToInt(HistoryEntry::bytes).sum();
     Overflow overflow = attachments.overflow();
-    return attachments.fits(history, signal)
-            && overflow.hasRoom(history, Author.SENDER, entries.size(), bytes, entries)
-        ? append(task, entriesOf(overflow.placed(history, signal, bytes - signal.bytes()), id))
-        : Verdict.TOO_MANY;
+    if (!attachments.fits(history, signal)
+        || !overflow.hasRoom(history, Author.SENDER, entries.size(), bytes, entries)) {
+      return Verdict.TOO_MANY;
+    }
+    List<HistoryEntry> placed =
+        entriesOf(overflow.placed(history, signal, bytes - signal.bytes()), id, role);
+    UnaryOperator<History> noted =
+        before ->
+            nextTask
+                .map(it -> StartingSignals.withNextTask(before, it, entry.wall()))
+                .orElse(before);
+    tasks.replace(task, task.informed(before -> plus(noted.apply(before), placed), entry.stamp()));
+    return Verdict.DONE;
   }
 
-  /** Returns the entries of a signal. The first one identifies the signal. */
-  private static List<HistoryEntry> entriesOf(HistoryEntry signal, Optional<String> id) {
-    return id.map(it -> List.of(Requests.sent(signal, it), signal)).orElse(List.of(signal));
+  private static List<HistoryEntry> entriesOf(HistoryEntry signal, Optional<String> id, Role role) {
+    return id.map(it -> List.of(Requests.sent(signal, it, role), signal)).orElse(List.of(signal));
   }
 
-  /** Returns the verdict on a signal that a history knows already, with this value or another. */
-  Optional<Verdict> verdictOnRepeat(History history, HistoryEntry signal, Optional<String> id) {
+  // ---- repeated signals
+
+  /** Returns the verdict on a signal that a task knows already, with this value or another. */
+  Optional<Verdict> verdictOnRepeat(TaskRecord task, HistoryEntry signal, Optional<String> id) {
+    Optional<Predicate<HistoryEntry>> isSame =
+        id.isPresent()
+            ? checksumOf(task, EntryNames.sent(EntryNames.signalOf(signal.name()), id.get()))
+                .map(known -> it -> Requests.checksumOf(it) == known)
+            : task.history()
+                .find(signal.name())
+                .map(known -> it -> it.result().equals(known.result()));
+    return isSame.map(
+        it ->
+            attachments.overflow().formsOf(signal).anyMatch(it)
+                ? Verdict.EXISTS
+                : Verdict.CONFLICT);
+  }
+
+  /** A clean-up also knows the old ids of its stopped task. */
+  private Optional<Integer> checksumOf(TaskRecord task, String sent) {
+    History history = task.history();
     return history
-        .find(entriesOf(signal, id).get(0).name())
-        .map(
-            known ->
-                attachments
-                        .overflow()
-                        .formsOf(signal)
-                        .anyMatch(it -> entriesOf(it, id).get(0).result().equals(known.result()))
-                    ? Verdict.EXISTS
-                    : Verdict.CONFLICT);
+        .find(sent)
+        .map(Requests::checksumIn)
+        .or(() -> attachments.signalIds().find(Workflows.handlerId(task.id(), history), sent));
   }
+
+  /** Returns how many ids of earlier signals stay in a history that starts afresh. */
+  int idsInHistory() {
+    return entry.has(Behaviour.OLD_SIGNAL_IDS)
+        ? bounds.historyEntries() / (History.MAX / IDS_IN_HISTORY)
+        : IDS_IN_HISTORY;
+  }
+
+  /** Remembers the ids that an open task loses with its next history. */
+  void keepLostIds(TaskRow task, History before, History after) {
+    if (entry.has(Behaviour.OLD_SIGNAL_IDS)) {
+      attachments.signalIds().keepLost(task.id(), task.kind(), before, after);
+    }
+  }
+
+  // ---- histories
 
   Verdict append(TaskRow task, List<HistoryEntry> entries) {
     tasks.replace(task, task.informed(before -> plus(before, entries), entry.stamp()));

@@ -22,6 +22,7 @@ public final class WorkflowRules {
   public final Children children;
   public final ChildProxies proxies;
   public final Signals signals;
+  public final NextTasks nextTasks;
   public final Cleanups cleanups;
   public final Holds holds;
   public final Dependencies dependencies;
@@ -51,7 +52,8 @@ public final class WorkflowRules {
     workflows = new Workflows(this, entry, bounds, tasks, attachments);
     children = new Children(this, entry, bounds, rows, tasks);
     proxies = new ChildProxies(this, entry, bounds, tasks, ended, keyRows, mail);
-    signals = new Signals(this, entry, tasks, attachments);
+    signals = new Signals(this, entry, bounds, tasks, attachments);
+    nextTasks = new NextTasks(this, entry, bounds, rows, tasks, attachments);
     cleanups = new Cleanups(this, entry, tasks, ended, shared);
     holds = new Holds(this, entry, bounds, rows, tasks);
     dependencies = new Dependencies(this, entry, bounds, rows, tasks, mail);

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.Notes;
 import dev.mesh.protocols.tasks.history.QueuedSignals;
 import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.protocols.tasks.history.StartingSignals;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
@@ -374,16 +375,20 @@ public final class Workflows {
     List<String> lastTaken =
         entry.has(Behaviour.REQUESTS) ? Signals.lastOf(old, next.lastTaken()) : next.lastTaken();
     List<HistoryEntry> kept =
-        new ArrayList<>(QueuedSignals.left(old, lastTaken, entry.has(Behaviour.REQUESTS)));
+        new ArrayList<>(
+            QueuedSignals.left(
+                old, lastTaken, entry.has(Behaviour.REQUESTS), rules.signals.idsInHistory()));
     attachments
         .chunksOf(task.id())
         .ifPresent(it -> it.continued(task.record().award().orElseThrow().token()));
     old.entries().stream().filter(Workflows::isKept).forEach(kept::add);
     kept.addAll(rules.children.continued(task));
+    History history = StartingSignals.continued(old, History.of(kept));
+    rules.signals.keepLostIds(task, old, history);
     TaskRecord fresh =
         task.record()
             .waiting(TaskRecord.Award.State.SUSPENDED, Tries.NONE)
-            .withData(next.payload(), History.of(kept));
+            .withData(next.payload(), history);
     TaskRow continued = task.with(fresh).with(task.waits().overAt(entry.steady())).continued();
     if (entry.has(Behaviour.CAREFUL_REPAIRS)) { // a repair removes the tags that a run has added
       continued = continued.with(task.spec().tags().settled());

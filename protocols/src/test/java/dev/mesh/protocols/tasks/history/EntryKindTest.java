@@ -48,6 +48,8 @@ class EntryKindTest {
           EntryKind.UNTAKEN,
           EntryKind.CLEANUP,
           EntryKind.KEPT_FROM,
+          EntryKind.NEXT_TASK,
+          EntryKind.NEXT_PAYLOAD,
           EntryKind.OMITTED,
           EntryKind.EARLIER,
           EntryKind.UNKNOWN);

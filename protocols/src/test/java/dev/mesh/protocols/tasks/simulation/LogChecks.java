@@ -37,7 +37,7 @@ final class LogChecks implements LedgerEntry.Applier {
   private final SimulatedLedger ledger;
   final RetentionChecks retentions;
   private final TaskChecks tasks;
-  private final SignalChecks signals;
+  final SignalChecks signals;
   private final ProxyChecks proxies;
   private final RepairChecks repairs;
   private final WorkflowChecks workflows;
@@ -120,6 +120,7 @@ final class LogChecks implements LedgerEntry.Applier {
     entryBeganAt = model.time;
     workflows.beginEntry();
     assertEquals(entry.verdicts(), LedgerEntry.apply(entry.bytes(), this));
+    signals.endEntry();
     workflows.endEntry();
     cleanups.endEntry();
     world.keys.endEntry(ledger);
@@ -144,6 +145,7 @@ final class LogChecks implements LedgerEntry.Applier {
       other.paused.forEach(paused::putIfAbsent);
       idleGroups.addAll(other.idleGroups);
       retentions.takeOver(other.retentions);
+      signals.takeOver(other.signals);
     }
   }
 
@@ -158,6 +160,7 @@ final class LogChecks implements LedgerEntry.Applier {
     }
     world.coverage.add(change.getClass());
     world.log(() -> "  %s %.300s".formatted(verdict, change));
+    signals.before(change, verdict);
     checks.getOrDefault(change.getClass(), it -> fail("no leader writes " + it)).accept(change);
     return verdict;
   }

@@ -24,6 +24,9 @@ final class Model {
   /** All tasks that were ever accepted, oldest first. */
   final List<ModelTask> all = new ArrayList<>();
 
+  /** The ended tasks under the ids to which later tasks have moved them. No call names these. */
+  final List<ModelTask> earlier = new ArrayList<>();
+
   final Set<ModelTask> open = new LinkedHashSet<>();
 
   // What callers have asked for. A late copy of such a call may take effect at any time.
@@ -63,11 +66,17 @@ final class Model {
   }
 
   void add(ModelTask task) {
-    latest(task.id).ifPresent(earlier -> earlier.end.until = time);
-    latest(task.id).ifPresent(earlier -> earlier.isDeleted = true);
+    latest(task.id).ifPresent(old -> old.end.until = time);
+    latest(task.id).ifPresent(old -> old.isDeleted = true);
     byId.computeIfAbsent(task.id, any -> new ArrayList<>()).add(task);
     all.add(task);
     open.add(task);
+  }
+
+  void addEarlier(ModelTask task) {
+    find(task.id).ifPresent(old -> old.isDeleted = true);
+    byId.computeIfAbsent(task.id, any -> new ArrayList<>()).add(task);
+    earlier.add(task);
   }
 
   void end(ModelTask task, Status status, Bytes output) {

@@ -182,6 +182,16 @@ final class ModelTask {
   /** The signals of all generations, and those of earlier tasks whose ids this one has got. */
   final List<Signal> received = new ArrayList<>();
 
+  /**
+   * The signals of signal-or-start at level 3, and those of them that must not be passed on yet.
+   */
+  final Set<Signal> starting = new HashSet<>();
+
+  final Set<Signal> first = new HashSet<>();
+
+  /** The task that these signals start; null if there is none. */
+  TaskContent next;
+
   final Map<String, String> tags;
 
   /** All states that the handler has ever published. */
@@ -220,6 +230,9 @@ final class ModelTask {
 
   /** When the ledger applied the present end, by the steady clock. */
   long endedAt;
+
+  /** When the task moved to this id, because a later one took its own; 0 if it did not. */
+  long movedAt;
 
   boolean hasEndedAtLevel2;
 
@@ -326,6 +339,7 @@ final class ModelTask {
     generation.timers.replaceAll((timer, end) -> end + millis);
     retryAt += retryAt == 0 ? 0 : millis;
     endedAt += millis;
+    movedAt += movedAt == 0 ? 0 : millis;
   }
 
   Optional<String> key() {

@@ -134,7 +134,7 @@ final class Readers {
     }
 
     private boolean mayGetReply(ModelTask task) {
-      return task.isOpen()
+      return (task.isOpen() || (task.cleansUpAfter != null && task.isFailed()))
           && task.generation.signalEntries().entrySet().stream()
               .anyMatch(
                   it ->
@@ -142,11 +142,24 @@ final class Readers {
                           && !task.generation.stored.containsKey("reply:" + it.getKey()));
     }
 
+    private Optional<ModelTask> cleanupOf(ModelTask task) {
+      return world.model.all.stream()
+          .filter(it -> it.cleansUpAfter == task && !it.isDeleted)
+          .filter(any -> world.ledgerOf(task.id).isAtLevel3())
+          .findFirst();
+    }
+
     @Override
     public void waits() {
       Optional<ModelTask> task = world.model.find(request.id());
       assertTrue(
-          task.filter(this::mayGetReply).isPresent(), () -> task + " lets a caller wait in vain");
+          task.filter(this::mayGetReply).isPresent()
+              || task.flatMap(this::cleanupOf)
+                  .filter(ModelTask::isOpen)
+                  .filter(this::mayGetReply)
+                  .isPresent()
+              || world.ledgerOf(request.id()).checks.signals.isDue(request.id()),
+          () -> task + " lets a caller wait in vain");
     }
 
     @Override
@@ -156,6 +169,17 @@ final class Readers {
     }
 
     private void check(ModelTask task, Answer answer) {
+      Optional<ModelTask> cleanup = cleanupOf(task);
+      if (cleanup.filter(this::mayGetReply).isPresent()) {
+        Answer.Found found = assertInstanceOf(Answer.Found.class, answer);
+        assertEquals(cleanup.get().id, found.task().record().id(), "the task that may reply");
+        return;
+      } else if (answer instanceof Answer.Value
+          && task.stream.replies.stream().noneMatch(it -> isRequest(it.request()))
+          && cleanup.isPresent()) {
+        check(cleanup.get(), answer);
+        return;
+      }
       List<ModelStream.Reply> replies = task.stream.replies;
       int index = replies.stream().map(it -> isRequest(it.request())).toList().lastIndexOf(true);
       if (mayGetReply(task)) {

@@ -118,7 +118,7 @@ final class RepairChecks {
     copy.askedFor = original.askedFor;
     copy.cleansUpAfter = original.cleansUpAfter;
     copy.tags.putAll(original.tags);
-    copy.received.addAll(original.received);
+    ledger.checks.signals.copied(original, copy);
     model.add(copy);
     cut(copy, repair);
   }

@@ -84,6 +84,14 @@ final class RetentionChecks {
     task.retention = task.isFailed() ? retentionOfFailed(task.kind) : retentionOf(task.kind);
   }
 
+  /** Gives a moved task what is left of its retention. A failed one has just become cancelled. */
+  void moved(ModelTask old, ModelTask moved) {
+    moved.movedAt = now();
+    moved.hasOwnRetention = true;
+    moved.endedAt = old.end.status == moved.end.status ? old.endedAt : now();
+    moved.retention = Math.min(old.retention, retentionOf(old.kind));
+  }
+
   /** Returns whether the ledger need not have a task any more. */
   boolean mayBeGone(ModelTask task) {
     return task.isDeleted || task.isDropped || (!task.isOpen() && !task.isFailed() && mayGo(task));
@@ -117,7 +125,10 @@ final class RetentionChecks {
   void checkGone(long steadyNow) {
     ledger
         .tasks()
-        .filter(it -> it.hasOwnRetention && it.endedAt + retentionOf(it.kind) < steadyNow)
+        .filter(
+            it ->
+                it.hasOwnRetention
+                    && Math.max(it.endedAt, it.movedAt) + retentionOf(it.kind) < steadyNow)
         .forEach(
             it -> assertTrue(ledger.find(it.id).isEmpty(), () -> it + " outlives its retention"));
   }

@@ -242,5 +242,8 @@ final class RunChecks {
     workflows.ended(task);
     cleanups.ended(task, wasHeld);
     world.keys.ended(task, end, log.stamp.steady());
+    if (end.status() == Status.COMPLETED) {
+      log.signals.completed(task);
+    }
   }
 }

@@ -5,12 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.spec.TaskContent;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -19,6 +24,9 @@ final class SignalChecks {
   private final World world;
   private final SimulatedLedger ledger;
   private final TaskChecks tasks;
+
+  /** The completed tasks whose next tasks may not have started yet. */
+  private final List<ModelTask> due = new ArrayList<>();
 
   SignalChecks(World world, SimulatedLedger ledger, TaskChecks tasks) {
     this.world = world;
@@ -76,15 +84,24 @@ final class SignalChecks {
     ModelTask.Signal signal = signalOf(entry, Optional.of(signalId));
     Optional<ModelTask> old = world.model.find(id);
     boolean isRepeated = old.flatMap(it -> findSame(it, signal)).isPresent();
+    if (!isRepeated
+        && verdict != Verdict.DONE
+        && old.flatMap(this::cleanupOf).flatMap(it -> findSame(it, signal)).isPresent()) {
+      return;
+    }
     if (old.filter(it -> it.isOpen() && (isRepeated || it.kind.equals(content.readKind())))
         .isPresent()) {
       // Only a start is reported as done.
       boolean isQueued = verdict == Verdict.EXISTS && !isRepeated;
       assertNotEquals(Verdict.DONE, verdict, id);
       signalled(old.get(), entry, signal.id(), isQueued ? Verdict.DONE : verdict);
+      if (isQueued && ledger.isAtLevel3()) {
+        old.get().starting.add(signal);
+        old.get().next = content;
+      }
     } else if (verdict == Verdict.DONE) {
       assertFalse(isRepeated && isWhole(old.get()), () -> "a repeated signal starts " + id);
-      queue(start(id, content, old, signal), signal);
+      start(id, content, old, List.of(signal));
     } else if (verdict != Verdict.STALE) {
       assertTrue(isRepeated, () -> old + " gets a signal");
       world.coverage.add(Situation.REPEATED_START_AFTER_END);
@@ -104,29 +121,191 @@ final class SignalChecks {
         .anyMatch(it -> !world.model.withId(it).isEmpty());
   }
 
-  private ModelTask start(
-      String id, TaskContent content, Optional<ModelTask> old, ModelTask.Signal first) {
+  private void start(
+      String id, TaskContent content, Optional<ModelTask> old, List<ModelTask.Signal> first) {
     assertFalse(old.filter(ModelTask::isFailed).isPresent(), () -> "a signal replaces " + old);
     boolean isWhole = old.filter(this::isWhole).isPresent();
-    world.model.delete(id);
+    if (ledger.isAtLevel3() && old.isPresent()) {
+      moveAside(id, old.get().next == content);
+    } else {
+      world.model.delete(id);
+    }
     ModelTask task = tasks.accept(id, content);
     old.ifPresent(
         ended -> {
           world.coverage.add(Situation.START_AFTER_END);
           // Only the ledger knows which ids it still had of a task that it need not keep.
-          History history = ledger.find(id).orElseThrow().history();
-          ended.received.stream()
+          Stream.concat(
+                  ended.received.stream(),
+                  cleanupOf(ended).stream().flatMap(it -> it.received.stream()))
+              .distinct()
               .filter(
                   it ->
                       it.id().isPresent()
-                          && !(it.id().equals(first.id()) && it.name().equals(first.name())))
-              .filter(it -> isWhole || history.has("sent:" + it.name() + ":" + it.id().get()))
+                          && first.stream()
+                              .noneMatch(
+                                  own -> it.id().equals(own.id()) && it.name().equals(own.name())))
+              .filter(
+                  it ->
+                      (isWhole && ended.received.contains(it))
+                          || ledger.knowsSignal(id, "sent:" + it.name() + ":" + it.id().get()))
               .forEach(task.received::add);
           task.stream = ended.stream;
           task.stream.startAfresh(
               ended.award == null ? 0 : ended.award.token,
               ended.award != null && ledger.isAtLevel3());
         });
-    return task;
+    first.forEach(it -> queue(task, it));
+    if (ledger.isAtLevel3()) {
+      task.starting.addAll(first);
+      task.first.addAll(first);
+      task.next = content;
+    }
+  }
+
+  /** A copy knows only the ids in its history. */
+  void copied(ModelTask original, ModelTask copy) {
+    original.received.stream()
+        .filter(
+            it ->
+                it.id().isEmpty()
+                    || ledger.knowsSignal(copy.id, "sent:" + it.name() + ":" + it.id().get()))
+        .forEach(copy.received::add);
+    copy.starting.addAll(original.starting);
+    copy.first.addAll(original.first);
+    copy.next = original.next;
+  }
+
+  private Optional<ModelTask> cleanupOf(ModelTask task) {
+    return world
+        .model
+        .latest(task.id + ":cleanup")
+        .filter(it -> ledger.isAtLevel3() && it.cleansUpAfter == task);
+  }
+
+  // ---- earlier tasks
+
+  /**
+   * Checks that a task, its clean-up and its notification stay readable under other ids.
+   *
+   * @param sparesNotification whether a notification may still be under way
+   */
+  private void moveAside(String id, boolean sparesNotification) {
+    for (String each : List.of(id, id + ":cleanup", id + ":" + Plan.NOTIFY)) {
+      world
+          .model
+          .find(each)
+          .filter(
+              it ->
+                  !sparesNotification
+                      || each.equals(id)
+                      || (!it.isOpen() && ledger.find(each).isEmpty()))
+          .ifPresent(this::moveAside);
+    }
+  }
+
+  private void moveAside(ModelTask old) {
+    assertFalse(old.isOpen(), () -> old + " is moved");
+    Optional<TaskRecord> kept =
+        ledger.findEarlier(old.id).stream()
+            .filter(
+                it ->
+                    it.submittedAt() == old.submittedAt
+                        && world
+                            .model
+                            .latest(it.id())
+                            .filter(known -> known.submittedAt == old.submittedAt)
+                            .isEmpty())
+            .findFirst();
+    assertTrue(
+        kept.isPresent() || ledger.checks.retentions.mayBeGone(old), () -> old + " is erased");
+    old.isDeleted = true;
+    kept.ifPresent(
+        it -> {
+          world.coverage.add(Situation.EARLIER_TASK);
+          ModelTask moved = new ModelTask(it.id(), old.plan, old.content, old.acceptedAt);
+          moved.end =
+              old.end.status == Status.FAILED
+                  ? new ModelTask.Ending(Status.CANCELLED, Bytes.EMPTY)
+                  : old.end;
+          assertEquals(moved.end.status, it.end().orElseThrow().status());
+          assertEquals(moved.end.output, it.end().orElseThrow().output());
+          moved.tags.putAll(old.tags);
+          moved.state = old.state;
+          moved.submittedAt = old.submittedAt;
+          ledger.checks.retentions.moved(old, moved);
+          world.model.addEarlier(moved);
+        });
+  }
+
+  // ---- signals that a completed task has left
+
+  private static List<ModelTask.Signal> leftBy(ModelTask task) {
+    List<ModelTask.Signal> taken = new ArrayList<>();
+    task.generation
+        .signalEntries()
+        .forEach(
+            (entry, it) -> {
+              if (task.generation.stored.containsKey("taken:" + entry)) {
+                taken.add(it);
+              }
+            });
+    boolean hasAdvanced = taken.stream().anyMatch(task.first::contains);
+    return task.generation.signals.stream()
+        .filter(it -> task.starting.contains(it) && !taken.contains(it))
+        .filter(it -> hasAdvanced || !task.first.contains(it))
+        .toList();
+  }
+
+  /** The next task starts at once, unless successors or children have yet to hear of the end. */
+  void completed(ModelTask task) {
+    if (leftBy(task).isEmpty()) {
+      return;
+    }
+    due.add(task);
+    if (task.children.isEmpty()
+        && world.model.all.stream().noneMatch(it -> it.spec.after().tasks().contains(task.id))) {
+      startNext(task);
+    }
+  }
+
+  private void startNext(ModelTask task) {
+    due.remove(task);
+    world.coverage.add(Situation.SIGNAL_PASSED_ON);
+    start(task.id, task.next, Optional.of(task), leftBy(task));
+  }
+
+  boolean isDue(String id) {
+    return due.stream().anyMatch(it -> it.id.equals(id));
+  }
+
+  /** Follows a start that the verdict on a later change of the same entry shows. */
+  void before(Change change, Verdict verdict) {
+    List.copyOf(due).stream()
+        .filter(
+            it ->
+                it.id.equals(change.task())
+                    && verdict != Verdict.STALE
+                    && verdict != Verdict.ENDED
+                    && hasNext(it))
+        .forEach(this::startNext);
+  }
+
+  void endEntry() {
+    List.copyOf(due).stream().filter(this::hasNext).forEach(this::startNext);
+    due.forEach(it -> assertTrue(ledger.isAboutToStart(it.id), () -> it + " loses its signals"));
+  }
+
+  private boolean hasNext(ModelTask task) {
+    return ledger
+        .find(task.id)
+        .orElseThrow()
+        .end()
+        .filter(it -> it.output().equals(task.end.output))
+        .isEmpty();
+  }
+
+  void takeOver(SignalChecks old) {
+    old.due.stream().filter(it -> ledger.id.keeps(it.id)).forEach(due::add);
   }
 }

@@ -20,6 +20,7 @@ import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -144,13 +145,37 @@ final class SimulatedLedger {
     return observer.find(task).map(TaskRow::record).or(() -> observer.ended().find(task));
   }
 
+  /** Returns the tasks that the ledger keeps under other ids than this former one, oldest first. */
+  List<TaskRecord> findEarlier(String formerId) {
+    List<TaskRecord> found = new ArrayList<>();
+    observer.ended().archive().forEach(it -> found.add(it.record()));
+    found.removeIf(
+        it ->
+            it.history()
+                .find("was:")
+                .filter(was -> was.result().asUtf8().equals(formerId))
+                .isEmpty());
+    found.sort(Comparator.comparingLong(TaskRecord::order));
+    return found;
+  }
+
+  boolean knowsSignal(String task, String sent) {
+    return observer.kept().findWhole(task).orElseThrow().history().has(sent)
+        || observer.attachments().signalIds().find(task, sent).isPresent();
+  }
+
+  boolean isAboutToStart(String task) {
+    return observer.nextTasks().isDue(task) && (observer.hasWorkLeft() || observer.isStalled());
+  }
+
   KeyView viewOf(String key) {
     return observer.keys().view(key, observer.stamp());
   }
 
   /** Returns the tasks that the model has for this ledger, and that nobody has deleted. */
   Stream<ModelTask> tasks() {
-    return world.model.all.stream().filter(it -> !it.isDeleted && id.keeps(it.id));
+    return Stream.concat(world.model.all.stream(), world.model.earlier.stream())
+        .filter(it -> !it.isDeleted && id.keeps(it.id));
   }
 
   /** Returns the open tasks that the model has for this ledger. */

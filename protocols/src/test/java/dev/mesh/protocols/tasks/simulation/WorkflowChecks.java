@@ -385,5 +385,9 @@ final class WorkflowChecks {
     task.failures = 0;
     task.losses = 0;
     task.retryAt = 0;
+    if (old.signals.stream()
+        .anyMatch(it -> task.first.contains(it) && !task.generation.signals.contains(it))) {
+      task.first.clear();
+    }
   }
 }

@@ -3,12 +3,14 @@ package dev.mesh.cli.task;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.TaskText;
+import dev.mesh.client.ClientException;
 import dev.mesh.client.Reply;
 import dev.mesh.client.WorkflowCalls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.json.Answers;
+import dev.mesh.wire.Refusal;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -76,8 +78,16 @@ public final class SignalCommand implements Runnable {
   }
 
   private void request(String requestId) {
+    WorkflowCalls calls = new WorkflowCalls(mesh.tasks());
     Reply<Answers.Replied> answer =
-        new WorkflowCalls(mesh.tasks()).request(id, name, requestId, content().toArray(), wait);
+        ClientException.unless(
+                Refusal.NO_REPLY_YET,
+                () -> calls.request(id, name, requestId, content().toArray(), wait))
+            .orElseThrow(
+                () ->
+                    CliException.timedOut(
+                        "task %s has failed before its reply, and may still reply after a retry; then repeat the command with %s"
+                            .formatted(id, ShellWords.option("--id", requestId))));
     mesh.printIfJson(answer.json());
     Bytes reply =
         answer

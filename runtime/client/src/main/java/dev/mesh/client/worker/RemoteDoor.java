@@ -327,9 +327,11 @@ record RemoteDoor(
             .orElse(
                 failure.isTemporary() || !failure.outcomeKnown() ? Code.UNAVAILABLE : Code.INVALID);
     TasksException translated =
-        failure.code().equals(Optional.of(Refusal.NO_ROOM))
-            ? new TasksException.NoRoom(failure.getMessage())
-            : new TasksException(code, failure.getMessage(), failure.outcomeKnown());
+        switch (failure.code().orElse("")) {
+          case Refusal.NO_ROOM -> new TasksException.NoRoom(failure.getMessage());
+          case Refusal.NO_REPLY_YET -> new TasksException.NoReplyYet(failure.getMessage());
+          default -> new TasksException(code, failure.getMessage(), failure.outcomeKnown());
+        };
     translated.initCause(failure);
     return translated;
   }

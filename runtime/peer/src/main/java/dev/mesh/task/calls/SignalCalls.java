@@ -54,16 +54,20 @@ public final class SignalCalls {
                     ledgers.ledgerOf(id),
                     number -> new Call.GetReply(number, id, name, requestId, wait.toMillis()),
                     wait))
-        .thenApply(SignalCalls::replyIn);
+        .thenApply(answer -> replyIn(answer, requestId));
   }
 
   /** Reads the answer to {@link Call.GetReply}; empty if the wait is over. */
-  public static Optional<Bytes> replyIn(Answer answer) {
+  public static Optional<Bytes> replyIn(Answer answer, String requestId) {
     if (answer instanceof Answer.Value reply) {
       return Optional.of(reply.bytes());
     }
     Answer.TaskView task = ((Answer.Found) answer).task();
-    if (task.phase().isEnd()) {
+    if (task.record().hasFailed()) {
+      throw new TasksException.NoReplyYet(
+          "task '%s' has failed before its reply, and may still reply after a retry; then repeat the request with the same id '%s'"
+              .formatted(task.record().id(), requestId));
+    } else if (task.phase().isEnd()) {
       throw new TasksException.NoReply(task.record().id(), TaskViews.status(task.phase()));
     }
     return Optional.empty();

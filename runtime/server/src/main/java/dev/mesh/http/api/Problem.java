@@ -76,6 +76,9 @@ public final class Problem extends RuntimeException {
       return new Problem(409, Refusal.NO_REPLY, it.getMessage(), true, it)
           .about(it.status().text());
     }
+    if (failure instanceof TasksException.NoReplyYet it) {
+      return new Problem(424, Refusal.NO_REPLY_YET, it.getMessage(), false, it);
+    }
     if (failure instanceof TasksException.NoRoom it) {
       return new Problem(TOO_MANY_REQUESTS, Refusal.NO_ROOM, it.getMessage());
     }

@@ -1,0 +1,168 @@
+package dev.mesh.protocols.tasks.workflows;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.QueuedSignals;
+import dev.mesh.protocols.tasks.history.StartingSignals;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.rows.Table;
+import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.RoundRobinJobs;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.table.TaskStore;
+import dev.mesh.protocols.tasks.values.Attachments;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Starts a task with signals, under an id that an ended task may have. The ended task moves to
+ * another id. It hands its streams and the ids of its signals on, so that a repeated call has no
+ * second effect, and a reader misses nothing.
+ *
+ * <p>A task that completes with {@link StartingSignals#left signals left} gets its next task in the
+ * same change. If its end has yet to reach its successors or its children, that start is due until
+ * then, and nothing else can take the id or drop the task.
+ */
+public final class NextTasks {
+  private final WorkflowRules rules;
+  private final CurrentEntry entry;
+  private final LedgerBounds bounds;
+  private final TaskStore tasks;
+  private final Attachments attachments;
+  private final RoundRobinJobs due;
+
+  NextTasks(
+      WorkflowRules rules,
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      BufferedRows rows,
+      TaskStore tasks,
+      Attachments attachments) {
+    this.rules = rules;
+    this.entry = entry;
+    this.bounds = bounds;
+    this.tasks = tasks;
+    this.attachments = attachments;
+    this.due = new RoundRobinJobs(rows, Table.DUE_STARTS);
+  }
+
+  /**
+   * Starts a task with one signal. There must be no {@link KeptTasks#obstacleToStart}.
+   *
+   * @param known the ended task with this id
+   * @param pair the id of the signal, and the signal
+   */
+  void start(String id, Optional<TaskRecord> known, TaskContent content, List<HistoryEntry> pair) {
+    History before =
+        known
+            .flatMap(rules.signals::cleanupOf)
+            .or(() -> known)
+            .map(TaskRecord::history)
+            .orElse(History.NONE);
+    if (known.isPresent() && entry.has(Behaviour.EARLIER_TASKS)) {
+      rules.kept.moveAside(known.get());
+    } else {
+      rules.kept.delete(id, /* keepsStreams= */ true);
+    }
+    accept(
+        id,
+        known,
+        content,
+        before,
+        entry.has(Behaviour.NEXT_TASKS) ? StartingSignals.asFirst(pair) : pair);
+  }
+
+  /**
+   * @param before the history with the ids of the earlier signals
+   */
+  private void accept(
+      String id,
+      Optional<TaskRecord> earlier,
+      TaskContent content,
+      History before,
+      List<HistoryEntry> signals) {
+    earlier
+        .flatMap(TaskRecord::award)
+        .ifPresent(last -> attachments.chunksOf(id).ifPresent(it -> it.continued(last.token())));
+    List<HistoryEntry> entries =
+        new ArrayList<>(QueuedSignals.latestIds(before, rules.signals.idsInHistory()));
+    entries.addAll(signals);
+    History history = History.of(entries);
+    if (signals.size() > 2) { // a single signal is never passed on
+      history = StartingSignals.withNextTask(history, content, entry.wall());
+    }
+    TaskRow task = tasks.newTask(id, content).with(history);
+    tasks.accept(task);
+    attachments.moveStreams(task);
+    rules.signals.keepLostIds(task, before, history);
+  }
+
+  // ---- signals that a completed task has left
+
+  /** Does what follows when a task has completed, and all others have been told. */
+  public void completed(TaskRow task) {
+    if (!StartingSignals.left(task.record().history()).isEmpty()) {
+      due.put(task.id(), Bytes.EMPTY);
+      startIfFree(task.id());
+    }
+  }
+
+  /** Returns whether a completed task still waits for its next one. */
+  public boolean isDue(String id) {
+    return due.get(id).isPresent();
+  }
+
+  private void startIfFree(String id) {
+    if (rules.kept.hasUntoldEnd(id)) {
+      return;
+    }
+    due.remove(id);
+    TaskRecord ended = rules.kept.findWhole(id).orElseThrow();
+    List<HistoryEntry> left = StartingSignals.left(ended.history());
+    History rest =
+        Signals.withUntaken(
+            StartingSignals.without(ended.history(), left).without(EntryKind.UNTAKEN),
+            entry.wall());
+    rules.kept.moveAside(ended.withData(ended.content().payload(), rest));
+    TaskContent content = StartingSignals.nextTask(ended.history()).orElseThrow();
+    accept(id, Optional.of(ended), content, rest, StartingSignals.asFirst(left));
+    entry.charge(bounds.pageWeight());
+  }
+
+  // ---- work for later entries
+
+  public boolean hasWorkLeft() {
+    return !due.isEmpty() && !rules.watchers.isStalled();
+  }
+
+  /** Starts due tasks until the lot is used up. */
+  public void goOn() {
+    for (int left = due.size(); left > 0 && !due.isEmpty() && entry.hasRoomInLot(); left--) {
+      String id = due.takeTurn();
+      entry.workOn(id);
+      entry.charge(LedgerBounds.TOUCH_BYTES);
+      startIfFree(id);
+    }
+  }
+
+  /** Takes over the due starts of another ledger that belong here, for a restore. */
+  public void copy(NextTasks source) {
+    source.due.forEach(
+        (id, job) -> {
+          if (entry.ledger().keeps(id)) {
+            due.put(id, job);
+          }
+        });
+  }
+
+  public void store() {
+    due.store();
+  }
+}
