@@ -42,7 +42,7 @@ class NotCompleted(Exception):
 
 
 class NoReply(Exception):
-    """A request gets no reply. `status` is that of its task, if that has ended."""
+    """A request will never get a reply. `status` is that of its task, if that has ended."""
 
     __module__ = _LIBRARY
 

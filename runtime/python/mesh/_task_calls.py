@@ -238,6 +238,8 @@ class _TaskCalls(_Peers):
         """Sends a request to a workflow, and waits for its reply. Raises NoReply or TimeoutError.
 
         id: the workflow gets one request for each id, and a repeated call the same reply; random by default
+
+        If the task fails first, a MeshError has the code "no-reply-yet". Ask with the same id after a retry.
         """
         return await self._ask(task_id, name, value, id, timeout, False)
 

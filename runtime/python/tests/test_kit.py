@@ -104,6 +104,30 @@ class Kit(unittest.TestCase):
             task = self.client.signal_or_start("t", "say", word, kind="echo", id=word)
             self.assertEqual(result, self.client.result(task))
 
+    def test_untaken_signals_go_to_the_next_task(self) -> None:
+        self.kit.worker.handle("echo")(lambda task: task.signal("say"))
+        for name, word in (("say", "a"), ("say", "b"), ("never", "c"), ("say", "d")):
+            self.client.signal_or_start("t", name, word, kind="echo", id=word)
+        self.assertEqual("a", self.client.result("t"))
+        self.kit.run_for(1)
+        self.client.signal_or_start("t", "say", "e", kind="echo", id="e")
+        self.kit.run_for(1)
+        self.assertEqual(list("abde"), [self.client.result(it["id"]) for it in self.client.tasks(kind="echo")])
+
+    def test_a_failed_task_replies_after_its_retry(self) -> None:
+        banks = [0, 1]
+
+        def wallet(task: mesh.Task) -> None:
+            asked = task.request("pay")
+            asked.reply(task.step("transfer", lambda: 7 // banks.pop(0)))
+
+        self.start("t", wallet)
+        with self.assertRaisesRegex(mesh.MeshError, "same id 'r1'") as caught:
+            self.client.ask("t", "pay", id="r1")
+        self.assertEqual("no-reply-yet", caught.exception.code)
+        self.client.retry("t")
+        self.assertEqual(7, self.client.ask("t", "pay", id="r1"))
+
     def test_says_what_a_stuck_task_waits_for(self) -> None:
         self.start("t", lambda task: task.first("any", [task.next_signal("paid"), task.child("c", "ship")]))
         with self.assertRaisesRegex(AssertionError, "'signal:paid' or 'child:c'\n.*'t:c'.*handler.*'ship'"):

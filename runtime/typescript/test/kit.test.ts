@@ -103,6 +103,24 @@ test("signalOrStart begins again after the end", async () => {
   }
 });
 
+test("untaken signals go to the next task", async () => {
+  kit.worker.handle("echo", (_, task) => task.signal("say"));
+  const send = (name: string, id: string) => kit.client.signalOrStart("echo", null, { id: "t" }, name, id, { id });
+  for (const id of "abcd") await send(id === "c" ? "never" : "say", id);
+  assert.equal(await kit.client.task("t").result(), "a");
+  await kit.runFor(1000);
+  await send("say", "e");
+  await kit.runFor(1000);
+  const results = [];
+  for await (const { id } of kit.client.tasks({ kind: "echo" })) results.push(await kit.client.task(id).result());
+  assert.deepEqual(results, [..."abde"]);
+});
+
+test("a failed task may still reply", async () => {
+  const wallet = await start("t", async (_, task) => assert.fail(String(await task.signal("pay"))));
+  await assert.rejects(wallet.ask("pay", 1, { id: "r1" }), { name: "MeshError", code: "no-reply-yet", message: /same id 'r1'/ });
+});
+
 test("says what a stuck task waits for", async () => {
   const stuck = await start("t", (_, task) => task.first("any", [task.signal("paid"), task.child("c", "ship", null)]));
   await assert.rejects(stuck.result(), /'signal:paid' or 'child:c'\n.*'t:c'.*handler.*'ship'/);

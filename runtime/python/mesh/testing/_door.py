@@ -10,6 +10,7 @@ import urllib.parse
 from typing import Any, Callable
 
 from .._entries import _EntryKind, _signal_entry
+from .._errors import MeshError
 from .._transport import _Answer, _Call
 from .._values import Json, _bytes_of, _field
 from ._ledger import _conflict, _Ledger
@@ -129,7 +130,7 @@ class _Door:
     def _signal(self, query: Json, value: bytes, task_id: str, name: str) -> _Answer:
         _check_name("the name of a signal", name)
         task, sender = self._ledger.find(task_id), (name, query.get("id", ""))
-        if task.cleanup and not task.cleanup.end and sender not in task.signals:
+        if task.cleanup and sender not in task.signals and (not task.cleanup.end or sender in task.cleanup.signals):
             task = task.cleanup
         known = task.signals.get(sender) if "id" in query else task.history.get(_signal_entry(name, 1))
         if known is None and not task.end:
@@ -138,30 +139,52 @@ class _Door:
             raise _conflict(f"task '{task_id}' has ended as {task.end}; it takes no more signals")
         elif known not in (None, value):
             raise _conflict(f"task '{task_id}' has the signal '{name}' with another value; queue it with a new id")
-        self._wait(query, task, lambda: sender in task.replies or sender not in task.senders.values())
-        if "wait" not in query or sender in task.replies:
-            return _Answer(200, {"id": task_id, **_field("reply", task.replies.get(sender, b""))}, None)
-        why = f"task '{task_id}' has not replied to '{name}', and has "
+        return self._reply(query, task_id, sender) if "wait" in query else _Answer(200, {"id": task_id}, None)
+
+    def _replier(self, task_id: str, sender: tuple[str, str]) -> _Record:
+        """Returns the task that has a request now, which may be the next one with this id, or a clean-up."""
+        task = self._ledger.find(task_id)
+        cleanup = task.cleanup
+        return cleanup if cleanup and sender not in task.replies and sender in cleanup.senders.values() else task
+
+    def _reply(self, query: Json, task_id: str, sender: tuple[str, str]) -> _Answer:
+        def is_over() -> bool:
+            it = self._replier(task_id, sender)
+            return bool(it.end) or sender in it.replies or sender not in it.senders.values()
+
+        if _duration("wait", query["wait"]):
+            self._scheduler.run_until(self._replier(task_id, sender), is_over)
+        task, end = self._replier(task_id, sender), self._ledger.find(task_id).end
+        if sender in task.replies:
+            return _Answer(200, {"id": task_id, **_field("reply", task.replies[sender])}, None)
+        why = f"task '{task_id}' has not replied to '{sender[0]}', and has "
+        if task.end == "failed":
+            raise MeshError(f"{why}failed; after a retry, repeat the request with the same id '{sender[1]}'", 424,
+                            "no-reply-yet")
         if task.end:
-            return _Answer(409, {"error": "no-reply", "message": f"{why}ended as {task.end}", "status": task.end}, None)
+            return _Answer(409, {"error": "no-reply", "message": f"{why}ended as {end}", "status": end}, None)
         if sender not in task.senders.values():
-            return _Answer(410, {"error": "gone", "message": why + "continued as new"}, None)
+            return _Answer(410, {"error": "gone", "message": why + "started afresh"}, None)
         return _Answer(202, self._view(task), None)
 
     def _signal_or_start(self, query: Json, body: Json, task_id: str, name: str) -> Json:
         _check_name("the name of a signal", name)
         old, new = self._ledger.tasks.get(task_id), _Record(body["task"], self._ledger.now)
         _require(not new.mode, "serialMode", new.mode, "none to a task that a signal starts")
+        sender = (name, query["id"])
+        is_new = not old or sender not in (old.cleanup or old).signals
         if not old:
             self._ledger.accept(new)
-        elif (name, query["id"]) not in old.signals:
+        elif is_new:
             if old.end == "failed" or old.kind != new.kind or (old.cleanup and not old.cleanup.end):
                 raise _conflict(f"task '{task_id}' has failed, cleans up or is of another kind; choose another id")
             if old.end:
-                new.signals, new.replies, new.stream.events = old.signals, old.replies, old.stream.events
-                self._ledger.accept(new)
+                self._ledger.replace(old, new)
         self._signal(query, _bytes_of(body, "value"), task_id, name)
-        return {"id": task_id, "existing": self._ledger.tasks[task_id] is old}
+        task = self._ledger.tasks[task_id]
+        if is_new:
+            task.mark_starting(sender, new.fields, is_first=task is new)
+        return {"id": task_id, "existing": task is old}
 
     def _stream(self, query: Json, body: None, task_id: str) -> Json:
         task, after = self._ledger.find(task_id), int(query.get("after", 0))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import itertools
 import json
 import math
@@ -14,7 +15,7 @@ from .._large import _LONGEST_REFERENCE
 from .._values import Json, _bytes_of, _dump
 from .._votes import _VOTE_KIND
 from ._keys import _key_held_for, _Keys
-from ._record import _MONTH, _check_name, _Record, _require, _unmodelled
+from ._record import _MONTH, _check_name, _Record, _require, _Stream, _unmodelled
 
 _CLEANUP_WAIT_MILLIS = 600_000
 _MAX_ENTRIES = 25_000
@@ -60,6 +61,24 @@ class _Ledger:
         if task.mode == "debounce" and rival and not rival.end and rival.attempt == 0:
             self._supersede(rival, task)
         return task
+
+    def replace(self, ended: _Record, new: _Record) -> None:
+        """Adds a task in the place of an ended one, which hands its signals' ids, its replies and its stream on."""
+        earlier = f"{ended.id[:200]}:earlier.{len(self.tasks)}"
+        for suffix in ("", ":cleanup"):
+            if (old := self.tasks.get(ended.id + suffix)) and old.end:
+                kept = self.tasks[earlier + suffix] = copy.copy(self.tasks.pop(old.id))
+                kept.id, kept.fields, kept.stream = earlier + suffix, {**old.fields, "id": earlier + suffix}, _Stream()
+        new.signals, new.replies = (ended.cleanup or ended).signals, ended.replies
+        new.stream.events = ended.stream.events
+        self.accept(new)
+
+    def _pass_signals_on(self, task: _Record) -> None:
+        if left := task.left_signals():
+            self.replace(task, new := _Record(task.next_fields, self.now))
+            for sender in left:
+                new.add_signal(sender[0], task.signals[sender], sender)
+                new.mark_starting(sender, task.next_fields, is_first=True)
 
     def _supersede(self, loser: _Record, winner: _Record) -> None:
         loser.superseded_by = winner.id
@@ -190,6 +209,7 @@ class _Ledger:
         else:
             has_outrun_cancel = self._commit(task, token) and _EntryKind.CANCELLED.entry() not in task.history
             self._end(task, "completed", _bytes_of(end, "result"), has_outrun_cancel)
+            self._pass_signals_on(task)
 
     def _commit(self, task: _Record, token: int) -> bool:
         """Returns whether the key has got a new state."""
@@ -338,7 +358,7 @@ class _Ledger:
         seen = itertools.takewhile(lambda it: it[0] not in task.awaited, task.history.items())
         cleanup.history = {**dict(seen), _EntryKind.CANCEL.entry(): task.id.encode(), **task.history}
         cleanup.payload, cleanup.timers, cleanup.signals = task.payload, task.timers, dict(task.signals)
-        cleanup.stopped, cleanup.keyed_results = task, set(task.keyed_results)
+        cleanup.stopped, cleanup.keyed_results, cleanup.senders = task, set(task.keyed_results), dict(task.senders)
         cleanup.has_inherited_key = bool(task.key and self.keys.queues[task.key][:1] == [task])
         cleanup.put_results_before_cancel()
         for child in task.children:

@@ -147,6 +147,9 @@ class _Record:
         self.signals: dict[tuple[str, str], bytes] = {}  # by name and id, like the replies
         self.replies: dict[tuple[str, str], bytes] = {}
         self.senders: dict[str, tuple[str, str]] = {}  # by the entry of the signal
+        self.starting: set[tuple[str, str]] = set()  # the signals of signal-or-start
+        self.first_signals: set[tuple[str, str]] = set()  # those with which the task has begun
+        self.next_fields: Json = {}  # the task that they start if the handler leaves them
         self.stream = _Stream()
         self.parent: _Record | None = None
         self.entry = ""  # gets the result in the parent's history
@@ -240,6 +243,18 @@ class _Record:
         if sender:
             self.signals[sender], self.senders[entry] = value, sender
 
+    def mark_starting(self, sender: tuple[str, str], fields: Json, is_first: bool) -> None:
+        self.starting.add(sender)
+        self.next_fields = fields
+        if is_first:
+            self.first_signals.add(sender)
+
+    def left_signals(self) -> list[tuple[str, str]]:
+        """Returns the signals that go to the next task. A task that takes none of its first ones ends the chain."""
+        taken = {it for entry, it in self.senders.items() if _EntryKind.TAKEN.entry(entry) in self.history}
+        spent = taken if taken & self.first_signals else taken | self.first_signals
+        return [it for it in self.senders.values() if it in self.starting and it not in spent]
+
     def put_results_before_cancel(self) -> None:
         """Keeps a keyed child that has completed from passing for cancelled, because it has changed a state."""
         for name in list(itertools.dropwhile(lambda it: it != _EntryKind.CANCEL.entry(), self.history)):
@@ -258,3 +273,5 @@ class _Record:
                 taking.remove(_signal_in(entry))
             elif _kind_of(entry) is _EntryKind.SIGNAL and (name := _signal_in(entry)) not in taking:
                 self.add_signal(name, value, senders.get(entry))
+        if not self.first_signals <= set(self.senders.values()):
+            self.first_signals.clear()

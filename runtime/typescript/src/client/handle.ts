@@ -68,7 +68,10 @@ export class TaskHandle<R = unknown> {
     await this.#api.json({ method: "POST", path: path + query({ id }), body, signal });
   }
 
-  /** Queues a request, and waits for its reply. A call with the same id gets the same reply. Throws NoReply. */
+  /**
+   * Queues a request, and waits for its reply. A call with the same id gets the same reply. Throws NoReply.
+   * If the task fails first, a MeshError has the code "no-reply-yet". Ask with the same id after a retry.
+   */
   async ask<T, Reply>(name: Signal<T, Reply> | string, value: NoInfer<T>, options: SignalOptions = {}): Promise<Reply> {
     const { id = randomUUID(), signal } = checked("ask()", options, "id");
     const request = signalOf(name);

@@ -7,6 +7,7 @@ import { bytesOf, type Data, dataOf, field, textOf } from "../values/data.js";
 import { parseJson } from "../values/json.js";
 import { stringifyJson } from "../values/writer.js";
 import type { Ledger } from "./ledger.js";
+import { replace } from "./next-tasks.js";
 import { type Fields, TaskRecord } from "./record.js";
 import { check, checkModelled, checkName, NotModelled, Refusal } from "./refusals.js";
 import type { Scheduler } from "./scheduler.js";
@@ -124,7 +125,7 @@ export class Door implements Transport {
     const { id, name, query, body } = asked;
     checkName("the name of a signal", name);
     const [named, sender] = [this.ledger.find(id), `${name}:${query.get("id")}`];
-    const task = named.cleanup && !named.cleanup.end && !named.signals.has(sender) ? named.cleanup : named;
+    const task = named.cleanup && !named.signals.has(sender) && (!named.cleanup.end || named.cleanup.signals.has(sender)) ? named.cleanup : named;
     const known = task.signals.get(sender);
     if (known === undefined) {
       if (!task.end) task.addSignal(name, body, sender);
@@ -132,11 +133,27 @@ export class Door implements Transport {
     } else if (Buffer.compare(bytesOf(known), bytesOf(body)) !== 0) {
       throw new Refusal(`task '${id}' has the signal '${name}' with another value; send it with a new id`);
     }
-    await this.#wait(asked, task, () => task.replies.has(sender) || ![...task.senders.values()].includes(sender));
-    if (!query.has("wait") || task.replies.has(sender)) return { id, ...field("reply", task.replies.get(sender) ?? "") };
+    return query.has("wait") ? this.#reply(asked, sender) : { id };
+  }
+
+  /** Returns the task that has a request now, which may be the next one with this id, or a clean-up. */
+  #replier(id: string, sender: string): TaskRecord {
+    const task = this.ledger.find(id);
+    return task.cleanup && !task.replies.has(sender) && [...task.cleanup.senders.values()].includes(sender) ? task.cleanup : task;
+  }
+
+  async #reply({ id, name, query, signal }: Asked, sender: string): Promise<object> {
+    const isDone = (it: TaskRecord) => !!it.end || it.replies.has(sender) || ![...it.senders.values()].includes(sender);
+    await this.scheduler.runUntil(this.#replier(id, sender), () => !!signal?.aborted || isDone(this.#replier(id, sender)));
+    signal?.throwIfAborted();
+    const [task, { end }] = [this.#replier(id, sender), this.ledger.find(id)];
+    if (task.replies.has(sender)) return { id, ...field("reply", task.replies.get(sender) ?? "") };
     const why = `task '${id}' has not replied to '${name}', and has`;
-    if (task.end) throw new Refusal(`${why} ended as ${task.end}`, 409, "no-reply", { status: task.end });
-    throw new Refusal(`${why} continued as new`, 410, "gone");
+    if (task.end === "failed") {
+      throw new Refusal(`${why} failed; after a retry, repeat the request with the same id '${query.get("id")}'`, 424, "no-reply-yet");
+    }
+    if (task.end) throw new Refusal(`${why} ended as ${end}`, 409, "no-reply", { status: end });
+    throw new Refusal(`${why} started afresh`, 410, "gone");
   }
 
   async #signalOrStart(asked: Asked): Promise<object> {
@@ -144,16 +161,19 @@ export class Door implements Transport {
     const body = JSON.parse(textOf(asked.body)) as { task: Fields };
     const [old, fresh] = [this.ledger.tasks.get(id), new TaskRecord({ ...body.task, id }, this.ledger.now)];
     check(fresh.fields.serialMode === undefined, "keyMode", fresh.fields.serialMode, "none to a task that a signal starts");
+    const sender = `${name}:${query.get("id")}`;
+    const isNew = !(old?.cleanup ?? old)?.signals.has(sender);
     if (!old) this.ledger.accept(fresh);
-    else if (!old.signals.has(`${name}:${query.get("id")}`)) {
+    else if (isNew) {
       if (old.end === "failed" || old.kind !== fresh.kind || (old.cleanup && !old.cleanup.end)) {
         throw new Refusal(`task '${id}' has failed, cleans up or is of another kind; choose another id`);
       }
-      [fresh.signals, fresh.replies, fresh.stream.events] = [old.signals, old.replies, old.stream.events];
-      if (old.end) this.ledger.accept(fresh);
+      if (old.end) replace(this.ledger, old, fresh);
     }
+    const task = this.ledger.find(id);
+    if (isNew) task.markStarting(sender, fresh.fields, task === fresh);
     await this.#signal({ ...asked, body: dataOf(body, "value") });
-    return { id, existing: this.ledger.find(id) === old };
+    return { id, existing: task === old };
   }
 
   async #stream(asked: Asked): Promise<object> {

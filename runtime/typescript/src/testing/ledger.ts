@@ -5,6 +5,7 @@ import { type Data, dataOf, sizeOf, textOf } from "../values/data.js";
 import { millis } from "../values/durations.js";
 import type { End, StepRequest } from "../workflow/run.js";
 import { awaitedChildren, findDeadlock, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
+import { passSignalsOn } from "./next-tasks.js";
 import { BY_HANDLER, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
 
@@ -224,6 +225,7 @@ export class Ledger {
     } else {
       const hasOutrunCancel = this.#commit(task) && !task.history.has("cancelled:");
       this.#end(task, "completed", dataOf(end, "result"), hasOutrunCancel);
+      passSignalsOn(this, task);
     }
     task.token = 0;
   }
@@ -331,7 +333,7 @@ export class Ledger {
     const unseen = entries.findIndex(([name]) => task.awaited.includes(name));
     cleanup.history = new Map(entries.toSpliced(unseen < 0 ? entries.length : unseen, 0, ["cancel:", task.id]));
     [cleanup.payload, cleanup.timers, cleanup.signals] = [task.payload, task.timers, new Map(task.signals)];
-    [cleanup.stopped, cleanup.keyedResults] = [task, new Set(task.keyedResults)];
+    [cleanup.stopped, cleanup.keyedResults, cleanup.senders] = [task, new Set(task.keyedResults), new Map(task.senders)];
     cleanup.hasInheritedKey = !!task.key && this.queueOf(task.key)[0] === task;
     cleanup.putResultsBeforeCancel();
     for (const child of task.children) child.parent = cleanup;

@@ -122,6 +122,11 @@ export class TaskRecord {
   replies = new Map<string, Data>();
   /** By the entry of the signal. */
   senders = new Map<string, string>();
+  /** The senders of the signals of signalOrStart, and of those with which the task has begun. */
+  readonly starting = new Set<string>();
+  readonly firstSignals = new Set<string>();
+  /** The task that these signals start if the handler leaves them. */
+  nextFields?: Fields;
   readonly stream = new Stream();
   parent?: TaskRecord;
   /** Gets the result in the parent's history. */
@@ -259,6 +264,12 @@ export class TaskRecord {
     this.senders.set(entry, sender);
   }
 
+  markStarting(sender: string, fields: Fields, isFirst: boolean): void {
+    this.starting.add(sender);
+    this.nextFields = fields;
+    if (isFirst) this.firstSignals.add(sender);
+  }
+
   /** Moves the results of keyed children before the cancel. Such a child has changed a state, so it must not pass for cancelled. */
   putResultsBeforeCancel(): void {
     const entries = [...this.history];
@@ -280,5 +291,7 @@ export class TaskRecord {
       else if (lastTaken.includes(entry)) taking.delete(partOf(entry));
       else if (sender && !taking.has(partOf(entry))) this.addSignal(partOf(entry), value, sender);
     }
+    const left = new Set(this.senders.values());
+    if ([...this.firstSignals].some((it) => !left.has(it))) this.firstSignals.clear();
   }
 }

@@ -32,7 +32,7 @@ export class NotCompleted extends Error {
   declare readonly supersededBy?: string;
 }
 
-/** A request gets no reply. `status` is that of its task, if that has ended. */
+/** A request will never get a reply. `status` is that of its task, if that has ended. */
 export class NoReply extends Error {
   override name = "NoReply";
 

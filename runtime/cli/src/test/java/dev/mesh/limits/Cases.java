@@ -184,6 +184,10 @@ final class Cases {
               "CleanupsTest#waitsNoLongerThanItsBounds",
               SLOW),
           new HeldBy(
+              "ids of signals that a task remembers",
+              "SignalIdsTest#knowsTheLatestIdsInBoundedSpace",
+              "the bound is a constant of the ledger"),
+          new HeldBy(
               "names of untaken signals that an ended task shows",
               "MarksTest#anEndedTaskCountsTheSignalsThatItHasNotTaken",
               "the bound is a constant of the ledger"),
