@@ -218,7 +218,8 @@ class DrawnValues(unittest.TestCase):
                     logging.getLogger("mesh").warning("begins")
                     try:
                         arrived = self.begin(kit, program)
-                    except (mesh.NotCompleted, mesh.NoReply, ValueError):
+                    except (mesh.NotCompleted, mesh.MeshError, ValueError) as error:
+                        self.assertEqual("no-reply-yet", getattr(error, "code", "no-reply-yet"))
                         self.assertFalse(program.must_travel, logs.output)
                         continue
                 shown = kit.client.get(f"{program.name}~main").get("warnings", [])

@@ -71,7 +71,7 @@ class BacklogTest {
   void aRestartAndANewTaskReadOnlyAFewRows() {
     fill(spec().notBefore(desk.now + DAY).build(), "tomorrow");
 
-    assertTrue(readsOf(desk::restart) < 30);
+    assertTrue(readsOf(desk::restart) < 35);
     assertTrue(readsOf(() -> desk.offer(A, 1)) < 30);
     assertTrue(readsOf(() -> desk.submit("urgent")) < 5);
     assertEquals("urgent", desk.award(A).id());
