@@ -210,7 +210,7 @@ public final class EventLog {
   }
 
   void putRow(long number, Bytes value) {
-    long more = value.length() - row(number).length();
+    int more = value.length() - row(number).length();
     all.rows.put(blocks.plus(number), value);
     all.space.add(account, more);
     bytes += more;

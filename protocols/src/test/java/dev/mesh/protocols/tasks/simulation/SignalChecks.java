@@ -126,7 +126,7 @@ final class SignalChecks {
     assertFalse(old.filter(ModelTask::isFailed).isPresent(), () -> "a signal replaces " + old);
     boolean isWhole = old.filter(this::isWhole).isPresent();
     if (ledger.isAtLevel3() && old.isPresent()) {
-      moveAside(id, old.get().next == content);
+      moveAside(id);
     } else {
       world.model.delete(id);
     }
@@ -186,20 +186,15 @@ final class SignalChecks {
   // ---- earlier tasks
 
   /**
-   * Checks that a task, its clean-up and its notification stay readable under other ids.
-   *
-   * @param sparesNotification whether a notification may still be under way
+   * Checks that a task, its clean-up and its notification stay readable under other ids. A
+   * notification that is under way stays.
    */
-  private void moveAside(String id, boolean sparesNotification) {
+  private void moveAside(String id) {
     for (String each : List.of(id, id + ":cleanup", id + ":" + Plan.NOTIFY)) {
       world
           .model
           .find(each)
-          .filter(
-              it ->
-                  !sparesNotification
-                      || each.equals(id)
-                      || (!it.isOpen() && ledger.find(each).isEmpty()))
+          .filter(it -> each.equals(id) || (!it.isOpen() && ledger.find(each).isEmpty()))
           .ifPresent(this::moveAside);
     }
   }
