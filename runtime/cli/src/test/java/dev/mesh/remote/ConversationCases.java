@@ -42,6 +42,28 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(90)
 abstract class ConversationCases extends RemoteFixture {
   @Test
+  void theCallerOfAFailedTaskGetsItsReplyAfterARetry() {
+    Request<Integer, Integer> pay = Request.of("pay", Integer.class, Integer.class);
+    Kind<Void, Integer> wallet = Kind.of("late-wallet", Void.class, Integer.class).retries(0);
+    AtomicInteger divisor = new AtomicInteger();
+    try (Workflows workflows = RemoteWorkflows.at(url())) {
+      workflows.handle(
+          wallet,
+          (none, steps) -> {
+            var asked = steps.request(pay);
+            asked.reply(steps.step("transfer", Integer.class, () -> asked.value() / divisor.get()));
+            return 0;
+          });
+      TaskHandle<Integer> task = workflows.start(wallet.task(null));
+
+      assertThrows(TasksException.NoReplyYet.class, () -> task.request(pay, 7, "r1"));
+      divisor.set(1);
+      mesh.retry(task.id());
+      assertEquals(7, task.request(pay, 7, "r1"));
+    }
+  }
+
+  @Test
   void aRequestGetsOneReplyOrLearnsOfTheEnd() throws Exception {
     Request<String, Integer> add = Request.of("add", String.class, Integer.class);
     Kind<Void, Integer> sum =
