@@ -39,6 +39,10 @@ public final class RepairPlanner {
   /** The children that one repair cancels may be so many lots of work. */
   private static final int MAX_LOTS = 2;
 
+  /** The entries that no copy gets. Only the original passes its untaken signals on. */
+  private static final List<EntryKind> OF_ORIGINAL =
+      List.of(EntryKind.COPIED_TO, EntryKind.COPY_OF, EntryKind.NEXT_TASK, EntryKind.NEXT_PAYLOAD);
+
   static final String CLEANED_UP =
       "was cancelled, and its clean-up may have undone its steps; run it again from the beginning";
 
@@ -206,8 +210,10 @@ public final class RepairPlanner {
       sortOutChildren(cut.children(task.history()), compensations);
       return history;
     }
-    History own =
-        Followers.withoutMarks(history).without(EntryKind.COPIED_TO).without(EntryKind.COPY_OF);
+    History own = Followers.withoutMarks(history);
+    for (EntryKind kind : OF_ORIGINAL) {
+      own = own.without(kind);
+    }
     return compensations.hasWorkBefore(cut) && !repair.isForced()
         ? own.plus(new HistoryEntry(EntryKind.COPY_OF, state.entry.wall(), Bytes.utf8(id)))
         : own;

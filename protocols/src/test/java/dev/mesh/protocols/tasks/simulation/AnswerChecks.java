@@ -205,7 +205,10 @@ final class AnswerChecks {
     boolean isOnPage = !task.hasOwnRetention && !mayBeGone(task.id);
     long counted =
         previews.stream()
-            .filter(it -> !Set.of("note:warnings", "outran:").contains(it.name()))
+            .filter(
+                it ->
+                    !Set.of("note:warnings", "outran:", "successors:", "original:")
+                        .contains(it.name()))
             .count();
     assertTrue(
         !isOnPage || counted <= world.scenario.bounds().previews(),

@@ -256,6 +256,7 @@ final class Handler {
     later(
         draws.below(20),
         () -> {
+          missing.forEach(this::mayMark);
           missing.forEach(it -> emit(it, plan.streams ? draws.below(3) : 0));
           missing.forEach(it -> store(it, world.values.inlineOrLarge(text(it, bytes))));
           advance();
@@ -338,6 +339,7 @@ final class Handler {
       String suffix = count == 1 ? "" + (position + 1) : name + "-" + i;
       String entry = (count == 1 ? EntryKind.RUN.entry() : EntryKind.CHILD.entry()) + suffix;
       if (!history.containsKey(EntryKind.START.entry(entry))) {
+        mayMark(entry);
         Optional<String> awaitable = sibling.filter(any -> isAwaited || !plan.isUnderKey);
         start(child(entry, world.plans.child(plan, awaitable, isAwaited, count > FEW_CHILDREN)));
       }
@@ -426,6 +428,13 @@ final class Handler {
 
   private void note(String name, Bytes value) {
     unstored.add(new StepCommand.Store("note:" + name, value));
+  }
+
+  /** Marks some calls as those inside {@code uncancellable}. */
+  private void mayMark(String call) {
+    if ((plan.number + position) % 4 == 0 && world.ledgerOf(received.id()).isAtLevel3()) {
+      note("uncancellable", Bytes.utf8(call));
+    }
   }
 
   private void store(String name, Bytes value) {

@@ -38,6 +38,7 @@ final class LogChecks implements LedgerEntry.Applier {
   final RetentionChecks retentions;
   private final TaskChecks tasks;
   final SignalChecks signals;
+  final EarlierChecks earlier;
   private final ProxyChecks proxies;
   private final RepairChecks repairs;
   private final WorkflowChecks workflows;
@@ -80,6 +81,7 @@ final class LogChecks implements LedgerEntry.Applier {
     this.proxies = new ProxyChecks(world, ledger, tasks);
     this.workflows = new WorkflowChecks(world, ledger, tasks, proxies);
     this.signals = new SignalChecks(world, ledger, tasks);
+    this.earlier = new EarlierChecks(world, ledger);
     this.cleanups = new CleanupChecks(world, ledger);
     this.repairs = new RepairChecks(world, ledger, tasks);
     this.runs = new RunChecks(world, ledger, this, tasks, proxies, workflows, cleanups);

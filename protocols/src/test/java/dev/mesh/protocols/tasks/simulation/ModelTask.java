@@ -194,6 +194,9 @@ final class ModelTask {
 
   final Map<String, String> tags;
 
+  /** The tags that a repair leaves: those of the submission, and of earlier generations. */
+  final Map<String, String> settledTags;
+
   /** All states that the handler has ever published. */
   final Set<Bytes> published = new HashSet<>();
 
@@ -244,6 +247,12 @@ final class ModelTask {
   /** Whether a repair has made the task from another one. */
   boolean isCopy;
 
+  /** Whether the task is a copy that must not undo the work of its original. */
+  boolean restsOnOriginal;
+
+  /** Whether the task is a discarded run, which has left its group. */
+  boolean isUngrouped;
+
   int failures;
   int losses;
 
@@ -280,6 +289,9 @@ final class ModelTask {
 
   /** Whether the parent has gone on from a failure of this task, at level 2. */
   boolean isHandled;
+
+  /** Whether a repair has cut off the failed task. It marks only so many. */
+  boolean mayBeHandled;
 
   /** The ids under which the task has asked for its predecessors, in the order of its spec. */
   List<String> askedFor;
@@ -324,6 +336,7 @@ final class ModelTask {
     this.askedFor = spec.after().tasks();
     this.queuedAt = acceptedAt;
     this.tags = new TreeMap<>(spec.tags().all());
+    this.settledTags = new TreeMap<>(spec.tags().given());
     this.generation = new Generation(0, content.payload());
   }
 
@@ -380,7 +393,7 @@ final class ModelTask {
   }
 
   boolean isIn(String group) {
-    return spec.group().filter(group::equals).isPresent();
+    return !isUngrouped && spec.group().filter(group::equals).isPresent();
   }
 
   @Override

@@ -220,16 +220,17 @@ final class Operator {
   /** Asks for a preview, and then for the repair, mostly only if nothing has changed since. */
   private void repair(String id, Action action, String entry) {
     String by = "operator" + repairs++;
+    boolean isForced = world.isAtLevel3() && draws.chance(30);
     callers.call(
         id,
-        number -> new Call.PlanRepair(number, id, new Repair(action, entry, "", by, 0)),
+        number -> new Call.PlanRepair(number, id, new Repair(action, entry, "", by, 0, isForced)),
         preview -> {
           if (preview instanceof Answer.Planned planned) {
             RepairPlan plan = planned.plan();
             model.previews.put(by, plan);
             String copy = action == Action.COPY ? plan.task() : "";
             Repair repair =
-                new Repair(action, entry, copy, by, draws.chance(20) ? 0 : plan.check());
+                new Repair(action, entry, copy, by, draws.chance(20) ? 0 : plan.check(), isForced);
             callers.call(id, number -> new Call.RepairTask(number, id, repair), answer -> {});
           }
         });

@@ -118,15 +118,37 @@ final class RepairChecks {
     copy.askedFor = original.askedFor;
     copy.cleansUpAfter = original.cleansUpAfter;
     copy.tags.putAll(original.tags);
+    copy.settledTags.putAll(original.settledTags);
     ledger.checks.signals.copied(original, copy);
     model.add(copy);
     cut(copy, repair);
+    copy.restsOnOriginal = ledger.isAtLevel3() && !repair.isForced() && hasWork(copy);
+  }
+
+  private static boolean hasWork(ModelTask task) {
+    return task.generation.stored.keySet().stream()
+        .anyMatch(it -> it.matches("[^:]+|start:(run|child):.*"));
+  }
+
+  /** Returns whether an open parent has the outcome of a task that has ended without failing. */
+  private static boolean hasOpenParent(ModelTask task) {
+    return !task.isOpen()
+        && !task.isFailed()
+        && task.parent != null
+        && task.parent.isOpen()
+        && task.parent.generation.children.containsValue(task);
   }
 
   private void rerun(ModelTask task, Repair repair) {
+    if (ledger.isAtLevel3()) {
+      world.coverage.addIf(repair.isForced(), Situation.FORCED_REPAIR);
+      assertTrue(repair.isForced() || !hasOpenParent(task), () -> task + " fools its parent");
+      ledger.checks.earlier.discardedRun(task);
+    }
     assertFalse(task.hasPassed || task.isProxy() || task.isDiscarded, () -> task + " runs again");
     assertFalse(
-        task.hasCleanup && !repair.entry().isEmpty(), () -> task + " goes on from undone steps");
+        task.hasCleanup && !repair.entry().isEmpty() && !repair.isForced(),
+        () -> task + " goes on from undone steps");
     if (task.isOpen() || task.isFailed()) {
       task.hasStartedAfresh = task.hasBegunWithSteps();
     } else {
@@ -191,6 +213,12 @@ final class RepairChecks {
           .filter(child -> child.parent == task)
           .ifPresent(child -> cutOff(task, child));
     }
+    if (ledger.isAtLevel3()) {
+      task.state = Bytes.EMPTY;
+      task.tags.clear();
+      task.tags.putAll(task.settledTags);
+      task.restsOnOriginal &= hasWork(task);
+    }
     history.isRetried |= history.hasRetriedStep();
     history.isRepaired = true;
     history.hasWaited = false;
@@ -211,6 +239,7 @@ final class RepairChecks {
   private void cutOff(ModelTask parent, ModelTask child) {
     parent.children.remove(child);
     child.isCutOff = true;
+    child.mayBeHandled |= ledger.isAtLevel3() && child.isFailed();
     if (child.isOpen() && child.endings.isEmpty() && !child.plan.isDetached) {
       world.coverage.add(Situation.REPAIR_CANCELS_CHILD);
       child.isAbandoned = true;

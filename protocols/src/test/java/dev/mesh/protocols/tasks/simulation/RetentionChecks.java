@@ -84,12 +84,16 @@ final class RetentionChecks {
     task.retention = task.isFailed() ? retentionOfFailed(task.kind) : retentionOf(task.kind);
   }
 
-  /** Gives a moved task what is left of its retention. A failed one has just become cancelled. */
+  /**
+   * Gives a moved task what is left of its retention. An open or failed one has just become
+   * cancelled.
+   */
   void moved(ModelTask old, ModelTask moved) {
     moved.movedAt = now();
     moved.hasOwnRetention = true;
-    moved.endedAt = old.end.status == moved.end.status ? old.endedAt : now();
-    moved.retention = Math.min(old.retention, retentionOf(old.kind));
+    boolean hasEnded = !old.isOpen() && old.end.status == moved.end.status;
+    moved.endedAt = hasEnded ? old.endedAt : now();
+    moved.retention = Math.min(hasEnded ? old.retention : Long.MAX_VALUE, retentionOf(old.kind));
   }
 
   /** Returns whether the ledger need not have a task any more. */

@@ -217,7 +217,14 @@ final class RunChecks {
   private void cancelFailed(String id) {
     assertTrue(ledger.isAtLevel2() && model.undoneIds.contains(id));
     Optional<ModelTask> failed =
-        model.find(id).filter(it -> it.isFailed() && it.cleansUpAfter == null && !it.isDiscarded);
+        model
+            .find(id)
+            .filter(
+                it ->
+                    it.isFailed()
+                        && it.cleansUpAfter == null
+                        && !it.isDiscarded
+                        && !it.restsOnOriginal);
     // The model does not know the marks of late reports.
     boolean isWorkflow =
         failed.filter(it -> it.hasBegunWithSteps() || log.verdict == Verdict.DONE).isPresent();

@@ -5,13 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
-import dev.mesh.protocols.tasks.ledger.TaskRecord;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.ArrayList;
@@ -126,7 +123,7 @@ final class SignalChecks {
     assertFalse(old.filter(ModelTask::isFailed).isPresent(), () -> "a signal replaces " + old);
     boolean isWhole = old.filter(this::isWhole).isPresent();
     if (ledger.isAtLevel3() && old.isPresent()) {
-      moveAside(id);
+      ledger.checks.earlier.movedAside(id);
     } else {
       world.model.delete(id);
     }
@@ -163,7 +160,7 @@ final class SignalChecks {
     }
   }
 
-  /** A copy knows only the ids in its history. */
+  /** A copy knows only the ids in its history, and passes no signal on. */
   void copied(ModelTask original, ModelTask copy) {
     original.received.stream()
         .filter(
@@ -171,9 +168,6 @@ final class SignalChecks {
                 it.id().isEmpty()
                     || ledger.knowsSignal(copy.id, "sent:" + it.name() + ":" + it.id().get()))
         .forEach(copy.received::add);
-    copy.starting.addAll(original.starting);
-    copy.first.addAll(original.first);
-    copy.next = original.next;
   }
 
   private Optional<ModelTask> cleanupOf(ModelTask task) {
@@ -181,56 +175,6 @@ final class SignalChecks {
         .model
         .latest(task.id + ":cleanup")
         .filter(it -> ledger.isAtLevel3() && it.cleansUpAfter == task);
-  }
-
-  // ---- earlier tasks
-
-  /**
-   * Checks that a task, its clean-up and its notification stay readable under other ids. A
-   * notification that is under way stays.
-   */
-  private void moveAside(String id) {
-    for (String each : List.of(id, id + ":cleanup", id + ":" + Plan.NOTIFY)) {
-      world
-          .model
-          .find(each)
-          .filter(it -> each.equals(id) || (!it.isOpen() && ledger.find(each).isEmpty()))
-          .ifPresent(this::moveAside);
-    }
-  }
-
-  private void moveAside(ModelTask old) {
-    assertFalse(old.isOpen(), () -> old + " is moved");
-    Optional<TaskRecord> kept =
-        ledger.findEarlier(old.id).stream()
-            .filter(
-                it ->
-                    it.submittedAt() == old.submittedAt
-                        && world
-                            .model
-                            .latest(it.id())
-                            .filter(known -> known.submittedAt == old.submittedAt)
-                            .isEmpty())
-            .findFirst();
-    assertTrue(
-        kept.isPresent() || ledger.checks.retentions.mayBeGone(old), () -> old + " is erased");
-    old.isDeleted = true;
-    kept.ifPresent(
-        it -> {
-          world.coverage.add(Situation.EARLIER_TASK);
-          ModelTask moved = new ModelTask(it.id(), old.plan, old.content, old.acceptedAt);
-          moved.end =
-              old.end.status == Status.FAILED
-                  ? new ModelTask.Ending(Status.CANCELLED, Bytes.EMPTY)
-                  : old.end;
-          assertEquals(moved.end.status, it.end().orElseThrow().status());
-          assertEquals(moved.end.output, it.end().orElseThrow().output());
-          moved.tags.putAll(old.tags);
-          moved.state = old.state;
-          moved.submittedAt = old.submittedAt;
-          ledger.checks.retentions.moved(old, moved);
-          world.model.addEarlier(moved);
-        });
   }
 
   // ---- signals that a completed task has left

@@ -282,6 +282,8 @@ final class TaskChecks {
       world.coverage.add(Situation.TOO_MANY_LARGE_VALUES);
       return world.scenario.hasFewLargeBytes()
           && Values.in(report).stream().anyMatch(it -> world.values.largeBytes(it) > 0);
+    } else if (error.startsWith("the copy was stopped")) {
+      return task.restsOnOriginal;
     } else if (error.startsWith("17 tags")) {
       world.coverage.add(Situation.TOO_MANY_TAGS);
       return task.tags.size() + report.commands().stream().filter(StepCommand::isTag).count() > 16;

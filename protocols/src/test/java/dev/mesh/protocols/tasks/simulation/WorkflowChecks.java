@@ -70,6 +70,7 @@ final class WorkflowChecks {
               .find(found.id())
               .filter(it -> it.isOpen() || it.isFailed())
               .or(() -> proxies.acceptChild(found))
+              .or(() -> acceptNotification(found))
               .orElseGet(() -> acceptCleanup(found));
       assertTrue(
           task.isOpen() == found.isOpen() && task.isHeld == found.isHeld(),
@@ -78,7 +79,9 @@ final class WorkflowChecks {
       // The cancel of a parent marks its failed children in lots.
 
       assertTrue(
-          found.history().has("handled:") ? task.isHandled || task.isOrphan : !task.isHandled,
+          found.history().has("handled:")
+              ? task.isHandled || task.isOrphan || task.mayBeHandled
+              : !task.isHandled,
           () -> task + " has the wrong mark");
       world.coverage.addIf(task.isHandled, Coverage.Situation.HANDLED_FAILURE);
       if (world.scenario.level2At() == 0
@@ -116,6 +119,19 @@ final class WorkflowChecks {
     }
   }
 
+  /** Accepts the notification of a task that has run again after an end. */
+  private Optional<ModelTask> acceptNotification(TaskRecord found) {
+    String id = found.id().replaceFirst(":" + Plan.NOTIFY + "(\\.\\d+)?$", "");
+    if (id.equals(found.id())) {
+      return Optional.empty();
+    }
+    assertTrue(
+        ledger.isAtLevel3() && !model.latest(id).orElseThrow().endings.isEmpty(),
+        () -> "nobody has asked for " + found);
+    world.coverage.add(Situation.REPEATED_NOTIFICATION);
+    return Optional.of(tasks.accept(found.id(), found.content()));
+  }
+
   private ModelTask acceptCleanup(TaskRecord found) {
     Matcher name = CLEANUP.matcher(found.id());
     assertTrue(name.matches(), () -> "nobody has submitted " + found);
@@ -130,6 +146,7 @@ final class WorkflowChecks {
     assertFalse(
         stopped.hasCleanup && !tasks.mayBeUnknown(found.id()),
         () -> stopped + " has two clean-ups");
+    assertFalse(stopped.restsOnOriginal, () -> stopped + " undoes the work of its original");
     ModelTask cleanup = tasks.accept(found.id(), found.content());
     cleanup.cleansUpAfter = stopped;
     assertEquals(stopped.tags, cleanup.tags, "the tags of a clean-up");
@@ -156,6 +173,7 @@ final class WorkflowChecks {
           task.isStopped()
               && task.hasBegunWithSteps()
               && task.cleansUpAfter == null
+              && !task.restsOnOriginal
               && !task.hasCleanup,
           () -> task + " has got no clean-up");
     }
@@ -381,6 +399,10 @@ final class WorkflowChecks {
     world.values.used(next.payload());
     task.stream.startAfresh(task.award.token, ledger.isAtLevel3());
     task.hasStartedAfresh = true;
+    task.restsOnOriginal = false;
+    if (ledger.isAtLevel3()) {
+      task.settledTags.putAll(task.tags);
+    }
     task.children.removeIf(child -> !child.isOpen());
     task.failures = 0;
     task.losses = 0;
