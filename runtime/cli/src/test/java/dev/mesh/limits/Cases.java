@@ -59,8 +59,8 @@ final class Cases {
               "SendOrderTest#theLineOfTransfersHasABound",
               NO_PEER),
           new HeldBy(
-              "large values of the handlers at a peer",
-              "HandlerHeapTest#holdersThatWaitForTasksLetOthersInUpToTwiceTheCapacity",
+              "large values of the handlers in one JVM",
+              "HeapAccountTest#holdersThatWaitForTasksLetOthersInUpToTwiceTheCapacity",
               MACHINE),
           new Untried("an uploaded value that no task uses", SLOW),
           new Untried("a handler's large value without room on the disk", SLOW),

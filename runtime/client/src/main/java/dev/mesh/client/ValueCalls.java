@@ -15,6 +15,8 @@ import dev.mesh.wire.WireException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 import org.apiguardian.api.API;
 
 /** Uploads large values, and resolves their references. Thread-safe. */
@@ -24,6 +26,14 @@ public record ValueCalls(MeshClient client) {
   private static final Duration TRANSFER = Duration.ofSeconds(90);
 
   private static final int MAX_TURNS = 5;
+
+  /** The bytes that travel in each direction at a time. HTTP holds several copies of them. */
+  private static final int MAX_TRAVELLING =
+      (int)
+          Math.min(1 << 30, Math.max(LargeValue.MAX_BYTES, Runtime.getRuntime().maxMemory() / 12));
+
+  private static final Semaphore UPLOADS = new Semaphore(MAX_TRAVELLING, true);
+  private static final Semaphore DOWNLOADS = new Semaphore(MAX_TRAVELLING, true);
 
   /**
    * Returns a small value as it is, and the reference of any other one.
@@ -45,12 +55,33 @@ public record ValueCalls(MeshClient client) {
     }
     String path = TaskCalls.path(id) + "/values" + TaskCalls.parameter("?kind=", kind);
     try {
-      return Bytes.wrap(JsonFields.compact(upload(path, value)));
+      return Bytes.wrap(
+          JsonFields.compact(inTurn(UPLOADS, value.length(), () -> upload(path, value))));
     } catch (ClientException e) {
       if (!e.isAbout(Refusal.ROUTE)) {
         throw e;
       }
       return value; // a peer of 0.3 judges the value by its own limits
+    }
+  }
+
+  /** Waits for room. Every transfer ends by itself, and an interrupt ends the wait. */
+  @SuppressWarnings("UnusedException") // the interrupt says nothing more
+  private static <T> T inTurn(Semaphore room, int bytes, Supplier<T> transfer) {
+    int permits = Math.min(bytes, MAX_TRAVELLING);
+    try {
+      room.acquire(permits);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ClientException(
+          Reason.UNAVAILABLE,
+          "the thread was interrupted while a value of %d bytes waited for its turn"
+              .formatted(bytes));
+    }
+    try {
+      return transfer.get();
+    } finally {
+      room.release(permits);
     }
   }
 
@@ -105,6 +136,10 @@ public record ValueCalls(MeshClient client) {
 
   /** Reads a large value of a task, and checks it against its name. */
   public Bytes read(String id, LargeValue value) {
+    return inTurn(DOWNLOADS, value.length(), () -> download(id, value));
+  }
+
+  private Bytes download(String id, LargeValue value) {
     Bytes bytes =
         Bytes.wrap(client.read(TaskCalls.path(id) + "/values/" + value.name(), TRANSFER).body());
     if (!LargeValue.of(bytes).equals(value)) {

@@ -26,6 +26,7 @@ import dev.mesh.task.replay.RunInput;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepRequest;
+import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
@@ -41,7 +42,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /** Hosts one {@link HandlerRun}, and sends its steps and its end to the mesh. Thread-safe. */
-final class RemoteRun implements RunHost {
+final class RemoteRun implements RunHost, RunRoom.Host {
   private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
   private static final long PAUSE_MILLIS = 200;
   private static final long NO_ROOM_PAUSE_MILLIS = 5_000;
@@ -63,6 +64,7 @@ final class RemoteRun implements RunHost {
   private final Declarations declarations;
   private final Slots slots;
   private final Executor pool;
+  private final Optional<RunRoom> room;
   private final HandlerRun handlerRun;
   private final long startNanos = System.nanoTime();
   private final HeldLocks locks = new HeldLocks();
@@ -99,6 +101,7 @@ final class RemoteRun implements RunHost {
     this.declarations = declarations;
     this.slots = slots;
     this.pool = pool;
+    this.room = Optional.of(new RunRoom(slots.windowOf(task.kind()), this));
     this.handlerRun = new HandlerRun(task, this);
   }
 
@@ -142,6 +145,11 @@ final class RemoteRun implements RunHost {
     return isBlocked() ? waits.ids() : List.of();
   }
 
+  @Override
+  public boolean awaitsTask() {
+    return !awaitedTasks().isEmpty();
+  }
+
   /** Stops the handler, and fails its task for good. */
   void fail(String why) {
     refusal = Optional.of(failure(why));
@@ -179,6 +187,7 @@ final class RemoteRun implements RunHost {
 
   /** Ends a stopped run without waiting for its handler. */
   void abandon() {
+    room.ifPresent(RunRoom::close);
     end(refusal.orElseGet(handlerRun::stoppedReport));
   }
 
@@ -391,6 +400,11 @@ final class RemoteRun implements RunHost {
       // A missing value does not say that the run is over, so the attempt must fail.
       throw e.isTemporary() ? stopAfter(e) : e;
     }
+  }
+
+  @Override
+  public Optional<RunRoom> room() {
+    return room;
   }
 
   @Override

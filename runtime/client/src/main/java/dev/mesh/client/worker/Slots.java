@@ -2,12 +2,15 @@ package dev.mesh.client.worker;
 
 import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.transfer.StartWindow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
@@ -22,6 +25,9 @@ final class Slots {
   /** The most results that a peer takes with one claim, and the most tasks that it gives. */
   private static final int MAX_BATCH = 100;
 
+  /** The longest time for which the first runs of a kind hold the others back. */
+  private static final int SLOW_START_SECONDS = 1;
+
   /** The end of a run, which goes with the next claim. */
   record Result(RemoteRun run, RunOutput report) {}
 
@@ -29,6 +35,7 @@ final class Slots {
   record Room(int tasks, List<Result> results) {}
 
   private final int size;
+  private final Map<String, StartWindow> windows = new ConcurrentHashMap<>();
   private final Set<RemoteRun> seated = new HashSet<>();
   private final Set<RemoteRun> unreported = new HashSet<>();
   private final Set<RemoteRun> alive = new HashSet<>();
@@ -45,6 +52,10 @@ final class Slots {
 
   Slots(int size) {
     this.size = size;
+  }
+
+  StartWindow windowOf(String kind) {
+    return windows.computeIfAbsent(kind, any -> new StartWindow(SLOW_START_SECONDS));
   }
 
   private int free() {

@@ -13,6 +13,7 @@ import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Vote;
+import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.LogFields;
 import dev.mesh.task.usercode.ThreadContext;
@@ -46,6 +47,7 @@ import java.util.function.UnaryOperator;
  *   <li>which use of a repeated name a call is: {@link CallNames}, with {@link Namesakes};
  *   <li>typed values: {@link RunValues}, with {@link PayloadCalls}, {@link StoredDefaults} and
  *       {@link RunWarnings};
+ *   <li>large values: {@link ValueTransfers}, with {@link RunRoom};
  *   <li>what typed kinds do differently: {@link HandlerRules};
  *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
  *   <li>waits and notes: {@link Waits}; cancels: {@link Cancellation};
@@ -101,7 +103,7 @@ public final class HandlerRun implements KindHandler.Run {
 
     unsent = new UnsentRequests(host);
     history = new RunHistory(task.history(), host, unsent);
-    values = new ValueTransfers(host, end::workerFailed);
+    values = new ValueTransfers(host, host.room(), end::workerFailed);
     warnings = new RunWarnings(task.kind(), host, unsent);
     failures = new StoredFailures(end, host, present, warnings);
     FailureLog log = new FailureLog(host, history, unsent);
@@ -159,6 +161,7 @@ public final class HandlerRun implements KindHandler.Run {
     } finally {
       steps.close();
       unsent.close();
+      host.room().ifPresent(RunRoom::close);
       context.clear();
       fields.leave();
       threads.leave();
@@ -179,6 +182,7 @@ public final class HandlerRun implements KindHandler.Run {
           });
     }
     end.checkGoesOn();
+    awaitRoom();
     byte[] value;
     try {
       value = threads.guarded("the handler", () -> await(handler.handle(this)));
@@ -196,6 +200,16 @@ public final class HandlerRun implements KindHandler.Run {
     return end.decision().isPresent()
         ? Bytes.EMPTY
         : values.pack(gate.call(() -> flow.complete(Bytes.wrap(value))));
+  }
+
+  private void awaitRoom() {
+    try {
+      if (host.room().isPresent()) {
+        host.room().get().begin();
+      }
+    } catch (InterruptedException e) {
+      throw end.workerFailed("wait for room in the heap", e);
+    }
   }
 
   private byte[] await(CompletionStage<byte[]> stage) throws Throwable {
@@ -380,7 +394,9 @@ public final class HandlerRun implements KindHandler.Run {
 
   @Override
   public void progress(String note) {
-    host.progress(RunTexts.shortenProgress(note));
+    String shown = RunTexts.shortenProgress(note);
+    host.room().ifPresent(it -> it.recordProgress(shown));
+    host.progress(shown);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,6 +35,11 @@ public interface RunHost extends ValueTransfers.Store {
    * @param retention empty for the default of typed kinds
    */
   default void declareRetention(Optional<Duration> retention) throws InterruptedException {}
+
+  /** Returns the room of the run in the heap; empty for a host that makes no run wait. */
+  default Optional<RunRoom> room() {
+    return Optional.empty();
+  }
 
   /** Runs work that may block, such as a parallel step, on another thread. */
   void execute(Runnable work);

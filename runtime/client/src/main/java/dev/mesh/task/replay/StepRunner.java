@@ -9,6 +9,7 @@ import dev.mesh.task.replay.StepWork.State;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.task.transfer.ChunkSources;
+import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.Interrupter;
 import java.time.Duration;
@@ -229,8 +230,11 @@ final class StepRunner {
   }
 
   private Done tryAndKeep(StepWork step) {
+    Optional<RunRoom.Turn> turn = Optional.empty();
     try {
-      byte[] result = tryOnce(step);
+      // The wait comes before the try, so that it does not count for the step's time-out.
+      turn = host.room().isPresent() ? Optional.of(host.room().get().awaitTurn()) : turn;
+      byte[] result = tryOnce(step, turn);
       if (result == null) {
         throw new UnusableResult(
             "it has returned null; return a value, or write the step without 'return'");
@@ -247,15 +251,21 @@ final class StepRunner {
       return new Done(step, Optional.of(copy), Optional.empty());
     } catch (Throwable failure) {
       return new Done(step, Optional.empty(), Optional.of(failure));
+    } finally {
+      turn.ifPresent(RunRoom.Turn::end);
     }
   }
 
-  private byte[] tryOnce(StepWork step) throws Throwable {
+  private byte[] tryOnce(StepWork step, Optional<RunRoom.Turn> turn) throws Throwable {
     ChunkSources.Source source = new ChunkSources.Source(step.name);
     Callable<byte[]> body =
         () ->
             runThreads.guarded("step '" + step.name + "'", () -> advice.call(step.name, step.body));
-    Callable<byte[]> work = () -> host.inStep(step.name, () -> sources.during(source, body));
+    Callable<byte[]> work =
+        () -> {
+          turn.ifPresent(RunRoom.Turn::begin);
+          return host.inStep(step.name, () -> sources.during(source, body));
+        };
     try {
       return step.timeout.isEmpty()
           ? work.call()

@@ -29,15 +29,19 @@ public final class ValueTransfers {
   private record Known(LargeValue value, Bytes content) {}
 
   private final Store store;
+  private final Optional<RunRoom> room;
   private final BiFunction<String, Exception, Error> endRun;
 
   /** Spares the transfer of a value that the handler asks for at once, such as a step's result. */
   private volatile Optional<WeakReference<Known>> latest = Optional.empty();
 
   /**
+   * @param room empty if the run never waits for room
    * @param endRun gets what has failed and why, and returns what to throw
    */
-  public ValueTransfers(Store store, BiFunction<String, Exception, Error> endRun) {
+  public ValueTransfers(
+      Store store, Optional<RunRoom> room, BiFunction<String, Exception, Error> endRun) {
+    this.room = room;
     this.store = store;
     this.endRun = endRun;
   }
@@ -59,6 +63,12 @@ public final class ValueTransfers {
     if (!LargeValue.isNeededFor(content) || !store.takesNotes()) {
       return content;
     }
+    return room.filter(any -> content.length() > LargeValue.PIECE_BYTES)
+        .map(it -> it.whileStoring(content.length(), () -> put(content)))
+        .orElseGet(() -> put(content));
+  }
+
+  private Bytes put(Bytes content) {
     LargeValue value;
     try {
       value = store.putValue(content);
@@ -78,8 +88,11 @@ public final class ValueTransfers {
   }
 
   private Bytes read(LargeValue value) {
-    Optional<Known> known = latest.map(WeakReference::get).filter(it -> it.value().equals(value));
     try {
+      if (room.isPresent()) {
+        room.get().take(value);
+      }
+      Optional<Known> known = latest.map(WeakReference::get).filter(it -> it.value().equals(value));
       Bytes content = known.isPresent() ? known.get().content() : store.getValue(value);
       remember(value, content);
       return content;

@@ -1,4 +1,7 @@
-/** What a run moves beside its history: large values, and the chunks of its stream. */
+/**
+ * Moves the large values of runs, and the chunks of their streams. {@link
+ * dev.mesh.task.transfer.RunRoom} lets a run wait for room in the heap.
+ */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.task.transfer;
 

@@ -34,6 +34,7 @@ import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.RunCalls;
 import dev.mesh.task.service.TaskSettings;
+import dev.mesh.task.transfer.HeapAccount;
 import dev.mesh.workflow.HandledKinds;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
@@ -350,7 +351,7 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
 
   @Override
   public <T> CompletionStage<T> withRoom(long bytes, Supplier<CompletionStage<T>> work) {
-    return values.doors().run(bytes, work);
+    return values.doors().run(bytes, () -> HeapAccount.OF_JVM.whileUnstored(bytes, work));
   }
 
   // ---- groups

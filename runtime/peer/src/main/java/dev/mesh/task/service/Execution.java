@@ -19,6 +19,7 @@ import dev.mesh.task.replay.RunHost;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepRequest;
+import dev.mesh.task.transfer.RunRoom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +58,8 @@ final class Execution implements RunHost, Runnable {
   private final Executions.Listener listener;
   private final HandlerRun handlerRun;
   private final int level;
-  final RunValues values;
+  private final RunValues values;
+  private final Optional<RunRoom> room;
 
   /** Whether the run has started, or was withdrawn before it could start. */
   private final AtomicBoolean leftQueue = new AtomicBoolean();
@@ -93,6 +95,7 @@ final class Execution implements RunHost, Runnable {
     this.executions = executions;
     this.listener = listener;
     this.values = new RunValues(this, run.kind(), executions);
+    this.room = Optional.of(new RunRoom(executions.windowOf(run.kind()), values));
     this.level = executions.commands().level().getAsInt();
     this.handlerRun =
         new HandlerRun(
@@ -148,7 +151,7 @@ final class Execution implements RunHost, Runnable {
 
   private void report(Result result, long nanos) {
     if (isReported.compareAndSet(false, true)) {
-      values.end();
+      room.ifPresent(RunRoom::close);
       executions.ended(run.id(), result.outcome(), nanos);
       listener.ended(result, nanos);
     }
@@ -171,7 +174,7 @@ final class Execution implements RunHost, Runnable {
     listener.started(run.id());
     spans = TaskSpans.start(run, executions.telemetry);
     // The children in the report belong to the attempt's span, too.
-    return spans.inAttempt(() -> resultOf(handlerRun.run(values.admitting(handler))));
+    return spans.inAttempt(() -> resultOf(handlerRun.run(handler)));
   }
 
   private Result resultOf(RunOutput report) {
@@ -206,10 +209,6 @@ final class Execution implements RunHost, Runnable {
 
   boolean isInHandler() {
     return handlerRun.thread().isPresent();
-  }
-
-  boolean isOnHandlerThread() {
-    return handlerRun.thread().equals(Optional.of(Thread.currentThread()));
   }
 
   boolean isReported() {
@@ -302,6 +301,11 @@ final class Execution implements RunHost, Runnable {
   }
 
   @Override
+  public Optional<RunRoom> room() {
+    return room;
+  }
+
+  @Override
   public void declareRetention(Optional<Duration> retention) throws InterruptedException {
     executions.retentions.declare(run.kind(), retention);
   }
@@ -339,7 +343,6 @@ final class Execution implements RunHost, Runnable {
 
   @Override
   public byte[] inStep(String name, Callable<byte[]> work) throws Exception {
-    values.beforeStep();
     return spans.inStep(name, work);
   }
 

@@ -1,10 +1,8 @@
 package dev.mesh.task.service;
 
-import dev.mesh.clock.MeshClock;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
-import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
@@ -16,8 +14,7 @@ import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.steps.Vote;
-import dev.mesh.task.values.HandlerHeap;
-import dev.mesh.task.values.KindForecast;
+import dev.mesh.task.transfer.StartWindow;
 import io.opentelemetry.api.OpenTelemetry;
 import java.time.Instant;
 import java.util.HashMap;
@@ -48,14 +45,10 @@ public final class Executions implements AutoCloseable {
     void progressed(AwardId run, String text);
   }
 
-  /** The room for large values. A handler holds about four copies of each, as bytes and objects. */
-  private static final long VALUE_BYTES = Runtime.getRuntime().maxMemory() / 12;
-
   /** A typed kind has so many slots that its first runs alone could fill the heap. */
-  private static final int TYPED_WAVES = 5;
+  private static final int TYPED_SLOW_SECONDS = 5;
 
-  final HandlerHeap heap = new HandlerHeap(VALUE_BYTES, MeshClock::monotonicMillis);
-  private final Map<String, KindForecast> forecasts = new ConcurrentHashMap<>();
+  private final Map<String, StartWindow> windows = new ConcurrentHashMap<>();
   final DeclaredRetentions retentions;
   final Handlers handlers;
   private final Slots slots;
@@ -142,14 +135,10 @@ public final class Executions implements AutoCloseable {
     return calls.get();
   }
 
-  KindForecast forecastOf(String kind) {
-    return forecasts.computeIfAbsent(
+  StartWindow windowOf(String kind) {
+    return windows.computeIfAbsent(
         kind,
-        any ->
-            new KindForecast(
-                (int) (1 + VALUE_BYTES / LargeValue.MAX_BYTES),
-                handlers.ownSlots().containsKey(kind) ? TYPED_WAVES : 1,
-                MeshClock::monotonicMillis));
+        any -> new StartWindow(handlers.ownSlots().containsKey(kind) ? TYPED_SLOW_SECONDS : 1));
   }
 
   /**
@@ -169,7 +158,6 @@ public final class Executions implements AutoCloseable {
    * @param nowMillis of a monotonic clock
    */
   public SlotUse tick(long nowMillis) {
-    open.values().forEach(it -> it.values.tick());
     SlotUse shared = tick(slots, nowMillis);
     SlotUse shown = shared;
     for (Map.Entry<String, Slots> pool : ownSlots.entrySet()) {

@@ -5,6 +5,7 @@ import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.transfer.HeapAccount;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -77,6 +78,7 @@ public final class SendOrder {
     CompletableFuture<Boolean> own = new CompletableFuture<>();
     latest.put(Serial.laneOf(id), own);
     unsentBytes += weight;
+    HeapAccount.OF_JVM.addUnstored(weight);
     return earlier
         .thenComposeAsync(
             all -> all.contains(false) ? SendOrder.<V>heldBack(id) : upload.get(), executor)
@@ -94,6 +96,7 @@ public final class SendOrder {
   private synchronized void leave(String id, CompletableFuture<Boolean> call, long weight) {
     latest.remove(Serial.laneOf(id), call);
     unsentBytes -= weight;
+    HeapAccount.OF_JVM.removeUnstored(weight);
   }
 
   private static <V> CompletionStage<V> heldBack(String id) {

@@ -1,7 +1,7 @@
 /**
  * Keeps large values from filling a peer's heap, and from changing the order of calls. Begin with
- * {@link dev.mesh.task.values.StoredValues}; {@link dev.mesh.task.values.HandlerHeap} has the rules
- * for handlers.
+ * {@link dev.mesh.task.values.StoredValues}; {@link dev.mesh.task.transfer.HeapAccount} has the
+ * rules for handlers.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.task.values;
