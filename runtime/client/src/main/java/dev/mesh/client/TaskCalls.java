@@ -147,7 +147,7 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
     List<JsonNode> answers = new ArrayList<>(client.postLines(path, sent));
     logWarning(answers);
     refused.forEach(answers::add);
-    return answers.stream().map(this::resolved).map(Item::of).toList();
+    return answers.stream().map(it -> resolved(it, Item::of)).toList();
   }
 
   /** Returns a task at once. From 0.3 on, the answer also has the {@link #details}. */
@@ -159,7 +159,7 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   public List<Item> getAll(List<String> ids, Duration wait) {
     String names = ids.stream().map(Urls::encode).collect(Collectors.joining(","));
     JsonNode tasks = client.get(TASKS + "?ids=" + names + "&wait=" + wait, wait);
-    return tasks.valueStream().map(this::resolved).map(Item::of).toList();
+    return tasks.valueStream().map(it -> resolved(it, Item::of)).toList();
   }
 
   /** Returns a task when it has ended, or after {@code wait}. */
@@ -315,8 +315,9 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   }
 
   Reply<TaskView> view(JsonNode json) {
-    JsonNode whole = resolved(json);
-    return new Reply<>(Reply.of(StackJson.toStep(whole), TaskView.class).value(), whole);
+    return resolved(
+        json,
+        whole -> new Reply<>(Reply.of(StackJson.toStep(whole), TaskView.class).value(), whole));
   }
 
   /** Reads the answer to a wait, which has a payload only if the wait was zero. */
@@ -327,8 +328,8 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
     return view(json);
   }
 
-  private JsonNode resolved(JsonNode task) {
-    return resolvesValues ? values().resolve(task) : task;
+  private <T> T resolved(JsonNode task, Function<JsonNode, T> read) {
+    return resolvesValues ? values().resolve(task, read) : read.apply(task);
   }
 
   static String path(String id) {

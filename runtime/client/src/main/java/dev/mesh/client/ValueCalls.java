@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apiguardian.api.API;
 
@@ -31,6 +32,9 @@ public record ValueCalls(MeshClient client) {
   private static final int MAX_TRAVELLING =
       (int)
           Math.min(1 << 30, Math.max(LargeValue.MAX_BYTES, Runtime.getRuntime().maxMemory() / 12));
+
+  /** A value that is put into JSON, and read from it, takes so many times more room. */
+  private static final int JSON_WEIGHT = 2;
 
   private static final Semaphore UPLOADS = new Semaphore(MAX_TRAVELLING, true);
   private static final Semaphore DOWNLOADS = new Semaphore(MAX_TRAVELLING, true);
@@ -67,16 +71,14 @@ public record ValueCalls(MeshClient client) {
 
   /** Waits for room. Every transfer ends by itself, and an interrupt ends the wait. */
   @SuppressWarnings("UnusedException") // the interrupt says nothing more
-  private static <T> T inTurn(Semaphore room, int bytes, Supplier<T> transfer) {
-    int permits = Math.min(bytes, MAX_TRAVELLING);
+  private static <T> T inTurn(Semaphore room, long bytes, Supplier<T> transfer) {
+    int permits = (int) Math.min(bytes, MAX_TRAVELLING);
     try {
       room.acquire(permits);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ClientException(
-          Reason.UNAVAILABLE,
-          "the thread was interrupted while a value of %d bytes waited for its turn"
-              .formatted(bytes));
+          Reason.UNAVAILABLE, "the thread was interrupted while a large value waited for its turn");
     }
     try {
       return transfer.get();
@@ -153,8 +155,12 @@ public record ValueCalls(MeshClient client) {
 
   /** Returns the value behind a reference, and any other value as it is. */
   public Bytes resolve(String id, Bytes value) {
+    return resolve(value, it -> read(id, it));
+  }
+
+  private static Bytes resolve(Bytes value, Function<LargeValue, Bytes> read) {
     try {
-      return LargeValue.referredBy(value).map(it -> read(id, it)).orElse(value);
+      return LargeValue.referredBy(value).map(read).orElse(value);
     } catch (ClientException e) {
       if (!e.isAbout(Refusal.ROUTE)) {
         throw e;
@@ -163,10 +169,20 @@ public record ValueCalls(MeshClient client) {
     }
   }
 
-  /** Puts the values of a task in the places of their references. Changes and returns the JSON. */
-  JsonNode resolve(JsonNode task) {
-    for (Place place : Place.in(task, "")) {
-      Bytes value = resolve(place.task(), place.reference());
+  /**
+   * Puts the values of a task in the places of their references, which changes the JSON, and reads
+   * that JSON. Both happen in one turn, because they take more heap than the download.
+   */
+  <T> T resolve(JsonNode task, Function<JsonNode, T> read) {
+    List<Place> places = Place.in(task, "");
+    long bytes = places.stream().mapToLong(it -> it.value().length()).sum();
+    Supplier<T> work = () -> read.apply(fill(task, places));
+    return places.isEmpty() ? work.get() : inTurn(DOWNLOADS, JSON_WEIGHT * bytes, work);
+  }
+
+  private JsonNode fill(JsonNode task, List<Place> places) {
+    for (Place place : places) {
+      Bytes value = resolve(place.reference(), it -> download(place.task(), it));
       JsonFields.putBytes(place.holder().without(place.field()), place.field(), value);
     }
     return Place.wordPreviews(task);
