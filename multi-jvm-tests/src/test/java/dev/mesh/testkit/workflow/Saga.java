@@ -61,7 +61,7 @@ record Saga(String order, String name, List<Leg> legs, boolean isQuiet, boolean 
       Way way = random.nextInt(3) == 0 ? Way.STEP : Programs.oneOf(Way.values(), random);
       boolean needsRoot = way == Way.APPROVAL || way == Way.SUB_SAGA;
       String item = name + i;
-      long amount = 1 + random.nextInt(99);
+      long amount = 1L + random.nextInt(99);
       List<Saga> inner =
           way == Way.SUB_SAGA && depth == 0
               ? List.of(draw(random, item + "-", 1))
