@@ -3,6 +3,7 @@ package dev.mesh.testkit.workflow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.mesh.task.DurableSteps;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
@@ -71,7 +72,7 @@ class RepairsTest extends KitFixture {
         PARENT,
         (none, steps) -> {
           for (String word : program.split(" ", -1)) {
-            Steps.Action step =
+            DurableSteps.Action step =
                 () -> steps.step(failing(word.replaceAll("\\W", ""), word.endsWith("!") ? 1 : 0));
             try {
               if (word.startsWith("*")) {
