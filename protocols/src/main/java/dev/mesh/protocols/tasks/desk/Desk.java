@@ -388,6 +388,7 @@ public final class Desk {
    */
   public void committed(Bytes verdicts) {
     drafts.committed(verdicts, fault -> endings.reportFault("", fault));
+    readers.committed();
   }
 
   /** Returns the answers, orders and other work that have accumulated since the last call. */

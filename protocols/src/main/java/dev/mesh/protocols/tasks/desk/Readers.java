@@ -17,9 +17,11 @@ import dev.mesh.protocols.tasks.values.EventLog;
 import dev.mesh.protocols.tasks.values.Streams.Channel;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Answers the calls for a task's stream and for its replies, and keeps them while there is nothing
@@ -37,6 +39,9 @@ final class Readers {
   private final LedgerState state;
   private final Replies replies;
   private final Map<String, Map<Sender, Waiting>> byTask = new LinkedHashMap<>();
+
+  /** The ids whose callers wait for a next task, which any later entry may start. */
+  private final Set<String> dueStarts = new LinkedHashSet<>();
 
   Readers(Desk desk, LedgerState state, Replies replies) {
     this.desk = desk;
@@ -65,6 +70,16 @@ final class Readers {
     if (all != null) {
       all.entrySet().removeIf(it -> answer(it.getKey().caller(), it.getValue().call(), false));
       byTask.remove(id, Map.of());
+    }
+  }
+
+  /** Answers the calls that have waited for a next task, once an entry has started it. */
+  void committed() {
+    for (String id : List.copyOf(dueStarts)) {
+      if (!state.nextTasks().isDue(id)) {
+        dueStarts.remove(id);
+        changed(id);
+      }
     }
   }
 
@@ -139,7 +154,8 @@ final class Readers {
     if (reply.isPresent()) {
       replies.answer(caller, new Answer.Value(call.number(), reply.get().data()));
     } else if (state.nextTasks().isDue(id)) {
-      return false; // the next task may get the request
+      dueStarts.add(id); // the next task may get the request
+      return false;
     } else if (open.isEmpty()) {
       replies.find(caller, call, id);
     } else {

@@ -154,10 +154,7 @@ public final class Compensations {
   private boolean hasWorkBefore(int position) {
     return works.stream()
         .takeWhile(it -> it.position() < position)
-        .anyMatch(
-            it ->
-                !isCompensation(it)
-                    && (history.has(it.name()) || history.has(EntryKind.START.entry(it.name()))));
+        .anyMatch(it -> history.has(it.name()) || history.has(EntryKind.START.entry(it.name())));
   }
 
   private Stream<Work> worksOf(Cut cut) {

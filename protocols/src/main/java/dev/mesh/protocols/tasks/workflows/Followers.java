@@ -74,24 +74,27 @@ public final class Followers {
     return task.with(history);
   }
 
-  /** Notes a task that begins to watch another one after its end. */
+  /**
+   * Notes a task that begins to watch another one after its end. A successor of very many ended
+   * tasks is noted only at those that fit into one lot of work.
+   */
   void watchedLate(String id, String watcher) {
-    if (!entry.has(Behaviour.CAREFUL_REPAIRS)) {
+    boolean notifies = isNotificationOf(id, watcher);
+    if (!entry.has(Behaviour.CAREFUL_REPAIRS) || !(notifies || entry.hasRoomInLot())) {
       return;
     }
     UnaryOperator<History> change =
-        history ->
-            isNotificationOf(id, watcher)
-                ? withNotification(id, history)
-                : withSuccessor(id, history, watcher);
-    tasks
-        .find(id)
-        .ifPresentOrElse(
-            failed -> {
-              entry.charge(failed.weight());
-              tasks.replaceKept(failed, failed.with(change.apply(failed.record().history())));
-            },
-            () -> rules.kept.amend(id, change));
+        history -> notifies ? withNotification(id, history) : withSuccessor(id, history, watcher);
+    TaskRow failed = tasks.find(id).orElse(null);
+    if (failed == null) {
+      rules.kept.amend(id, change);
+      return;
+    }
+    TaskRow next = failed.with(change.apply(failed.record().history()));
+    entry.charge(2L * failed.weight());
+    if (next.bytes() != failed.bytes()) {
+      tasks.replaceKept(failed, next);
+    }
   }
 
   private History withSuccessor(String id, History history, String watcher) {

@@ -202,7 +202,7 @@ public final class KeptTasks {
     if (old == null) {
       return;
     }
-    entry.charge(old.bytes());
+    entry.charge(2L * old.bytes());
     TaskRecord task = old.record();
     TaskRecord next = task.withData(task.content().payload(), change.apply(task.history()));
     if (next.bytes() != task.bytes()) {

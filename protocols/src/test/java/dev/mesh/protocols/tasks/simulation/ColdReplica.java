@@ -72,6 +72,7 @@ final class ColdReplica implements Rows {
           largestTask = Math.max(largestTask, task.record().bytes());
           longestHistory = Math.max(longestHistory, task.record().history().entries().size());
         });
+    after.ended().archive().forEach(it -> largestTask = Math.max(largestTask, it.bytes()));
     if (world.scenario.level2At() == 0) {
       checkWork();
       checkCopies();
@@ -87,7 +88,8 @@ final class ColdReplica implements Rows {
     LedgerBounds bounds = world.scenario.bounds();
     int longestStream = world.model.all.stream().mapToInt(it -> it.stream.events()).max().orElse(0);
     long ofTask = world.scenario.has(Feature.TAGS) ? 25 + 2 * MAX_TAGS : 25;
-    long mostRows = 15 + ofTask * (1 + bounds.lot()) + 2L * (longestHistory + longestStream);
+    int own = world.scenario.has(Feature.REPAIRS) ? 2 : 1; // a rerun also keeps the earlier run
+    long mostRows = 15 + ofTask * (own + bounds.lot()) + 2L * (longestHistory + longestStream);
     long mostBytes =
         2 * bounds.lotBytes()
             + 4L * largestTask

@@ -49,14 +49,16 @@ record KeySpaceChecks(World world, SimulatedLedger ledger) {
   }
 
   void checkList(Call.ListKeys call, Answer.Keys answer) {
+    Map<String, Integer> sizes = sizes();
+    answer.keys().stream()
+        .filter(it -> sizes.containsKey(it.key()) && !(answer.isCounting() && it.version() == 0))
+        .forEach(it -> world.keys.listed(it.key(), it.version()));
     if (answer.isCounting()) {
       return;
     }
-    Map<String, Integer> sizes = sizes();
     for (KeySummary key : answer.keys()) {
       if (sizes.containsKey(key.key())) {
         assertEquals(sizes.get(key.key()), key.stateBytes(), key::toString);
-        world.keys.listed(key.key(), key.version());
       } else {
         assertTrue(key.stateBytes() == 0 || key.key().equals(Specs.FLEETING), key::toString);
         assertTrue(key.stateBytes() > 0 || key.head().isPresent(), key::toString);

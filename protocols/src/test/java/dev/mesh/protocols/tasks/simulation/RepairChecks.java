@@ -209,9 +209,13 @@ final class RepairChecks {
     for (String entry : gone) {
       history.stored.remove(entry);
       history.timers.remove(entry.replace("start:", ""));
-      Optional.ofNullable(history.children.remove(entry.replace("start:", "")))
-          .filter(child -> child.parent == task)
-          .ifPresent(child -> cutOff(task, child));
+      ModelTask child = history.children.remove(entry.replace("start:", ""));
+      if (child != null) {
+        child.mayBeHandled |= ledger.isAtLevel3() && child.isFailed();
+        if (child.parent == task) {
+          cutOff(task, child);
+        }
+      }
     }
     if (ledger.isAtLevel3()) {
       task.state = Bytes.EMPTY;
@@ -232,6 +236,7 @@ final class RepairChecks {
               .toList();
       List<String> shown = new ArrayList<>(model.previews.get(repair.by()).again());
       shown.remove("body"); // the ledger writes this step of a notification itself
+      shown.remove("late"); // and this one, for a stopped run
       assertEquals(again, shown, "the preview");
     }
   }
@@ -239,7 +244,6 @@ final class RepairChecks {
   private void cutOff(ModelTask parent, ModelTask child) {
     parent.children.remove(child);
     child.isCutOff = true;
-    child.mayBeHandled |= ledger.isAtLevel3() && child.isFailed();
     if (child.isOpen() && child.endings.isEmpty() && !child.plan.isDetached) {
       world.coverage.add(Situation.REPAIR_CANCELS_CHILD);
       child.isAbandoned = true;
