@@ -26,7 +26,7 @@ class Checkout {
     workflows.handle(
         BUY,
         (order, steps) -> {
-          String id = steps.id();
+          String id = steps.id() + "/" + steps.uuid();
           Deque<DurableSteps.Action> undo = new ArrayDeque<>();
           try {
             undo.push(() -> steps.step("release", () -> shop.release(id)));

@@ -211,9 +211,13 @@ class RepairSimulationTest {
       }
     }
 
-    /** A keyed child has one step, and a copy books for an order of its own. */
+    /**
+     * Some warnings do not concern these books: a keyed child has one step, a copy books for an
+     * order of its own, an undone booking can be made again, and no retry gets past a compensation.
+     */
     private static boolean isHarmless(String warning) {
-      return warning.matches("the retry has started a new child.*|.*the copy.*");
+      return warning.matches(
+          "the retry has started a new child.*|.*the copy.*|undone steps run again under.*|if '.*' has undone work, a retry.*");
     }
 
     private void repair(String id, TaskRepair repair) {
@@ -227,7 +231,7 @@ class RepairSimulationTest {
       }
       if (repair.action() == TaskRepair.Action.COPY) {
         copy(id, repair, plan);
-      } else if (accepts(plan.warnings())) {
+      } else if (accepts(plan.warnings().stream().filter(it -> !isHarmless(it)).toList())) {
         undoByHand(id, plan);
         boolean hasRun = kit.view(id).status() == TaskStatus.COMPLETED;
         TaskRepair.Plan done = handle(id).repair(repair.check(plan.check()));

@@ -17,6 +17,7 @@ import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -57,9 +58,10 @@ class RepairsTest extends KitFixture {
   @ParameterizedTest
   @CsvSource({
     "a b! *c, b, refused task 'p' has compensated with 'c'",
-    "a b! *c, a, plan []",
+    "a b! *c, a, plan [undone steps run again under the same task id",
     "a b! *c, c, plan []",
-    "a b *c, b, refused task 'p' has compensated with 'c'",
+    "a b *c, b, plan [if 'c' has undone",
+    "a b *c fail, b, refused task 'p' has compensated with 'c'",
     "a *b! *c, b, refused task 'p' has compensated with 'c'",
     "a b! *c d e! *f, c, refused task 'p' has compensated with 'f'",
     "a *b c, b, plan []",
@@ -72,6 +74,9 @@ class RepairsTest extends KitFixture {
         PARENT,
         (none, steps) -> {
           for (String word : program.split(" ", -1)) {
+            if (word.equals("fail")) {
+              throw new PermanentFailure("the handler gives up");
+            }
             DurableSteps.Action step =
                 () -> steps.step(failing(word.replaceAll("\\W", ""), word.endsWith("!") ? 1 : 0));
             try {
@@ -170,7 +175,7 @@ class RepairsTest extends KitFixture {
     TaskHandle<String> parent = start();
     TaskRepair again = TaskRepair.rerunFrom("price");
     assertContains("refused", verdict("p:c", again));
-    assertContains("run that task again from 'c'", verdict("p:c", again));
+    assertContains("run task 'p' again from 'c'", verdict("p:c", again));
     parent.result();
     assertContains("plan [the parent 'p' keeps the earlier outcome", verdict("p:c", again));
     parent.repair(TaskRepair.rerunFrom("c"));
@@ -250,6 +255,40 @@ class RepairsTest extends KitFixture {
 
   private List<String> found(TaskSearch search) {
     return workflows.search(search).tasks().stream().map(it -> it.view().id()).toList();
+  }
+
+  @Test
+  void aRerunWarnsOfAStepAtWorkAndOfARepairedPredecessor() {
+    List<String> verdicts = new ArrayList<>();
+    workflows.handle(CHILD, (none, steps) -> effect(steps, "price"));
+    workflows.handle(
+        PARENT,
+        (none, steps) -> {
+          effect(steps, "reserve");
+          steps.step("charge", () -> verdicts.add(verdict("p", TaskRepair.rerunFrom("reserve"))));
+          return "";
+        });
+    TaskHandle<String> price = workflows.start(CHILD.task("").id("price"));
+    workflows.start(PARENT.task("").id("p").with(it -> it.after("price"))).result();
+    assertContains("step 'charge' has begun", verdicts.get(0));
+    assertEquals("plan []", verdict("p", TaskRepair.rerunFrom("reserve")));
+    kit.runFor(HOUR);
+    price.repair(TaskRepair.rerunFrom(""));
+    assertContains("got from task 'price'", verdict("p", TaskRepair.copyFrom("reserve")));
+  }
+
+  @Test
+  void noFailedChildOutlivesItsParentInSilence() {
+    workflows.handle(
+        CHILD, (none, steps) -> effect(steps, "charge") + steps.step(failing("ship", 9)));
+    workflows.handle(PARENT, (none, steps) -> steps.start("c", CHILD.task("")).get());
+    TaskHandle<String> parent = workflows.start(PARENT.task("").id("p"));
+    kit.signal("p", "unread", bytes("1"));
+    kit.runUntilIdle();
+    assertContains("the failed child 'p:c'", verdict("p", TaskRepair.rerunFrom("c")));
+    assertContains(
+        "not taken 1 of its signals", "" + parent.repair(TaskRepair.delete()).warnings());
+    assertContains("task 'p' has gone on without", kit.view("p:c").warnings().get(0));
   }
 
   @Test

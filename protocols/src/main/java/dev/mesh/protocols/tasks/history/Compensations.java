@@ -17,8 +17,9 @@ import java.util.stream.Stream;
  *
  * <p>The libraries <i>mark</i> each step and child inside {@code uncancellable}, see {@link
  * EntryKind#UNCANCELLABLE}. A marked call is a <i>compensation</i> if it follows a failure, a
- * time-out or a cancel, or if the history has none of these and ends with marked calls. No history
- * says what a compensation has undone, so that may be any earlier work.
+ * time-out or a cancel. Without any of these, the marked calls at the end count, unless the task
+ * has completed: its handler may have thrown an exception of its own. No history says what a
+ * compensation has undone, so that may be any earlier work.
  */
 public final class Compensations {
   /** The position of a call that has begun, and has no entry. */
@@ -40,7 +41,15 @@ public final class Compensations {
   /** The position of the last work without a mark; -1 if there is none. */
   private final int lastOrdinary;
 
+  private final boolean hasCompleted;
+
+  /** Reads the history of a task that has not completed. */
   public Compensations(History history) {
+    this(history, false);
+  }
+
+  public Compensations(History history, boolean hasCompleted) {
+    this.hasCompleted = hasCompleted;
     this.history = history;
     this.marks = marksOf(history);
     Map<String, Integer> positions = new LinkedHashMap<>();
@@ -134,7 +143,7 @@ public final class Compensations {
   }
 
   private boolean isCompensation(Work work) {
-    boolean isLast = firstMishap == UNSTORED && lastOrdinary < work.position();
+    boolean isLast = !hasCompleted && firstMishap == UNSTORED && lastOrdinary < work.position();
     return isMarked(work) && (firstMishap < work.position() || isLast);
   }
 
@@ -144,6 +153,15 @@ public final class Compensations {
   public Optional<String> first() {
     return firstName(
         works.stream().filter(it -> isCompensation(it) && hasWorkBefore(it.position())));
+  }
+
+  /** Returns a finished compensation for which no entry shows the reason. */
+  public Optional<String> unexplained() {
+    return first().filter(it -> firstMishap == UNSTORED && history.has(it));
+  }
+
+  public boolean hasWork() {
+    return hasWorkBefore(UNSTORED);
   }
 
   /** Returns whether a cut keeps work that a compensation could undo. */
@@ -195,6 +213,11 @@ public final class Compensations {
                 .filter(it -> it.position() > cut.position() && !isCompensation(it))
                 .filter(it -> isMarked(it) || it.position() > mishap))
         .filter(any -> hasWorkBefore(cut));
+  }
+
+  /** Returns whether a cut repeats work that a compensation has followed. */
+  public boolean repeatsUndoneWork(Cut cut) {
+    return !beginsWithCompensation(cut) && worksOf(cut).anyMatch(this::isCompensation);
   }
 
   /** Returns a compensation in a cut that has begun, and has no result. */

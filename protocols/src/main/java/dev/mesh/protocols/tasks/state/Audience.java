@@ -41,7 +41,19 @@ final class Audience {
 
   /** Returns what stays wrong after a retry. One that ends a compensation does no new work. */
   static List<String> ofRetry(LedgerState state, TaskRecord task) {
-    return of(state, task, !isCompensating(task));
+    Optional<Compensations> own =
+        Optional.of(task.history())
+            .filter(it -> it.has(EntryKind.UNCANCELLABLE))
+            .map(Compensations::new);
+    return Stream.concat(
+            of(state, task, own.filter(Compensations::isCompensating).isEmpty()).stream(),
+            own.flatMap(Compensations::unexplained).map(Audience::ofOwnCompensation).stream())
+        .toList();
+  }
+
+  private static String ofOwnCompensation(String call) {
+    return "if '%s' has undone work, a retry cannot go on from that; run the task again from the beginning"
+        .formatted(call);
   }
 
   static List<String> ofRerun(LedgerState state, TaskRecord task) {
@@ -136,7 +148,7 @@ final class Audience {
     Optional<String> handledBy =
         parent
             .filter(Parent::hasHandledFailure)
-            .map(it -> it.task().id())
+            .map(Parent::id)
             .or(() -> child.history().find(EntryKind.HANDLED).map(it -> it.result().asUtf8()));
     if (handledBy.isPresent()) {
       return Optional.of(
@@ -149,14 +161,14 @@ final class Audience {
                   "task '%s' is no child of the present run of task '%s', so nothing gets its result or undoes its work; to finish the whole, run task '%2$s' again instead"
                       .formatted(child.id(), it));
     } else if (state.findBrief(child.id()).isEmpty()) {
-      return parent
-          .filter(Parent::hasOutcome)
-          .map(
-              it ->
-                  "the parent '%s' keeps the earlier outcome of task '%s'; to change that, run the parent again from '%s'"
-                      .formatted(it.task().id(), child.id(), it.call()));
+      return parent.filter(Parent::hasOutcome).map(it -> ofOldOutcome(child, it));
     }
     return parent.filter(any -> child.hasFailed()).flatMap(it -> ofCompensation(child, it));
+  }
+
+  private static String ofOldOutcome(TaskRecord child, Parent parent) {
+    return "the parent '%s' keeps the earlier outcome of task '%s'; if it needs a new one, run %s instead, which starts a new child"
+        .formatted(parent.id(), child.id(), parent.startOfRerun());
   }
 
   /** A parent may compensate for a reason of its own, without asking for its child. */
@@ -169,6 +181,6 @@ final class Audience {
         .map(
             it ->
                 "the parent '%s' has compensated with '%s', so nothing would undo the work of task '%s'; to finish the whole, run the parent again instead"
-                    .formatted(parent.task().id(), it, child.id()));
+                    .formatted(parent.id(), it, child.id()));
   }
 }

@@ -5,6 +5,9 @@ import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.Parents.Parent;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -21,6 +24,12 @@ import java.util.stream.Stream;
  * Changes nothing.
  */
 final class Hazards {
+  /** The most children or predecessors that one warning looks at. */
+  private static final int MAX_RELATIVES = 16;
+
+  /** The steps in which libraries keep random ids. */
+  private static final String DRAWN_ID = "mesh.uuid.";
+
   private final LedgerState state;
   private final TaskRecord task;
   private final Repair repair;
@@ -44,11 +53,14 @@ final class Hazards {
   List<String> warnings() {
     return switch (repair.action()) {
       case RERUN ->
-          Stream.of(ofCut(), present(detachedChild()), Audience.ofRerun(state, task))
+          Stream.of(
+                  ofCut(),
+                  present(workingStep(), sameId(), detachedChild(), failedChild()),
+                  Audience.ofRerun(state, task))
               .flatMap(List::stream)
               .toList();
       case COPY -> Stream.of(ofCut(), ofCopy()).flatMap(List::stream).toList();
-      case DELETE -> present(failedCleanup(), missingCleanup());
+      case DELETE -> present(failedCleanup(), missingCleanup(), openChild(), untakenSignals());
       case DROP_SIGNAL -> List.of();
     };
   }
@@ -87,8 +99,8 @@ final class Hazards {
         .filter(tellsParent ? Parent::hasHandledFailure : Parent::hasOutcome)
         .map(
             it ->
-                "has given its outcome to the open task '%s', which would go on with the old one; run that task again from '%s'"
-                    .formatted(it.task().id(), it.call()));
+                "has given its outcome to the open task '%s', which would go on with the old one; run %s"
+                    .formatted(it.task().id(), it.startOfRerun()));
   }
 
   // ---- warnings about the history
@@ -108,7 +120,49 @@ final class Hazards {
                     ::formatted),
         failedCleanup(),
         repeatedCleanup(),
-        reply());
+        reply(),
+        repairedPredecessor());
+  }
+
+  private Optional<String> workingStep() {
+    return task.history().find(EntryKind.NOTE).filter(any -> task.isOpen()).stream()
+        .flatMap(it -> WaitNote.fromBytes(it.result()).working().stream())
+        .filter(it -> !task.history().has(it))
+        .findFirst()
+        .map(
+            "step '%s' has begun and has no result yet, so it may have its effect twice; undo it by hand, too, or wait for its end"
+                ::formatted);
+  }
+
+  private Optional<String> sameId() {
+    boolean isUndone =
+        compensations.repeatsUndoneWork(cut) || task.history().has(EntryKind.CLEANUP);
+    return Optional.of(
+            "undone steps run again under the same task id, so a system that recognizes repetitions by that id ignores them; in that case, run a copy from the beginning instead")
+        .filter(any -> isUndone && cut.again().stream().noneMatch(it -> it.startsWith(DRAWN_ID)));
+  }
+
+  private Optional<String> repairedPredecessor() {
+    return task.content().readSpec().after().tasks().stream()
+        .limit(MAX_RELATIVES)
+        .filter(it -> state.entry.ledger().keeps(it) && hasRunAgain(it))
+        .findFirst()
+        .map(
+            "the task keeps the outcome that it has got from task '%s', which has run again since; for the new outcome, submit a new task"
+                ::formatted);
+  }
+
+  /** A retry or a repair gives a task a new time of submission. */
+  private boolean hasRunAgain(String predecessor) {
+    String result = EntryKind.AFTER.entry(predecessor);
+    Optional<Long> gotAt =
+        Stream.of(result, EntryKind.SHARED.entry(result), EntryKind.ENDED.entry(result))
+            .flatMap(it -> task.history().find(it).stream())
+            .map(HistoryEntry::at)
+            .findFirst();
+    return gotAt
+        .flatMap(at -> state.tasks.findRecord(predecessor).filter(it -> it.submittedAt() > at))
+        .isPresent();
   }
 
   private Optional<TaskRecord> cleanup() {
@@ -129,14 +183,56 @@ final class Hazards {
                     .formatted(it.id(), it.isOpen() ? "wait for it" : "retry it"));
   }
 
-  private Optional<String> missingCleanup() {
+  /** Returns whether a task is a failed workflow that has not undone its work. */
+  private boolean lacksCleanup(String id) {
     return state
-        .findBrief(task.id())
-        .flatMap(any -> state.find(task.id()))
-        .filter(it -> state.cleanups.canUndo(it) && compensations.first().isEmpty())
+        .findBrief(id)
+        .filter(it -> it.record().hasFailed())
+        .flatMap(any -> state.find(id))
+        .filter(state.cleanups::canUndo)
+        .map(it -> new Compensations(it.record().history()))
+        .filter(it -> it.hasWork() && it.first().isEmpty())
+        .isPresent();
+  }
+
+  private Optional<String> missingCleanup() {
+    return Optional.of(
+            "nothing undoes the work of the failed workflow; to let it clean up, cancel it first")
+        .filter(any -> lacksCleanup(task.id()));
+  }
+
+  private Optional<String> untakenSignals() {
+    return Optional.of(
+            task.history().entries().stream()
+                .filter(
+                    it -> it.isSignal() && !task.history().has(EntryKind.TAKEN.entry(it.name())))
+                .count())
+        .filter(it -> it > 0)
         .map(
-            any ->
-                "nothing undoes the work of the failed workflow; to let it clean up, cancel it first");
+            "the task has not taken %s of its signals, and these are lost; to keep them, drop only a signal that it cannot handle, and retry it"
+                ::formatted);
+  }
+
+  private Stream<String> cutChildren() {
+    return cut.children(task.history()).values().stream()
+        .map(Started.Child::id)
+        .limit(MAX_RELATIVES);
+  }
+
+  private Optional<String> failedChild() {
+    return cutChildren()
+        .filter(this::lacksCleanup)
+        .findFirst()
+        .map(
+            "nothing undoes the work of the failed child '%s', which a new child repeats; cancel it first to let it clean up, or retry it and then its parent"
+                ::formatted);
+  }
+
+  private Optional<String> openChild() {
+    return cutChildren()
+        .filter(it -> state.findBrief(it).filter(row -> row.record().isOpen()).isPresent())
+        .findFirst()
+        .map("children such as '%s' go on; cancel them if their work is not wanted"::formatted);
   }
 
   private Optional<String> repeatedCleanup() {
@@ -176,7 +272,7 @@ final class Hazards {
         Optional.of(
                 (repair.isForced()
                         ? "a cancel or a failure of the copy can undo the work of task '%s' from before '%s'"
-                        : "the work from before '%2$s' belongs to task '%1$s', so the copy gets no clean-up, and stops before it compensates for a failed call; it can still undo that work if its handler decides so by itself")
+                        : "the work from before '%2$s' belongs to task '%1$s', so the copy gets no clean-up; it can still undo that work, unless it compensates for a failed call inside uncancellable at a worker of 0.5 or later, which stops it")
                     .formatted(id, repair.entry()))
             .filter(any -> shares),
         Optional.of(

@@ -30,9 +30,21 @@ final class Parents {
       return hasHandledFailure() || task.history().hasOutcome(entry);
     }
 
-    /** Returns the name that repairs take for the child. */
-    String call() {
-      return EntryKind.CHILD.matches(entry) ? EntryKind.CHILD.subjectOf(entry) : entry;
+    /** Returns the id of the task that has started the child. */
+    String id() {
+      return task.history()
+          .find(EntryKind.CANCEL)
+          .map(it -> it.result().asUtf8())
+          .orElse(task.id());
+    }
+
+    /** Returns the words for the repair that replaces the child. */
+    String startOfRerun() {
+      String call = EntryKind.CHILD.matches(entry) ? EntryKind.CHILD.subjectOf(entry) : entry;
+      boolean isStopped =
+          task.history().has(EntryKind.CANCEL) || task.history().has(EntryKind.CLEANUP);
+      return "task '%s' again from %s"
+          .formatted(id(), isStopped ? "the beginning" : "'" + call + "'");
     }
   }
 

@@ -99,9 +99,10 @@ public final class RepairPlanner {
       requireNo(state.kept.obstacleToDelete(id));
       if (task.isPresent() && isCareful()) {
         History history = task.get().history();
-        warnings.addAll(
-            new Hazards(state, task.get(), repair, Cut.to(history), new Compensations(history))
-                .warnings());
+        Cut all = Cut.to(history);
+        Compensations compensations = compensationsOf(task.get());
+        warnings.addAll(new Hazards(state, task.get(), repair, all, compensations).warnings());
+        sortOutChildren(all.children(history), compensations);
       }
       return planned(task, id, Cut.to(History.NONE), "");
     } else if (task.isEmpty()) {
@@ -197,7 +198,7 @@ public final class RepairPlanner {
 
   /** Weighs the {@link Hazards} of a cut, and returns the history with which the task goes on. */
   private History checked(TaskRecord task, Cut cut) throws Refusal {
-    Compensations compensations = new Compensations(task.history());
+    Compensations compensations = compensationsOf(task);
     Hazards hazards = new Hazards(state, task, repair, cut, compensations);
     for (String objection : hazards.objections()) {
       require(repair.isForced(), objection + ", or force this repair if you know better");
@@ -219,6 +220,12 @@ public final class RepairPlanner {
         : own;
   }
 
+  private static Compensations compensationsOf(TaskRecord task) {
+    return new Compensations(
+        task.history(),
+        task.end().filter(it -> it.status() == TaskRecord.Status.COMPLETED).isPresent());
+  }
+
   private void sortOutChildren(Map<String, Started.Child> children, Compensations compensations) {
     long work = 0;
     for (Map.Entry<String, Started.Child> it : children.entrySet()) {
@@ -229,7 +236,7 @@ public final class RepairPlanner {
         work += child.weight();
         if (work > MAX_LOTS * state.bounds.lotBytes()) {
           warnings.add(
-              "from '%s' on, the new run waits for no compensating child, and a retry of all tasks includes the failed ones; delete those"
+              "from '%s' on, no run waits for compensating children, and a retry of all tasks includes failed ones; delete those"
                   .formatted(child.id()));
           return;
         }

@@ -67,6 +67,10 @@ final class Repairs {
       case COPY -> copy(id, planned, from);
       case RERUN -> rerun(id, planned, "run again" + from);
     }
+    for (String child : planned.failed()) {
+      TaskRow row = state.find(child).orElseThrow();
+      state.tasks.replaceKept(row, state.children.handled(row, id));
+    }
     if (repair.action() != Repair.Action.DELETE) {
       rules.warn(planned.plan().task(), planned.plan().warnings());
     }
@@ -157,10 +161,6 @@ final class Repairs {
     cut(id, planned.cut(), notes);
     if (isCareful()) {
       notification.ifPresent(it -> state.followers.notifyAgain(id, it));
-      for (String child : planned.failed()) {
-        TaskRow row = state.find(child).orElseThrow();
-        state.tasks.replaceKept(row, state.children.handled(row, id));
-      }
       state.holds.awaitEarlierRun(
           id,
           old.award().filter(any -> old.isHeld()).map(Award::token),

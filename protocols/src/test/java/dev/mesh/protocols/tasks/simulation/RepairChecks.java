@@ -58,6 +58,7 @@ final class RepairChecks {
       case DELETE -> {
         assertFalse(world.keys.isBlockedBy(task), () -> task + " blocks its key, and is deleted");
         model.delete(id);
+        task.generation.children.values().forEach(it -> it.mayBeHandled |= it.isFailed());
       }
       case DROP_SIGNAL -> dropSignal(task, repair.entry());
       case COPY -> copy(task, repair);
