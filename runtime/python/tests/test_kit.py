@@ -114,6 +114,19 @@ class Kit(unittest.TestCase):
         self.kit.run_for(1)
         self.assertEqual(list("abde"), [self.client.result(it["id"]) for it in self.client.tasks(kind="echo")])
 
+    def test_a_task_that_takes_no_signal_uses_up_one(self) -> None:
+        self.kit.worker.handle("deaf")(lambda task: None)
+        self.client.signal_or_start("t", "say", "a", kind="deaf", id="a")
+        self.client.signal("t", "say", "plain", id="plain")
+        for word in "bc":
+            self.client.signal_or_start("t", "say", word, kind="deaf", id=word)
+        self.kit.run_for(1)
+        self.assertEqual(3, len(list(self.client.tasks(kind="deaf"))))
+        for word in ("a", "plain", "c"):
+            self.client.signal_or_start("t", "say", word, kind="deaf", id=word)
+        self.kit.run_for(1)
+        self.assertEqual(4, len(list(self.client.tasks(kind="deaf"))))
+
     def test_a_failed_task_replies_after_its_retry(self) -> None:
         banks = [0, 1]
 

@@ -116,6 +116,20 @@ test("untaken signals go to the next task", async () => {
   assert.deepEqual(results, [..."abde"]);
 });
 
+test("a task that takes no signal uses up one", async () => {
+  kit.worker.handle("deaf", () => null);
+  const send = (id: string) => kit.client.signalOrStart("deaf", null, { id: "t" }, "say", id, { id });
+  await send("a");
+  await kit.client.task("t").signal("say", "plain", { id: "plain" });
+  for (const id of "bc") await send(id);
+  await kit.runFor(1000);
+  for (const id of ["a", "plain", "c"]) await send(id);
+  await kit.runFor(1000);
+  const ids = [];
+  for await (const { id } of kit.client.tasks({ kind: "deaf" })) ids.push(id);
+  assert.equal(ids.length, 4);
+});
+
 test("a failed task may still reply", async () => {
   const wallet = await start("t", async (_, task) => assert.fail(String(await task.signal("pay"))));
   await assert.rejects(wallet.ask("pay", 1, { id: "r1" }), { name: "MeshError", code: "no-reply-yet", message: /same id 'r1'/ });

@@ -172,7 +172,9 @@ class _Door:
         old, new = self._ledger.tasks.get(task_id), _Record(body["task"], self._ledger.now)
         _require(not new.mode, "serialMode", new.mode, "none to a task that a signal starts")
         sender = (name, query["id"])
-        is_new = not old or sender not in (old.cleanup or old).signals
+        last = old and (old.cleanup or old)
+        is_new = not last or sender not in last.signals or (
+            last.end not in ("", "failed") and sender in last.unused_signals())
         if not old:
             self._ledger.accept(new)
         elif is_new:
@@ -182,7 +184,7 @@ class _Door:
                 self._ledger.replace(old, new)
         self._signal(query, _bytes_of(body, "value"), task_id, name)
         task = self._ledger.tasks[task_id]
-        if is_new:
+        if is_new or (not task.end and sender in task.unused_signals() and sender not in task.starting):
             task.mark_starting(sender, new.fields, is_first=task is new)
         return {"id": task_id, "existing": task is old}
 

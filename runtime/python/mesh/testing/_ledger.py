@@ -69,13 +69,17 @@ class _Ledger:
             if (old := self.tasks.get(ended.id + suffix)) and old.end:
                 kept = self.tasks[earlier + suffix] = copy.copy(self.tasks.pop(old.id))
                 kept.id, kept.fields, kept.stream = earlier + suffix, {**old.fields, "id": earlier + suffix}, _Stream()
-        new.signals, new.replies = (ended.cleanup or ended).signals, ended.replies
+        last = ended.cleanup or ended
+        unused = last.unused_signals()
+        new.signals, new.replies = {it: value for it, value in last.signals.items() if it not in unused}, ended.replies
         new.stream.events = ended.stream.events
         self.accept(new)
 
     def _pass_signals_on(self, task: _Record) -> None:
-        if left := task.left_signals():
-            self.replace(task, new := _Record(task.next_fields, self.now))
+        if left := [it for it in task.unused_signals() if it in task.starting]:
+            new = _Record(task.next_fields, self.now)
+            new.deadline = new.deadline if new.deadline > self.now else math.inf
+            self.replace(task, new)
             for sender in left:
                 new.add_signal(sender[0], task.signals[sender], sender)
                 new.mark_starting(sender, task.next_fields, is_first=True)
@@ -359,6 +363,7 @@ class _Ledger:
         cleanup.history = {**dict(seen), _EntryKind.CANCEL.entry(): task.id.encode(), **task.history}
         cleanup.payload, cleanup.timers, cleanup.signals = task.payload, task.timers, dict(task.signals)
         cleanup.stopped, cleanup.keyed_results, cleanup.senders = task, set(task.keyed_results), dict(task.senders)
+        cleanup.first_signals = task.first_signals
         cleanup.has_inherited_key = bool(task.key and self.keys.queues[task.key][:1] == [task])
         cleanup.put_results_before_cancel()
         for child in task.children:

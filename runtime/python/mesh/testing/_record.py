@@ -249,11 +249,12 @@ class _Record:
         if is_first:
             self.first_signals.add(sender)
 
-    def left_signals(self) -> list[tuple[str, str]]:
-        """Returns the signals that go to the next task. A task that takes none of its first ones ends the chain."""
-        taken = {it for entry, it in self.senders.items() if _EntryKind.TAKEN.entry(entry) in self.history}
-        spent = taken if taken & self.first_signals else taken | self.first_signals
-        return [it for it in self.senders.values() if it in self.starting and it not in spent]
+    def unused_signals(self) -> list[tuple[str, str]]:
+        """Returns the signals without an effect. A task that takes none of its first ones uses up the oldest."""
+        spent = {it for entry, it in self.senders.items() if _EntryKind.TAKEN.entry(entry) in self.history}
+        if not spent & self.first_signals:
+            spent.update([it for it in self.senders.values() if it in self.first_signals][:1])
+        return [it for it in self.senders.values() if it not in spent]
 
     def put_results_before_cancel(self) -> None:
         """Keeps a keyed child that has completed from passing for cancelled, because it has changed a state."""

@@ -7,7 +7,7 @@ import { bytesOf, type Data, dataOf, field, textOf } from "../values/data.js";
 import { parseJson } from "../values/json.js";
 import { stringifyJson } from "../values/writer.js";
 import type { Ledger } from "./ledger.js";
-import { replace } from "./next-tasks.js";
+import { replace, unusedSignals } from "./next-tasks.js";
 import { type Fields, TaskRecord } from "./record.js";
 import { check, checkModelled, checkName, NotModelled, Refusal } from "./refusals.js";
 import type { Scheduler } from "./scheduler.js";
@@ -162,7 +162,9 @@ export class Door implements Transport {
     const [old, fresh] = [this.ledger.tasks.get(id), new TaskRecord({ ...body.task, id }, this.ledger.now)];
     check(fresh.fields.serialMode === undefined, "keyMode", fresh.fields.serialMode, "none to a task that a signal starts");
     const sender = `${name}:${query.get("id")}`;
-    const isNew = !(old?.cleanup ?? old)?.signals.has(sender);
+    const last = old?.cleanup ?? old;
+    const isUnused = !!last && unusedSignals(last).has(sender);
+    const isNew = !last?.signals.has(sender) || (isUnused && !!last.end && last.end !== "failed");
     if (!old) this.ledger.accept(fresh);
     else if (isNew) {
       if (old.end === "failed" || old.kind !== fresh.kind || (old.cleanup && !old.cleanup.end)) {
@@ -171,7 +173,7 @@ export class Door implements Transport {
       if (old.end) replace(this.ledger, old, fresh);
     }
     const task = this.ledger.find(id);
-    if (isNew) task.markStarting(sender, fresh.fields, task === fresh);
+    if (isNew || (isUnused && !task.starting.has(sender))) task.markStarting(sender, fresh.fields, task === fresh);
     await this.#signal({ ...asked, body: dataOf(body, "value") });
     return { id, existing: task === old };
   }

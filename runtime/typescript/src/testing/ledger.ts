@@ -334,6 +334,7 @@ export class Ledger {
     cleanup.history = new Map(entries.toSpliced(unseen < 0 ? entries.length : unseen, 0, ["cancel:", task.id]));
     [cleanup.payload, cleanup.timers, cleanup.signals] = [task.payload, task.timers, new Map(task.signals)];
     [cleanup.stopped, cleanup.keyedResults, cleanup.senders] = [task, new Set(task.keyedResults), new Map(task.senders)];
+    for (const sender of task.firstSignals) cleanup.firstSignals.add(sender);
     cleanup.hasInheritedKey = !!task.key && this.queueOf(task.key)[0] === task;
     cleanup.putResultsBeforeCancel();
     for (const child of task.children) child.parent = cleanup;

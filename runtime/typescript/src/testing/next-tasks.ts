@@ -13,21 +13,29 @@ export function replace(ledger: Ledger, ended: TaskRecord, fresh: TaskRecord): v
     ledger.tasks.delete(old.id);
     ledger.tasks.set(kept.id, Object.assign(kept, { ...old, id: kept.id, fields: kept.fields, stream: kept.stream }));
   }
-  [fresh.signals, fresh.replies, fresh.stream.events] = [(ended.cleanup ?? ended).signals, ended.replies, ended.stream.events];
+  const last = ended.cleanup ?? ended;
+  const unused = unusedSignals(last);
+  fresh.signals = new Map([...last.signals].filter(([sender]) => !unused.has(sender)));
+  [fresh.replies, fresh.stream.events] = [ended.replies, ended.stream.events];
   ledger.accept(fresh);
+}
+
+/** Returns the entries of the signals without an effect, by sender. A task that takes none of its first ones uses up the oldest. */
+export function unusedSignals(task: TaskRecord): Map<string, string> {
+  const isTaken = (entry: string) => task.history.has(`taken:${entry}`);
+  const first = [...task.senders].filter(([, sender]) => task.firstSignals.has(sender)).map(([entry]) => entry);
+  const spent = first.some(isTaken) ? undefined : first[0];
+  return new Map([...task.senders].filter(([entry]) => !isTaken(entry) && entry !== spent).map(([entry, sender]) => [sender, entry]));
 }
 
 /** Starts the next task with the signals of signalOrStart that a completed task has left. */
 export function passSignalsOn(ledger: Ledger, task: TaskRecord): void {
-  const starting = [...task.senders].filter(([, sender]) => task.starting.has(sender));
-  const isTaken = (entry: string) => task.history.has(`taken:${entry}`);
-  // A chain of tasks ends with the first one that takes none of its first signals.
-  const hasAdvanced = starting.some(([entry, sender]) => task.firstSignals.has(sender) && isTaken(entry));
-  const left = starting.filter(([entry, sender]) => !isTaken(entry) && (hasAdvanced || !task.firstSignals.has(sender)));
+  const left = [...unusedSignals(task)].filter(([sender]) => task.starting.has(sender));
   if (!task.nextFields || left.length === 0) return;
-  const fresh = new TaskRecord(task.nextFields, ledger.now);
+  const wanted = new TaskRecord(task.nextFields, ledger.now);
+  const fresh = wanted.deadline > ledger.now ? wanted : new TaskRecord({ ...task.nextFields, deadline: undefined }, ledger.now);
   replace(ledger, task, fresh);
-  for (const [entry, sender] of left) {
+  for (const [sender, entry] of left) {
     fresh.addSignal(partOf(entry), task.history.get(entry)!, sender);
     fresh.markStarting(sender, task.nextFields, true);
   }

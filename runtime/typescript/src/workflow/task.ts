@@ -24,7 +24,7 @@ export interface Child<R> extends Pending<R> {
 export interface StepContext {
   /** Aborts after a cancel, a time-out or a lost lease, and when the run ends without this step. */
   readonly signal: AbortSignal;
-  /** The step's name in the history. With the task's id, it makes an idempotency key. */
+  /** The step's name in the history. For an idempotency key, add `task.uuid()`, because later runs and tasks can have the same id. */
   readonly name: string;
   /** Like `Task.emit`, but also for callbacks that have lost the step's async context. */
   readonly emit: (chunk: string | Uint8Array) => Promise<void>;

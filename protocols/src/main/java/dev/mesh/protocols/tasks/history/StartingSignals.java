@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
  * The signals of signal-or-start in a history, and the task that they start if the handler leaves
  * them.
  *
- * <p>A task passes on the signals with which it began only if it has taken one of them. So each
- * task of a chain uses up a signal, and the chain ends even if the handler takes none.
+ * <p>A task that takes none of the signals with which it began uses up the oldest one. So each task
+ * of a chain uses up a signal, and the chain ends even if the handler takes none.
  */
 public final class StartingSignals {
   private StartingSignals() {}
@@ -76,13 +76,50 @@ public final class StartingSignals {
     }
     boolean hasAdvanced = positions(history, Role.FIRST).anyMatch(it -> isTaken(history, it));
     return IntStream.concat(
-            positions(history, Role.FIRST).filter(any -> hasAdvanced),
+            positions(history, Role.FIRST).skip(hasAdvanced ? 0 : 1),
             positions(history, Role.STARTS))
         .filter(it -> !isTaken(history, it))
         .sorted()
         .boxed()
         .flatMap(it -> history.entries().subList(it, it + 2).stream())
         .toList();
+  }
+
+  /**
+   * Returns the ids of the signals that have had no effect: the handler has not taken them, and
+   * they have not started the task.
+   */
+  public static Set<String> unusedIds(History history) {
+    Set<String> ids = new LinkedHashSet<>();
+    IntStream.concat(
+            positions(history, Role.FIRST).skip(1),
+            IntStream.concat(positions(history, Role.STARTS), positions(history, Role.PLAIN)))
+        .filter(it -> !isTaken(history, it))
+        .forEach(it -> ids.add(history.entries().get(it).name()));
+    return ids;
+  }
+
+  /** Returns a history that has forgotten its {@link #unusedIds}. */
+  public static History withoutUnusedIds(History history) {
+    Set<String> unused = unusedIds(history);
+    return History.of(
+        history.entries().stream().filter(it -> !unused.contains(it.name())).toList());
+  }
+
+  /** Lets a plain signal that still waits start the next task, too, if the handler leaves it. */
+  public static History withStarting(History history, String sent, TaskContent next, long now) {
+    int position = history.positionOf(sent);
+    boolean waits =
+        position >= 0
+            && Requests.hasRole(history.entries().get(position), Role.PLAIN)
+            && Requests.isPairAt(history, position)
+            && !isTaken(history, position);
+    return waits
+        ? withNextTask(
+            history.map(it -> it.name().equals(sent) ? Requests.withRole(it, Role.STARTS) : it),
+            next,
+            now)
+        : history;
   }
 
   /** Returns the positions of the ids that have a role, and stand in front of their signals. */

@@ -151,6 +151,21 @@ public record TaskSpec(
         other);
   }
 
+  public TaskSpec withoutDeadline() {
+    return new TaskSpec(
+        requirement,
+        priority,
+        attempts,
+        notBefore,
+        Long.MAX_VALUE,
+        after,
+        limit,
+        group,
+        metadata,
+        queueing,
+        tags);
+  }
+
   public TaskSpec withoutGroup() {
     return new TaskSpec(
         requirement,

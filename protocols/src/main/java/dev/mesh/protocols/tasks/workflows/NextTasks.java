@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.RoundRobinJobs;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -80,17 +81,19 @@ public final class NextTasks {
   }
 
   /**
-   * @param before the history with the ids of the earlier signals
+   * @param last the history with the ids of the earlier signals
    */
   private void accept(
       String id,
       Optional<TaskRecord> earlier,
       TaskContent content,
-      History before,
+      History last,
       List<HistoryEntry> signals) {
+    History before =
+        entry.has(Behaviour.NEXT_TASKS) ? StartingSignals.withoutUnusedIds(last) : last;
     earlier
         .flatMap(TaskRecord::award)
-        .ifPresent(last -> attachments.chunksOf(id).ifPresent(it -> it.continued(last.token())));
+        .ifPresent(run -> attachments.chunksOf(id).ifPresent(it -> it.continued(run.token())));
     List<HistoryEntry> entries =
         new ArrayList<>(QueuedSignals.latestIds(before, rules.signals.idsInHistory()));
     entries.addAll(signals);
@@ -131,9 +134,15 @@ public final class NextTasks {
             StartingSignals.without(ended.history(), left).without(EntryKind.UNTAKEN),
             entry.wall());
     rules.kept.moveAside(ended.withData(ended.content().payload(), rest));
-    TaskContent content = StartingSignals.nextTask(ended.history()).orElseThrow();
+    TaskContent content = inTime(StartingSignals.nextTask(ended.history()).orElseThrow());
     accept(id, Optional.of(ended), content, rest, StartingSignals.asFirst(left));
     entry.charge(bounds.pageWeight());
+  }
+
+  /** The deadline of the latest call must not take the signals of all callers along. */
+  private TaskContent inTime(TaskContent next) {
+    TaskSpec spec = next.readSpec();
+    return spec.deadline() > entry.wall() ? next : next.with(spec.withoutDeadline());
   }
 
   // ---- work for later entries

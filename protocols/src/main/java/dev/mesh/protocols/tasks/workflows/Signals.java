@@ -103,7 +103,15 @@ public final class Signals {
                     known
                         .flatMap(this::cleanupOf)
                         .flatMap(it -> verdictOnRepeat(it, signal, signalId)));
-    if (repeated.isPresent()) {
+    String sent = EntryNames.sent(EntryNames.signalOf(signal.name()), change.signalId());
+    boolean isSame =
+        repeated.equals(Optional.of(Verdict.EXISTS)) && entry.has(Behaviour.NEXT_TASKS);
+    if (isSame
+        && known.get().isOpen()
+        && known.get().content().readKind().equals(content.readKind())) {
+      letStart(open(id).orElseThrow(), sent, content);
+    }
+    if (repeated.isPresent() && !(isSame && hasEndedWithout(known.get(), sent))) {
       return repeated.get();
     } else if (rules.kept.obstacleToStart(id, content.readKind()).isPresent()) {
       return Verdict.STALE;
@@ -115,6 +123,24 @@ public final class Signals {
     }
     rules.nextTasks.start(id, known, content, entriesOf(signal, signalId, Role.PLAIN));
     return Verdict.DONE;
+  }
+
+  /** The first call with this id may have been a plain signal. */
+  private void letStart(TaskRow task, String sent, TaskContent next) {
+    History history = task.record().history();
+    History marked = StartingSignals.withStarting(history, sent, next, entry.wall());
+    if (!marked.find(sent).equals(history.find(sent))) {
+      tasks.replace(task, task.with(marked));
+    }
+  }
+
+  /** Returns whether a signal can no longer have any effect, so that its repetition counts. */
+  private boolean hasEndedWithout(TaskRecord task, String sent) {
+    TaskRecord last = cleanupOf(task).orElse(task);
+    return !last.isOpen()
+        && !last.hasFailed()
+        && !rules.nextTasks.isDue(task.id())
+        && StartingSignals.unusedIds(last.history()).contains(sent);
   }
 
   /** Returns the clean-up that has got the signals of a stopped task, and the later ones. */

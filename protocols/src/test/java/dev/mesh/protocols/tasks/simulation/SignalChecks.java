@@ -9,10 +9,13 @@ import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -92,15 +95,28 @@ final class SignalChecks {
       boolean isQueued = verdict == Verdict.EXISTS && !isRepeated;
       assertNotEquals(Verdict.DONE, verdict, id);
       signalled(old.get(), entry, signal.id(), isQueued ? Verdict.DONE : verdict);
-      if (isQueued && ledger.isAtLevel3()) {
+      boolean waits =
+          verdict == Verdict.EXISTS
+              && old.get().kind.equals(content.readKind())
+              && untakenOf(old.get()).contains(signal)
+              && !old.get().starting.contains(signal);
+      if (waits && ledger.isAtLevel3()) {
         old.get().starting.add(signal);
         old.get().next = content;
       }
     } else if (verdict == Verdict.DONE) {
-      assertFalse(isRepeated && isWhole(old.get()), () -> "a repeated signal starts " + id);
+      assertFalse(
+          isRepeated && isWhole(old.get()) && !unusedOf(old.get()).contains(signal),
+          () -> "a repeated signal starts " + id);
       start(id, content, old, List.of(signal));
     } else if (verdict != Verdict.STALE) {
       assertTrue(isRepeated, () -> old + " gets a signal");
+      assertFalse(
+          old.get().end.status == Status.COMPLETED
+              && isWhole(old.get())
+              && !isDue(id)
+              && unusedOf(old.get()).contains(signal),
+          () -> old + " swallows a signal that it has not taken");
       world.coverage.add(Situation.REPEATED_START_AFTER_END);
     } else {
       assertTrue(mayObstructStart(id), () -> "a signal does not start " + id);
@@ -144,7 +160,7 @@ final class SignalChecks {
                                   own -> it.id().equals(own.id()) && it.name().equals(own.name())))
               .filter(
                   it ->
-                      (isWhole && ended.received.contains(it))
+                      (isWhole && ended.received.contains(it) && !unusedOf(ended).contains(it))
                           || ledger.knowsSignal(id, "sent:" + it.name() + ":" + it.id().get()))
               .forEach(task.received::add);
           task.stream = ended.stream;
@@ -179,20 +195,33 @@ final class SignalChecks {
 
   // ---- signals that a completed task has left
 
+  private static List<ModelTask.Signal> untakenOf(ModelTask task) {
+    return task.generation.signalEntries().entrySet().stream()
+        .filter(it -> !task.generation.stored.containsKey("taken:" + it.getKey()))
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+
+  /** Returns the untaken signals, except for the one that has started the task. */
+  private List<ModelTask.Signal> unusedOf(ModelTask task) {
+    Optional<ModelTask.Signal> oldest = oldestFirstOf(task);
+    return untakenOf(task).stream()
+        .filter(it -> ledger.isAtLevel3() && !oldest.equals(Optional.of(it)))
+        .toList();
+  }
+
+  private static Optional<ModelTask.Signal> oldestFirstOf(ModelTask task) {
+    return task.generation.signals.stream().filter(task.first::contains).findFirst();
+  }
+
   private static List<ModelTask.Signal> leftBy(ModelTask task) {
-    List<ModelTask.Signal> taken = new ArrayList<>();
-    task.generation
-        .signalEntries()
-        .forEach(
-            (entry, it) -> {
-              if (task.generation.stored.containsKey("taken:" + entry)) {
-                taken.add(it);
-              }
-            });
-    boolean hasAdvanced = taken.stream().anyMatch(task.first::contains);
-    return task.generation.signals.stream()
-        .filter(it -> task.starting.contains(it) && !taken.contains(it))
-        .filter(it -> hasAdvanced || !task.first.contains(it))
+    List<ModelTask.Signal> untaken = untakenOf(task);
+    boolean hasAdvanced =
+        task.generation.signals.stream()
+            .anyMatch(it -> task.first.contains(it) && !untaken.contains(it));
+    return untaken.stream()
+        .filter(task.starting::contains)
+        .filter(it -> hasAdvanced || !oldestFirstOf(task).equals(Optional.of(it)))
         .toList();
   }
 
@@ -211,7 +240,13 @@ final class SignalChecks {
   private void startNext(ModelTask task) {
     due.remove(task);
     world.coverage.add(Situation.SIGNAL_PASSED_ON);
-    start(task.id, task.next, Optional.of(task), leftBy(task));
+    TaskSpec next = task.next.readSpec();
+    boolean isLate = next.deadline() <= ledger.checks.stamp.wall();
+    start(
+        task.id,
+        isLate ? task.next.with(next.withoutDeadline()) : task.next,
+        Optional.of(task),
+        leftBy(task));
   }
 
   boolean isDue(String id) {

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.TaskSpec;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,7 +90,39 @@ class NextTasksTest {
     completeAfter();
     assertEquals(List.of("signal:go=b", "signal:go:2=c"), signals());
     completeAfter();
+    assertEquals(List.of("signal:go=c"), signals());
+    completeAfter();
     assertEquals(Optional.empty(), ledger.state.find("t"));
+  }
+
+  @Test
+  void theRepetitionOfAPlainSignalCountsUnlessThatSignalWasTaken() {
+    send("a");
+    List.of("b", "c", "d").forEach(it -> sendPlain(it, it));
+    assertEquals(Verdict.EXISTS, send("b"));
+    completeAfter("signal:go");
+    assertEquals(List.of("signal:go=b"), signals());
+    sendPlain("e", "e");
+    completeAfter("signal:go");
+
+    assertEquals(Verdict.DONE, send("e"));
+    List.of("a", "b", "c", "e").forEach(this::send);
+    assertEquals(List.of("signal:go=e", "signal:go:2=c"), signals());
+  }
+
+  @Test
+  void aDeadlineThatHasPassedLosesNoSignal() {
+    send("a");
+    TaskSpec spec = StateFixture.task(Optional.empty()).readSpec();
+    TaskSpec late =
+        new TaskSpec(spec.requirement(), 0, 0, 0, 1, spec.after(), spec.limit(), spec.group());
+    ledger.apply(
+        it ->
+            it.add(
+                new Change.SignalOrStart(
+                    "t", TaskContent.of(late, Bytes.EMPTY), signal("b"), "b")));
+    completeAfter("signal:go");
+    assertEquals(Long.MAX_VALUE, ledger.row("t").spec().deadline());
   }
 
   @Test
