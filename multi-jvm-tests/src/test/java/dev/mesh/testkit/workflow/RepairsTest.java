@@ -13,6 +13,7 @@ import dev.mesh.task.steps.Cancelled;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
+import dev.mesh.workflow.TypedTask;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.net.URI;
@@ -285,10 +286,84 @@ class RepairsTest extends KitFixture {
     TaskHandle<String> parent = workflows.start(PARENT.task("").id("p"));
     kit.signal("p", "unread", bytes("1"));
     kit.runUntilIdle();
-    assertContains("the failed child 'p:c'", verdict("p", TaskRepair.rerunFrom("c")));
+    assertContains("the failed task 'p:c'", verdict("p", TaskRepair.rerunFrom("c")));
     assertContains(
         "not taken 1 of its signals", "" + parent.repair(TaskRepair.delete()).warnings());
     assertContains("task 'p' has gone on without", kit.view("p:c").warnings().get(0));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "keyed, failed task 'k~",
+    "grandchild, failed task 'p:c:c'",
+    "cancelled, clean-up 'p:c:cleanup'"
+  })
+  void aRerunNamesTheDescendantWhoseWorkStays(String way, String expected) {
+    workflows.handle(
+        CHILD,
+        (none, steps) -> {
+          try {
+            return effect(steps, "charge") + steps.step(failing("ship", 9));
+          } catch (Cancelled e) {
+            steps.uncancellable(() -> steps.step(failing("refund", 9)));
+            throw e;
+          }
+        });
+    workflows.handle(
+        PARENT,
+        (depth, steps) -> {
+          boolean goesDeeper = way.equals("grandchild") && depth.isEmpty();
+          TypedTask<String> child = (goesDeeper ? PARENT : CHILD).task("deep");
+          return steps.start("c", way.equals("keyed") ? child.key("k") : child).get();
+        });
+    start();
+    if (!way.equals("keyed")) {
+      kit.cancel("p:c");
+    }
+    kit.runUntilIdle();
+    assertContains(expected, verdict("p", TaskRepair.rerunFrom("c")));
+    assertContains(expected, verdict("p", TaskRepair.delete()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, COMPLETED", "9, FAILED"})
+  void theCleanupOfACompensatedSagaCompletes(int failures, TaskStatus end) {
+    workflows.handle(
+        PARENT,
+        (none, steps) -> {
+          try {
+            return effect(steps, "reserve") + steps.step(failing("charge", 9));
+          } catch (Exception e) {
+            shielded(steps, "refund");
+            steps.uncancellable(() -> steps.step(failing("release", failures)));
+            throw e;
+          }
+        });
+    start().cancel();
+    kit.runUntilIdle();
+    assertEquals(end, kit.view("p:cleanup").status());
+  }
+
+  @Test
+  void theRetryOfAProxyReplacesACompensationThatHasFailedForGood() {
+    workflows.handle(
+        CHILD,
+        (none, steps) -> {
+          if (effects.add("back") && effects.size() == 1) {
+            throw new PermanentFailure("the account is closed");
+          }
+          return "";
+        });
+    workflows.handle(
+        PARENT,
+        (none, steps) -> {
+          steps.uncancellable(() -> steps.start("back", CHILD.task("").key("k")).get());
+          return "done";
+        });
+    TaskHandle<String> parent = start();
+    List.of("p:back", "p").forEach(kit::retry);
+    assertEquals("done", parent.result());
+    assertEffects("back", "back");
   }
 
   @Test

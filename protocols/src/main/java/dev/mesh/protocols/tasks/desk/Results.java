@@ -366,6 +366,10 @@ final class Results {
     int failures = task.record().tries().failures();
     if (outcome == Outcome.SUCCESS) {
       end(task, result, Status.COMPLETED, result.output(), then);
+    } else if (outcome == Outcome.PERMANENT_FAILURE
+        && Compensations.leavesNothingToUndo(task.record().history(), result.commands())) {
+      End end = new End(Status.COMPLETED, Bytes.EMPTY, result.startedAt(), desk.wall());
+      desk.endings().end(task, result.token(), end, !result.commands().isEmpty(), then);
     } else if (outcome == Outcome.STEP) {
       record(task, result, noEntries(), then);
     } else if (outcome == Outcome.SUSPENDED) {

@@ -237,6 +237,30 @@ public final class Compensations {
         .isPresent();
   }
 
+  /**
+   * Returns whether a clean-up has only met the failure that its task has compensated for: it has
+   * stored nothing, and the last work is a finished compensation.
+   *
+   * @param commands those of the clean-up's last report
+   */
+  public static boolean leavesNothingToUndo(History history, List<StepCommand> commands) {
+    if (!history.has(EntryKind.CANCEL) || !history.has(EntryKind.UNCANCELLABLE)) {
+      return false;
+    }
+    History last = history;
+    for (StepCommand command : commands) {
+      if (command instanceof StepCommand.Store it) {
+        last = Notes.stored(last, new HistoryEntry(it.name(), 0, it.value()));
+      }
+    }
+    Compensations all = new Compensations(last);
+    return last.entries().stream()
+            .skip(last.positionOf(EntryKind.CANCEL.entry()))
+            .noneMatch(it -> it.kind().isActOfHandler())
+        && all.isCompensating()
+        && all.works.stream().filter(all::isCompensation).map(Work::name).allMatch(last::has);
+  }
+
   private static Optional<String> firstName(Stream<Work> works) {
     return works.map(Work::name).findFirst();
   }

@@ -4,6 +4,7 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Notes;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.spec.Serial;
@@ -15,12 +16,12 @@ import java.util.stream.Stream;
 
 /**
  * Warns of the other tasks that have acted on the end of a task, and will not see another end: its
- * ancestors, its successors and its copy. A retry and a repair share these warnings. Changes
- * nothing.
+ * ancestors, its successors and its copy; also of predecessors that have run again. A retry and a
+ * repair share these warnings. Changes nothing.
  */
 final class Audience {
-  /** The most ancestors that are looked at. */
-  private static final int MAX_DEPTH = 16;
+  /** The most ancestors or predecessors that are looked at. */
+  private static final int MAX_RELATIVES = 16;
 
   private Audience() {}
 
@@ -72,6 +73,7 @@ final class Audience {
     return Stream.of(
             doesNewWork ? ofAncestors(state, task) : Optional.<String>empty(),
             ofReplacement(state, task),
+            ofPredecessors(state, task),
             ofSuccessors(state, task),
             ofCopy(task))
         .flatMap(Optional::stream)
@@ -99,6 +101,29 @@ final class Audience {
                     .formatted(String.join("', '", it), task.id()));
   }
 
+  static Optional<String> ofPredecessors(LedgerState state, TaskRecord task) {
+    return task.content().readSpec().after().tasks().stream()
+        .limit(MAX_RELATIVES)
+        .filter(it -> state.entry.ledger().keeps(it) && hasRunAgain(state, task, it))
+        .findFirst()
+        .map(
+            "the task keeps the outcome that it has got from task '%s', which has run again since; for the new outcome, submit a new task"
+                ::formatted);
+  }
+
+  /** A retry or a repair gives a task a new time of submission. */
+  private static boolean hasRunAgain(LedgerState state, TaskRecord task, String predecessor) {
+    String result = EntryKind.AFTER.entry(predecessor);
+    Optional<Long> gotAt =
+        Stream.of(result, EntryKind.SHARED.entry(result), EntryKind.ENDED.entry(result))
+            .flatMap(it -> task.history().find(it).stream())
+            .map(HistoryEntry::at)
+            .findFirst();
+    return gotAt
+        .flatMap(at -> state.tasks.findRecord(predecessor).filter(it -> it.submittedAt() > at))
+        .isPresent();
+  }
+
   private static Optional<String> ofCopy(TaskRecord task) {
     return task.history()
         .find(EntryKind.COPIED_TO)
@@ -111,7 +136,7 @@ final class Audience {
   /** Goes up until an ancestor has gone on, or still waits for the work. */
   private static Optional<String> ofAncestors(LedgerState state, TaskRecord task) {
     TaskRecord child = task;
-    for (int depth = 0; depth < MAX_DEPTH; depth++) {
+    for (int depth = 0; depth < MAX_RELATIVES; depth++) {
       Optional<String> proxy = proxyOf(child);
       Optional<TaskRecord> next;
       if (proxy.isPresent() && !state.entry.ledger().keeps(proxy.get())) {

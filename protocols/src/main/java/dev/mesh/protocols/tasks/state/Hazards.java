@@ -5,13 +5,11 @@ import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
-import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.state.Parents.Parent;
 import dev.mesh.protocols.tasks.table.TaskRow;
-import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.protocols.tasks.workflows.EarlierTasks;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,13 +18,10 @@ import java.util.stream.Stream;
 
 /**
  * Says what a repair would leave wrong. An <i>objection</i> refuses the repair unless it is forced,
- * and a <i>warning</i> goes into its plan. {@link Audience} has the warnings about other tasks.
- * Changes nothing.
+ * and a <i>warning</i> goes into its plan. {@link Audience} and {@link Leftovers} have the warnings
+ * about other tasks. Changes nothing.
  */
 final class Hazards {
-  /** The most children or predecessors that one warning looks at. */
-  private static final int MAX_RELATIVES = 16;
-
   /** The steps in which libraries keep random ids. */
   private static final String DRAWN_ID = "mesh.uuid.";
 
@@ -35,6 +30,7 @@ final class Hazards {
   private final Repair repair;
   private final Cut cut;
   private final Compensations compensations;
+  private final Leftovers leftovers;
 
   /** Looks at a cut of the task's history; a deletion cuts at the beginning. */
   Hazards(LedgerState state, TaskRecord task, Repair repair, Cut cut, Compensations compensations) {
@@ -43,6 +39,7 @@ final class Hazards {
     this.repair = repair;
     this.cut = cut;
     this.compensations = compensations;
+    this.leftovers = new Leftovers(state);
   }
 
   /** Returns the objections, each as the rest of a sentence about the task. */
@@ -55,12 +52,18 @@ final class Hazards {
       case RERUN ->
           Stream.of(
                   ofCut(),
-                  present(workingStep(), sameId(), detachedChild(), failedChild()),
+                  present(workingStep(), sameId(), detachedChild(), leftovers.below(task, cut)),
                   Audience.ofRerun(state, task))
               .flatMap(List::stream)
               .toList();
       case COPY -> Stream.of(ofCut(), ofCopy()).flatMap(List::stream).toList();
-      case DELETE -> present(failedCleanup(), missingCleanup(), openChild(), untakenSignals());
+      case DELETE ->
+          present(
+              leftovers.below(task, cut),
+              leftovers.ofCleanup(task),
+              leftovers.ofFailure(task),
+              openChild(),
+              untakenSignals());
       case DROP_SIGNAL -> List.of();
     };
   }
@@ -118,10 +121,9 @@ final class Hazards {
             .map(
                 "the compensation '%s' has not finished, so the task's earlier work may still count; undo that work by hand, or let the compensation end first"
                     ::formatted),
-        failedCleanup(),
+        leftovers.ofCleanup(task),
         repeatedCleanup(),
-        reply(),
-        repairedPredecessor());
+        reply());
   }
 
   private Optional<String> workingStep() {
@@ -142,65 +144,6 @@ final class Hazards {
         .filter(any -> isUndone && cut.again().stream().noneMatch(it -> it.startsWith(DRAWN_ID)));
   }
 
-  private Optional<String> repairedPredecessor() {
-    return task.content().readSpec().after().tasks().stream()
-        .limit(MAX_RELATIVES)
-        .filter(it -> state.entry.ledger().keeps(it) && hasRunAgain(it))
-        .findFirst()
-        .map(
-            "the task keeps the outcome that it has got from task '%s', which has run again since; for the new outcome, submit a new task"
-                ::formatted);
-  }
-
-  /** A retry or a repair gives a task a new time of submission. */
-  private boolean hasRunAgain(String predecessor) {
-    String result = EntryKind.AFTER.entry(predecessor);
-    Optional<Long> gotAt =
-        Stream.of(result, EntryKind.SHARED.entry(result), EntryKind.ENDED.entry(result))
-            .flatMap(it -> task.history().find(it).stream())
-            .map(HistoryEntry::at)
-            .findFirst();
-    return gotAt
-        .flatMap(at -> state.tasks.findRecord(predecessor).filter(it -> it.submittedAt() > at))
-        .isPresent();
-  }
-
-  private Optional<TaskRecord> cleanup() {
-    return state
-        .findBrief(
-            task.history()
-                .find(EntryKind.CLEANUP)
-                .map(it -> it.result().asUtf8())
-                .orElse(Cleanups.idFor(task.id())))
-        .map(TaskRow::record);
-  }
-
-  private Optional<String> failedCleanup() {
-    return cleanup()
-        .map(
-            it ->
-                "the clean-up '%s' has not finished, so the task's earlier work may still count; %s first"
-                    .formatted(it.id(), it.isOpen() ? "wait for it" : "retry it"));
-  }
-
-  /** Returns whether a task is a failed workflow that has not undone its work. */
-  private boolean lacksCleanup(String id) {
-    return state
-        .findBrief(id)
-        .filter(it -> it.record().hasFailed())
-        .flatMap(any -> state.find(id))
-        .filter(state.cleanups::canUndo)
-        .map(it -> new Compensations(it.record().history()))
-        .filter(it -> it.hasWork() && it.first().isEmpty())
-        .isPresent();
-  }
-
-  private Optional<String> missingCleanup() {
-    return Optional.of(
-            "nothing undoes the work of the failed workflow; to let it clean up, cancel it first")
-        .filter(any -> lacksCleanup(task.id()));
-  }
-
   private Optional<String> untakenSignals() {
     return Optional.of(
             task.history().entries().stream()
@@ -213,23 +156,9 @@ final class Hazards {
                 ::formatted);
   }
 
-  private Stream<String> cutChildren() {
+  private Optional<String> openChild() {
     return cut.children(task.history()).values().stream()
         .map(Started.Child::id)
-        .limit(MAX_RELATIVES);
-  }
-
-  private Optional<String> failedChild() {
-    return cutChildren()
-        .filter(this::lacksCleanup)
-        .findFirst()
-        .map(
-            "nothing undoes the work of the failed child '%s', which a new child repeats; cancel it first to let it clean up, or retry it and then its parent"
-                ::formatted);
-  }
-
-  private Optional<String> openChild() {
-    return cutChildren()
         .filter(it -> state.findBrief(it).filter(row -> row.record().isOpen()).isPresent())
         .findFirst()
         .map("children such as '%s' go on; cancel them if their work is not wanted"::formatted);
@@ -269,6 +198,7 @@ final class Hazards {
     boolean mayGoOn = task.isOpen() || task.hasFailed();
     String id = task.id();
     return present(
+        Audience.ofPredecessors(state, task),
         Optional.of(
                 (repair.isForced()
                         ? "a cancel or a failure of the copy can undo the work of task '%s' from before '%s'"

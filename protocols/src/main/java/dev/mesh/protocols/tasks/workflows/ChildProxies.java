@@ -200,7 +200,10 @@ public final class ChildProxies {
     return proxy;
   }
 
-  /** Returns a proxy that is open again. An attached child has left its key, and so is replaced. */
+  /**
+   * Returns a proxy that is open again. A child that has left its key is replaced: an attached one,
+   * or one that has failed for good.
+   */
   public TaskRow retried(TaskRow proxy) {
     boolean followsChild = entry.has(Behaviour.RETRY_OF_PROXY);
     if (followsChild && endOfChild(proxy).filter(ChildProxies::isCompleted).isPresent()) {
@@ -208,7 +211,8 @@ public final class ChildProxies {
     }
     TaskRow open =
         proxy.at(Seat.Stage.OUTSIDE).with(proxy.record().history().without(EntryKind.RETURNED));
-    if (!isAttached(open)) {
+    boolean hasPassed = followsChild && endOfChild(proxy).filter(End::isPermanent).isPresent();
+    if (!isAttached(open) && !hasPassed) {
       return asked(open);
     }
     TaskRow fresh = withNewChild(open);

@@ -134,11 +134,11 @@ public final class Signals {
     }
   }
 
-  /** Returns whether a signal can no longer have any effect, so that its repetition counts. */
+  /** Returns whether a task has ended without using a signal, so that its repetition counts. */
   private boolean hasEndedWithout(TaskRecord task, String sent) {
     TaskRecord last = cleanupOf(task).orElse(task);
-    return !last.isOpen()
-        && !last.hasFailed()
+    return !task.isOpen()
+        && !task.hasFailed()
         && !rules.nextTasks.isDue(task.id())
         && StartingSignals.unusedIds(last.history()).contains(sent);
   }

@@ -234,7 +234,10 @@ final class TaskChecks {
   void checkEnd(ModelTask task, boolean isByRun, End end) {
     boolean hasCause =
         switch (end.status()) {
-          case COMPLETED -> isByRun && end.output().equals(takeReport(task, Outcome.SUCCESS));
+          case COMPLETED ->
+              isByRun
+                  && (hasOnlyCompensated(task)
+                      || end.output().equals(takeReport(task, Outcome.SUCCESS)));
           case FAILED ->
               isByRun
                   ? hasRunFailed(task, end)
@@ -244,6 +247,13 @@ final class TaskChecks {
         };
     assertTrue(
         hasCause, () -> task + " ends without a cause: " + end + " " + end.output().asUtf8());
+  }
+
+  /** A clean-up may complete with the failure that its task has compensated for. */
+  private static boolean hasOnlyCompensated(ModelTask task) {
+    return task.cleansUpAfter != null
+        && task.award.report.outcome() == Outcome.PERMANENT_FAILURE
+        && task.generation.stored.keySet().stream().anyMatch(it -> it.matches("(failed|first):.*"));
   }
 
   boolean isCancelled(ModelTask task) {

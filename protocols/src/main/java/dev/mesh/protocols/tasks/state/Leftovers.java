@@ -1,0 +1,91 @@
+package dev.mesh.protocols.tasks.state;
+
+import dev.mesh.protocols.tasks.history.Compensations;
+import dev.mesh.protocols.tasks.history.Cut;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
+import java.util.Optional;
+
+/**
+ * Finds work that nothing undoes: that of a failed workflow, or of a clean-up that has not
+ * finished. A repair that discards such a task, or one of its ancestors, warns of it. Changes
+ * nothing.
+ */
+final class Leftovers {
+  /** The most descendants that one repair looks at. */
+  private static final int MAX_TASKS = 32;
+
+  private final LedgerState state;
+  private int tasksLeft = MAX_TASKS;
+
+  Leftovers(LedgerState state) {
+    this.state = state;
+  }
+
+  /** Returns the first leftover among the children that a cut takes, and their descendants. */
+  Optional<String> below(TaskRecord task, Cut cut) {
+    for (Started.Child child : cut.children(task.history()).values()) {
+      if (tasksLeft-- <= 0) {
+        break;
+      }
+      Optional<String> found = state.kept.findWhole(child.id()).flatMap(this::inOrBelow);
+      if (found.isPresent()) {
+        return found;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** The deepest task comes first, because the cancel of a parent spares a failed child. */
+  private Optional<String> inOrBelow(TaskRecord task) {
+    Optional<String> keyed = ChildProxies.childOf(task);
+    if (keyed.isEmpty()) {
+      return below(task, Cut.to(task.history()))
+          .or(() -> ofCleanup(task))
+          .or(() -> ofFailure(task));
+    } else if (state.entry.ledger().keeps(keyed.get())) {
+      return state.kept.findWhole(keyed.get()).flatMap(this::inOrBelow);
+    }
+    return keyed
+        .filter(any -> task.hasFailed())
+        .map(
+            "the keyed child '%s' has failed; if it has done work that must be undone, cancel it first to let it clean up"
+                ::formatted);
+  }
+
+  Optional<String> ofCleanup(TaskRecord task) {
+    String id =
+        task.history()
+            .find(EntryKind.CLEANUP)
+            .map(it -> it.result().asUtf8())
+            .orElse(Cleanups.idFor(task.id()));
+    return state
+        .findBrief(id)
+        .map(
+            it ->
+                "the clean-up '%s' has not finished, so the earlier work may still count; %s first"
+                    .formatted(id, it.record().isOpen() ? "wait for it" : "retry it"));
+  }
+
+  Optional<String> ofFailure(TaskRecord task) {
+    if (!task.hasFailed() || state.find(task.id()).filter(state.cleanups::canUndo).isEmpty()) {
+      return Optional.empty();
+    }
+    Compensations compensations = new Compensations(task.history());
+    if (compensations.first().isEmpty()) {
+      return Optional.of(
+              "nothing undoes the work of the failed task '%s'; to let it clean up, cancel it first"
+                  .formatted(task.id()))
+          .filter(any -> compensations.hasWork());
+    }
+    return compensations
+        .unfinished(Cut.to(task.history()))
+        .map(
+            it ->
+                "task '%s' has failed in its compensation '%s', so its work may still count; retry it first"
+                    .formatted(task.id(), it));
+  }
+}
