@@ -101,21 +101,24 @@ public record WorkflowCalls(TaskCalls tasks) {
   }
 
   public Reply<TaskRepair.Plan> planRepair(String id, TaskRepair repair) {
-    return Reply.of(
+    return planIn(
         tasks
             .client()
-            .post(TaskCalls.path(id) + "/repairs", Wire.write(Requests.Repair.of(repair, true))),
-        TaskRepair.Plan.class);
+            .post(TaskCalls.path(id) + "/repairs", Wire.write(Requests.Repair.of(repair, true))));
   }
 
   /** Repairs a task, at most once. */
   public Reply<TaskRepair.Plan> repair(String id, TaskRepair repair) {
-    return Reply.of(
+    return planIn(
         tasks
             .client()
             .postOnce(
-                TaskCalls.path(id) + "/repairs", Wire.write(Requests.Repair.of(repair, false))),
-        TaskRepair.Plan.class);
+                TaskCalls.path(id) + "/repairs", Wire.write(Requests.Repair.of(repair, false))));
+  }
+
+  private static Reply<TaskRepair.Plan> planIn(JsonNode json) {
+    List<String> warnings = json.path("warnings").valueStream().map(JsonNode::asText).toList();
+    return new Reply<>(Reply.of(json, TaskRepair.Plan.class).value().warning(warnings), json);
   }
 
   public Reply<Answers.Retentions> retentions() {

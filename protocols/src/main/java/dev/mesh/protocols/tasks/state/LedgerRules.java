@@ -321,7 +321,10 @@ final class LedgerRules {
   private void end(TaskRow task, long token, End end) {
     Status how = end.status();
     if (how == Status.COMPLETED) {
-      state.attachments.chunksOf(task.id()).ifPresent(it -> it.completed(token));
+      state
+          .attachments
+          .chunksOf(task.id())
+          .ifPresent(it -> it.completed(token, task.record().history()));
     }
     TaskRow last = how == Status.FAILED ? state.shared.withCopies(task) : withTimeOut(task, how);
     if (how == Status.COMPLETED) {

@@ -190,10 +190,13 @@ public final class Chunks {
     saved.keySet().stream().filter(it -> !steps.contains(it)).toList().forEach(this::withdraw);
   }
 
-  /** Ends the text outside steps, and withdraws that of all steps without a result. */
-  private void conclude(long token) {
+  /**
+   * Ends the text outside steps, and withdraws that of all steps without a result. A worker that
+   * never notes where it stands may use the names of steps as mere labels, so its text stays.
+   */
+  private void conclude(long token, History history) {
     finish(token, "");
-    if (isExact) {
+    if (isExact && history.has(EntryKind.NOTE)) {
       withdrawSavedExcept(Set.of());
       List.copyOf(unfinished.keySet()).forEach(this::withdraw);
     }
@@ -220,14 +223,14 @@ public final class Chunks {
   }
 
   /** Notes that a handler has returned. */
-  public void completed(long token) {
-    conclude(token);
+  public void completed(long token, History history) {
+    conclude(token, history);
     store();
   }
 
   /** Notes that a task continues as new. The text that counts so far stays for good. */
-  public void continued(long token) {
-    conclude(token);
+  public void continued(long token, History history) {
+    conclude(token, history);
     unfinished.clear();
     saved.clear();
     freshFrom = log.last() + 1;

@@ -93,7 +93,8 @@ public final class NextTasks {
         entry.has(Behaviour.NEXT_TASKS) ? StartingSignals.withoutUnusedIds(last) : last;
     earlier
         .flatMap(TaskRecord::award)
-        .ifPresent(run -> attachments.chunksOf(id).ifPresent(it -> it.continued(run.token())));
+        .ifPresent(
+            run -> attachments.chunksOf(id).ifPresent(it -> it.continued(run.token(), last)));
     List<HistoryEntry> entries =
         new ArrayList<>(QueuedSignals.latestIds(before, rules.signals.idsInHistory()));
     entries.addAll(signals);

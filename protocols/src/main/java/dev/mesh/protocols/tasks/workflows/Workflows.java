@@ -380,7 +380,7 @@ public final class Workflows {
                 old, lastTaken, entry.has(Behaviour.REQUESTS), rules.signals.idsInHistory()));
     attachments
         .chunksOf(task.id())
-        .ifPresent(it -> it.continued(task.record().award().orElseThrow().token()));
+        .ifPresent(it -> it.continued(task.record().award().orElseThrow().token(), old));
     old.entries().stream().filter(Workflows::isKept).forEach(kept::add);
     kept.addAll(rules.children.continued(task));
     History history = StartingSignals.continued(old, History.of(kept));

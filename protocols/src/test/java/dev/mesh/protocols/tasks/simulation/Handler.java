@@ -274,6 +274,9 @@ final class Handler {
   }
 
   private void emit(String step, int count) {
+    if (count > 0 && chunks == 0) {
+      note("", Bytes.EMPTY); // as a library does before its first step
+    }
     for (int left = count; left > 0; left--) {
       chunks++;
       note("chunk:" + chunks + ":" + step, Bytes.utf8(award.token + "/" + chunks));

@@ -2,7 +2,7 @@ package dev.mesh.task.data;
 
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
-import dev.mesh.wire.Wire;
+import java.util.AbstractList;
 import java.util.List;
 import java.util.Objects;
 import org.apiguardian.api.API;
@@ -36,7 +36,6 @@ public final class TaskRepair {
    * @param stopsRun whether a worker runs the task now, and loses it
    * @param check identifies this plan, see {@link TaskRepair#check(String)}
    * @param done false if nothing was changed yet
-   * @param warnings what stays wrong after the repair, each with its remedy
    */
   public record Plan(
       String task,
@@ -45,32 +44,51 @@ public final class TaskRepair {
       int unlisted,
       boolean stopsRun,
       String check,
-      boolean done,
-      @Wire.Sparse List<String> warnings) {
+      boolean done) {
 
-    /** Creates a plan without warnings. */
-    public Plan(
-        String task,
-        List<String> again,
-        List<String> cancels,
-        int unlisted,
-        boolean stopsRun,
-        String check,
-        boolean done) {
-      this(task, again, cancels, unlisted, stopsRun, check, done, List.of());
+    /** Returns what stays wrong after the repair, each with its remedy. */
+    public List<String> warnings() {
+      return again instanceof WarnedCalls it ? it.warnings : List.of();
+    }
+
+    @API(status = API.Status.INTERNAL)
+    public Plan warning(List<String> warnings) {
+      return new Plan(
+          task, new WarnedCalls(again, warnings), cancels, unlisted, stopsRun, check, done);
     }
 
     @API(status = API.Status.INTERNAL)
     public static Plan of(RepairPlan it, boolean done) {
       return new Plan(
-          it.task(),
-          it.again(),
-          it.cancels(),
-          it.unlisted(),
-          it.stopsRun(),
-          Long.toHexString(it.check()),
-          done,
-          it.warnings());
+              it.task(),
+              it.again(),
+              it.cancels(),
+              it.unlisted(),
+              it.stopsRun(),
+              Long.toHexString(it.check()),
+              done)
+          .warning(it.warnings());
+    }
+  }
+
+  /** Carries the warnings of a plan, because a new component would break its record patterns. */
+  private static final class WarnedCalls extends AbstractList<String> {
+    private final List<String> calls;
+    private final List<String> warnings;
+
+    WarnedCalls(List<String> calls, List<String> warnings) {
+      this.calls = List.copyOf(calls);
+      this.warnings = List.copyOf(warnings);
+    }
+
+    @Override
+    public String get(int index) {
+      return calls.get(index);
+    }
+
+    @Override
+    public int size() {
+      return calls.size();
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.http.workflows;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
@@ -39,6 +40,12 @@ public record RepairRoutes(ServedPeer mesh) {
             .orElse(asked.reason());
     TaskRepair repair = asked.toRepair().reason(note);
     return (asked.preview() ? mesh.tasks().planRepair(id, repair) : mesh.tasks().repair(id, repair))
-        .thenApply(plan -> JsonResponses.ok(Wire.write(plan)));
+        .thenApply(plan -> JsonResponses.ok(jsonOf(plan)));
+  }
+
+  private static ObjectNode jsonOf(TaskRepair.Plan plan) {
+    ObjectNode json = Wire.write(plan);
+    plan.warnings().forEach(it -> json.withArrayProperty("warnings").add(it));
+    return json;
   }
 }
