@@ -251,6 +251,11 @@ test("a task does not wait for a signal that the loser of a race has taken", asy
   }
 });
 
+test("a task that ends warns of a signal that the loser of a race has taken", async () => {
+  const report = await approvedLate((task, remind) => Promise.race([task.signal("go"), task.sleep(1)]).then(remind));
+  assert.match(JSON.stringify(report), /note:warnings.*has taken a signal 'go'/);
+});
+
 test("a task waits for the next signal if it has used the last one", async () => {
   const joined = await approvedLate((task, remind) => Promise.all([task.signal("go"), task.sleep(1).then(remind)]).then(() => task.signal("go")));
   const awaitedLater = await approvedLate(async (task, remind) => {

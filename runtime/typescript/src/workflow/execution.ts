@@ -249,6 +249,7 @@ class HandlerRun implements Execution {
     // If the last call has timed out, the mesh decides whether a signal has come after all.
     const isWithdrawn =
       isOwnEnd && !end.wrongVersion && host.takesNotes && lapsed[0] === history.lastCall && history.outbox.withdraw(history.lastCall);
+    if (!isError && !end.waitFor) this.warnOfSwallowedSignals();
     if (isError) history.noteStack(isOwnEnd ? stackOf(this.thrown) : "");
     history.addTags();
     history.addState();
@@ -259,6 +260,16 @@ class HandlerRun implements Execution {
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
     if (isWithdrawn) history.outbox.add(storing("note:", lapsed.join(" ")));
     else if (isError && (host.hasRunStep || this.hasUndone)) history.note(steps.running);
+  }
+
+  /** Such a signal counts as taken, so no later run or task gets it. */
+  private warnOfSwallowedSignals(): void {
+    for (const signal of this.flow.signalsTaken.keys()) {
+      if (!this.host.branches.hasSwallowed(signal)) continue;
+      this.flow.values.warnings.add(
+        `a branch that had lost a race has taken a signal '${signal}', which may be lost; use the option 'timeout' or task.first in place of the race`,
+      );
+    }
   }
 
   /** Adds the kind's retries, and for a task that may be a child its error. */

@@ -217,7 +217,7 @@ class RepairSimulationTest {
      */
     private static boolean isHarmless(String warning) {
       return warning.matches(
-          "the retry has started a new child.*|.*the copy.*|undone steps run again under.*|if '.*' has undone work, a retry.*");
+          "the retry has started a new child.*|.*the copy.*|the keyed child .* by its own id.*|undone steps run again under.*|if '.*' has undone work, a retry.*");
     }
 
     private void repair(String id, TaskRepair repair) {

@@ -10,6 +10,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
@@ -364,6 +365,47 @@ class RepairsTest extends KitFixture {
     List.of("p:back", "p").forEach(kit::retry);
     assertEquals("done", parent.result());
     assertEffects("back", "back");
+  }
+
+  @Test
+  void aPlanFollowsAKeyedCompensationThatBlocksItsKey() {
+    workflows.handle(CHILD, (none, steps) -> steps.step(failing("refund", 1)));
+    workflows.handle(
+        PARENT,
+        (none, steps) -> {
+          try {
+            return effect(steps, "debit") + steps.step(failing("credit", 9));
+          } catch (IOException e) {
+            steps.uncancellable(() -> steps.start("back", CHILD.task("").key("k")).get());
+            throw e;
+          }
+        });
+    start();
+    String head = kit.key("k").head().orElseThrow();
+    assertContains("'%s' blocks its key".formatted(head), verdict("p", TaskRepair.rerunFrom("")));
+    assertContains(head, kit.view("p:back").warnings().get(0));
+    kit.retry(head);
+    kit.runUntilIdle();
+    assertEquals(
+        1, workflows.task(PARENT, "p").planRepair(TaskRepair.rerunFrom("")).warnings().size());
+    assertContains("plan [undone steps run again", verdict("p", TaskRepair.rerunFrom("")));
+  }
+
+  @Test
+  void aRerunWarnsOfACheckpointThatItDrops() {
+    workflows.handle(
+        PARENT,
+        (none, steps) ->
+            steps.step(
+                Step.<String>resumable(
+                    "pay",
+                    String.class,
+                    checkpoint -> {
+                      checkpoint.save(1);
+                      throw new PermanentFailure("the second account is closed");
+                    })));
+    start();
+    assertContains("step 'pay' has done a part", verdict("p", TaskRepair.rerunFrom("")));
   }
 
   @Test

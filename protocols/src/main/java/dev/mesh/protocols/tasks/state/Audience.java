@@ -10,6 +10,8 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.state.Parents.Parent;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.ChildProxies;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -46,10 +48,16 @@ final class Audience {
         Optional.of(task.history())
             .filter(it -> it.has(EntryKind.UNCANCELLABLE))
             .map(Compensations::new);
-    return Stream.concat(
-            of(state, task, own.filter(Compensations::isCompensating).isEmpty()).stream(),
-            own.flatMap(Compensations::unexplained).map(Audience::ofOwnCompensation).stream())
-        .toList();
+    List<String> all =
+        new ArrayList<>(of(state, task, own.filter(Compensations::isCompensating).isEmpty()));
+    own.flatMap(Compensations::unexplained).map(Audience::ofOwnCompensation).ifPresent(all::add);
+    ChildProxies.blockingChildOf(task)
+        .filter(any -> state.has(Behaviour.CAREFUL_REPAIRS))
+        .map(
+            "the keyed child '%s' runs again only if you retry it by its own id; do that first"
+                ::formatted)
+        .ifPresent(all::add);
+    return all;
   }
 
   private static String ofOwnCompensation(String call) {

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.state;
 
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.Repair.Action;
+import dev.mesh.protocols.tasks.history.CheckpointNote;
 import dev.mesh.protocols.tasks.history.Compensations;
 import dev.mesh.protocols.tasks.history.Cut;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -116,14 +117,22 @@ final class Hazards {
                 it ->
                     "if '%s' has undone work from before '%s', that work stays undone; then run the task again from the beginning"
                         .formatted(it, repair.entry())),
-        compensations
-            .unfinished(cut)
-            .map(
-                "the compensation '%s' has not finished, so the task's earlier work may still count; undo that work by hand, or let the compensation end first"
-                    ::formatted),
+        leftovers.ofCompensation(task, compensations, cut),
+        checkpoint(),
         leftovers.ofCleanup(task),
         repeatedCleanup(),
         reply());
+  }
+
+  private Optional<String> checkpoint() {
+    return task.history().find(EntryKind.CHECKPOINTS).stream()
+        .flatMap(it -> CheckpointNote.read(it.result()).keySet().stream())
+        .filter(it -> !it.isEmpty() && !task.history().has(it))
+        .filter(it -> !cut.history().has(EntryKind.FAILED.entry(it)))
+        .findFirst()
+        .map(
+            "step '%s' has done a part of its work, and starts again without its checkpoint; undo that part by hand, too, or retry the task, which resumes the step"
+                ::formatted);
   }
 
   private Optional<String> workingStep() {

@@ -46,6 +46,12 @@ final class Leftovers {
       return below(task, Cut.to(task.history()))
           .or(() -> ofCleanup(task))
           .or(() -> ofFailure(task));
+    } else if (ChildProxies.hasCompletedChild(task)) {
+      return Optional.empty();
+    } else if (ChildProxies.blockingChildOf(task).isPresent()) {
+      return keyed.map(
+          "the keyed child '%s' blocks its key, and does its work when it is retried; retry or skip it first"
+              ::formatted);
     } else if (state.entry.ledger().keeps(keyed.get())) {
       return state.kept.findWhole(keyed.get()).flatMap(this::inOrBelow);
     }
@@ -81,11 +87,25 @@ final class Leftovers {
                   .formatted(task.id()))
           .filter(any -> compensations.hasWork());
     }
+    return ofCompensation(task, compensations, Cut.to(task.history()));
+  }
+
+  /** A compensation that is a keyed child has finished once a retry of that child has completed. */
+  Optional<String> ofCompensation(TaskRecord task, Compensations compensations, Cut cut) {
     return compensations
-        .unfinished(Cut.to(task.history()))
+        .unfinished(cut)
+        .filter(call -> !hasCompletedBehindProxy(task, call))
         .map(
             it ->
-                "task '%s' has failed in its compensation '%s', so its work may still count; retry it first"
-                    .formatted(task.id(), it));
+                "the compensation '%s' of task '%s' has not finished, so the earlier work may still count; let it finish first, by a retry if it has failed"
+                    .formatted(it, task.id()));
+  }
+
+  private boolean hasCompletedBehindProxy(TaskRecord task, String call) {
+    return task.history()
+        .find(EntryKind.START.entry(call))
+        .flatMap(it -> state.kept.findWhole(Started.Child.of(it).id()))
+        .filter(ChildProxies::hasCompletedChild)
+        .isPresent();
   }
 }

@@ -206,12 +206,13 @@ public final class ChildProxies {
    */
   public TaskRow retried(TaskRow proxy) {
     boolean followsChild = entry.has(Behaviour.RETRY_OF_PROXY);
-    if (followsChild && endOfChild(proxy).filter(ChildProxies::isCompleted).isPresent()) {
+    if (followsChild && hasCompletedChild(proxy.record())) {
       return proxy.at(Seat.Stage.RETURNED);
     }
     TaskRow open =
         proxy.at(Seat.Stage.OUTSIDE).with(proxy.record().history().without(EntryKind.RETURNED));
-    boolean hasPassed = followsChild && endOfChild(proxy).filter(End::isPermanent).isPresent();
+    boolean hasPassed =
+        followsChild && endOfChild(proxy.record()).filter(End::isPermanent).isPresent();
     if (!isAttached(open) && !hasPassed) {
       return asked(open);
     }
@@ -224,9 +225,21 @@ public final class ChildProxies {
         : fresh;
   }
 
-  private static Optional<End> endOfChild(TaskRow proxy) {
+  /** Returns whether a task is a proxy whose child has completed, perhaps after a retry. */
+  public static boolean hasCompletedChild(TaskRecord task) {
+    return endOfChild(task).filter(ChildProxies::isCompleted).isPresent();
+  }
+
+  /** Returns the detached child of a failed proxy, if that child may still block its key. */
+  public static Optional<String> blockingChildOf(TaskRecord task) {
+    return endOfChild(task)
+        .filter(it -> it.status() == Status.FAILED && !it.isPermanent())
+        .filter(any -> !isAttached(TaskRow.of(task, 0)))
+        .flatMap(any -> childOf(task));
+  }
+
+  private static Optional<End> endOfChild(TaskRecord proxy) {
     return proxy
-        .record()
         .history()
         .find(EntryKind.RETURNED)
         .map(it -> End.readFrom(new BinaryReader(it.result())));
@@ -241,7 +254,7 @@ public final class ChildProxies {
     if (proxy.seat().stage() == Seat.Stage.OUTSIDE) {
       tasks.replace(proxy, asked(proxy.at(Seat.Stage.STOPPING)));
     }
-    return endOfChild(proxy)
+    return endOfChild(proxy.record())
         .map(it -> new End(it.status(), it.output(), 0, entry.wall(), it.isPermanent()));
   }
 

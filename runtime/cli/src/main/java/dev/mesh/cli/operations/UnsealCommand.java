@@ -20,7 +20,9 @@ public final class UnsealCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     SealState state = new RemoteOperator(mesh.client()).unseal();
-    mesh.print(Wire.write(state), state.message());
+    mesh.print(
+        Wire.write(state),
+        "the mesh starts tasks and takes writes again; no backup so far is final");
     return ExitCode.DONE;
   }
 }
