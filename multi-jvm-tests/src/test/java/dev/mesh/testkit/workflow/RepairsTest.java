@@ -126,6 +126,7 @@ class RepairsTest extends KitFixture {
     kit.cancel(copy);
     kit.runUntilIdle();
     assertEffects(expected.split(" "));
+    assertEquals(isForced ? 1 : 0, found(TaskSearch.all().idPrefix(copy + ":cleanup")).size());
   }
 
   @Test
