@@ -4,8 +4,6 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.libraries.Libraries;
-import dev.mesh.persistence.store.OpenStores;
-import dev.mesh.persistence.store.StoreException;
 import dev.mesh.security.MutualTls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -106,7 +104,7 @@ public final class MeshBuilder {
     ActorSystem<?> system =
         ActorSystem.create(Behaviors.empty(), "mesh", complete(withPort, loader));
     try {
-      Mesh mesh = onlyPeerOfItsFolder(system).owningSystem();
+      Mesh mesh = Mesh.get(system).owningSystem();
       if (isAlone) {
         awaitReady(mesh);
       }
@@ -115,17 +113,6 @@ public final class MeshBuilder {
       stop(system);
       throw e;
     }
-  }
-
-  /** The lock of a data folder keeps out only other processes. */
-  private static synchronized Mesh onlyPeerOfItsFolder(ActorSystem<?> system) {
-    String folder = system.settings().config().getString("mesh.data-dir");
-    if (OpenStores.isOpen(Path.of(folder))) {
-      throw new StoreException(
-          "data folder %s is in use by another peer of this JVM; close that one, or give this peer a folder of its own"
-              .formatted(folder));
-    }
-    return Mesh.get(system);
   }
 
   private static void awaitReady(Mesh mesh) {

@@ -1,5 +1,9 @@
 package dev.mesh.persistence.store;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.PrivateFiles;
 import java.io.IOException;
@@ -10,19 +14,24 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import java.util.Set;
+import java.util.function.Function;
 
 /**
- * Locks a data folder for one process. The operating system releases the lock when the process
- * ends.
+ * Locks a data folder for one user. The operating system releases the lock when the process ends.
+ *
+ * <p>A process loses its POSIX lock as soon as it closes any channel of the locked file. So nobody
+ * opens that file without the {@link JvmClaim} of its folder.
  */
 final class FolderLock implements AutoCloseable {
   private static final String FILE = "lock";
   private static final boolean SHARED = true;
 
+  private final JvmClaim claim;
   private final FileChannel channel;
 
-  private FolderLock(FileChannel channel) {
+  private FolderLock(JvmClaim claim, FileChannel channel) {
+    this.claim = claim;
     this.channel = channel;
   }
 
@@ -32,22 +41,48 @@ final class FolderLock implements AutoCloseable {
    * @throws StoreException if the folder is in use or cannot be written
    */
   static FolderLock take(Path folder) {
-    Path file = folder.resolve(FILE);
     try {
       PrivateFiles.createFolder(folder);
-      FileChannel channel =
-          FileChannel.open(
-              file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-      if (!tryLock(channel, !SHARED)) {
-        String owner = read(channel);
-        channel.close();
-        throw new StoreException(
-            "data folder %s is in use by process %s; stop it, or give this peer a folder of its own (mesh.data-dir)"
-                .formatted(folder, owner));
-      }
-      return new FolderLock(channel);
+      return lock(folder, !SHARED, owner -> inUse(folder, owner));
     } catch (IOException e) {
       throw cannotWrite(folder, e);
+    }
+  }
+
+  static StoreException inUseHere(Path folder) {
+    return inUse(folder, thisJvm());
+  }
+
+  private static StoreException inUse(Path folder, String owner) {
+    return new StoreException(
+        "data folder %s is in use by %s; stop it, or give this peer a folder of its own (mesh.data-dir)"
+            .formatted(folder, owner));
+  }
+
+  private static String thisJvm() {
+    return "another peer of this JVM (process %s)".formatted(ProcessHandle.current().pid());
+  }
+
+  /** Locks a folder, or throws the refusal for the owner's description. */
+  private static FolderLock lock(
+      Path folder, boolean shared, Function<String, StoreException> refusal) throws IOException {
+    JvmClaim claim = JvmClaim.tryTake(folder).orElseThrow(() -> refusal.apply(thisJvm()));
+    FileChannel channel = null;
+    try {
+      channel =
+          FileChannel.open(
+              folder.resolve(FILE), shared ? Set.of(READ) : Set.of(CREATE, READ, WRITE));
+      if (!tryLock(channel, shared)) {
+        throw refusal.apply("process " + read(channel));
+      }
+      return new FolderLock(claim, channel);
+    } catch (IOException | RuntimeException e) {
+      try (claim) {
+        if (channel != null) {
+          channel.close();
+        }
+      }
+      throw e;
     }
   }
 
@@ -75,15 +110,13 @@ final class FolderLock implements AutoCloseable {
    */
   static FolderLock takeToRead(Path folder) {
     try {
-      FileChannel channel = FileChannel.open(folder.resolve(FILE), StandardOpenOption.READ);
-      if (!tryLock(channel, SHARED)) {
-        String owner = read(channel);
-        channel.close();
-        throw new StoreException(
-            "data folder %s is in use by process %s; stop it first, or inspect a copy of the folder"
-                .formatted(folder, owner));
-      }
-      return new FolderLock(channel);
+      return lock(
+          folder,
+          SHARED,
+          owner ->
+              new StoreException(
+                  "data folder %s is in use by %s; stop it first, or inspect a copy of the folder"
+                      .formatted(folder, owner)));
     } catch (IOException e) {
       throw new StoreException(
           "data folder %s cannot be read (%s); name the folder that a peer was started with"
@@ -99,8 +132,11 @@ final class FolderLock implements AutoCloseable {
   }
 
   static boolean isTaken(Path folder) {
-    try (FileChannel channel = FileChannel.open(folder.resolve(FILE), StandardOpenOption.READ)) {
-      return !tryLock(channel, SHARED);
+    try {
+      lock(folder, SHARED, owner -> inUse(folder, owner)).close();
+      return false;
+    } catch (StoreException e) {
+      return true;
     } catch (IOException e) {
       return false;
     }
@@ -128,7 +164,7 @@ final class FolderLock implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
+    try (claim) {
       channel.close();
     } catch (IOException e) {
       throw new StoreException("a data folder cannot be unlocked: " + Failures.describe(e), e);

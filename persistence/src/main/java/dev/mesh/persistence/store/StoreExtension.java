@@ -2,11 +2,13 @@ package dev.mesh.persistence.store;
 
 import com.typesafe.config.Config;
 import dev.mesh.persistence.Extensions;
+import dev.mesh.persistence.store.OpenStores.UserState;
 import java.nio.file.Path;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.pekko.actor.AbstractExtensionId;
-import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -18,11 +20,11 @@ public final class StoreExtension implements Extension {
   private static final AbstractExtensionId<StoreExtension> ID =
       Extensions.classic(StoreExtension::new);
 
-  private final ActorSystem system;
+  private final ExtendedActorSystem system;
   private Store store; // null until first use
   private boolean isGiven;
 
-  private StoreExtension(ActorSystem system) {
+  private StoreExtension(ExtendedActorSystem system) {
     this.system = system;
   }
 
@@ -52,9 +54,9 @@ public final class StoreExtension implements Extension {
   }
 
   /**
-   * Returns this system's store.
+   * Returns this system's store. The first call waits for a system that is stopping on the folder.
    *
-   * @throws StoreException if {@code mesh.data-dir} is not set or cannot be opened
+   * @throws StoreException if {@code mesh.data-dir} is not set, is in use, or cannot be opened
    */
   public synchronized Store store() {
     if (store == null) {
@@ -64,14 +66,13 @@ public final class StoreExtension implements Extension {
         throw new StoreException(
             "mesh.data-dir is not set; name the folder in which this peer keeps its data");
       }
-      if (OpenStores.isOpen(Path.of(folder))) {
-        system
-            .log()
-            .warning(
-                "Another actor system of this JVM uses the data folder {}. Unless that one is ending, the two will damage it; give each its own mesh.data-dir",
-                folder);
-      }
-      OpenStores.Lease lease = OpenStores.acquire(Path.of(folder), StoreSettings.of(config));
+      OpenStores.Lease lease =
+          OpenStores.acquire(
+              Path.of(folder),
+              StoreSettings.of(config),
+              engine -> engine,
+              Migrator.installed(),
+              this::state);
       try {
         system.registerOnTermination(lease::close);
       } catch (RejectedExecutionException e) {
@@ -81,5 +82,18 @@ public final class StoreExtension implements Extension {
       store = lease.store();
     }
     return store;
+  }
+
+  /**
+   * Counts the system as stopped once its actors have stopped. A termination callback that starts
+   * the successor may run before the callback that closes the lease.
+   */
+  private UserState state() {
+    if (system.provider().terminationFuture().isCompleted()) {
+      return UserState.STOPPED;
+    }
+    return system.isTerminating() || CoordinatedShutdown.get(system).getShutdownReason().isPresent()
+        ? UserState.STOPPING
+        : UserState.RUNNING;
   }
 }

@@ -12,6 +12,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.PeerId;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -103,8 +107,7 @@ class StoreOpeningTest {
     try (Store first = Store.open(temp, settings())) {
       StoreException refusal =
           assertThrows(StoreException.class, () -> Store.open(first.folder(), settings()));
-      assertTrue(
-          refusal.getMessage().contains("in use by process " + ProcessHandle.current().pid()));
+      assertTrue(refusal.getMessage().contains("in use by another peer of this JVM"));
     }
     Store.open(temp, settings()).close();
   }
@@ -112,6 +115,11 @@ class StoreOpeningTest {
   @Test
   void refusesAFolderInUseByAnotherProcess() throws Exception {
     try (Store ours = Store.open(temp, settings())) {
+      // None of these may cost this process its lock.
+      assertTrue(Store.isInUse(temp));
+      assertThrows(StoreException.class, () -> Store.open(temp, settings()));
+      assertThrows(StoreException.class, () -> ReadOnlyStore.open(temp, settings()));
+      assertRefusedInAnotherClassLoader(temp);
       Process other =
           new ProcessBuilder(
                   Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -127,6 +135,26 @@ class StoreOpeningTest {
       assertEquals(7, other.exitValue(), said);
       assertTrue(said.contains("in use by process " + ProcessHandle.current().pid()), said);
       assertTrue(said.contains("mesh.data-dir"), said);
+    }
+  }
+
+  private static void assertRefusedInAnotherClassLoader(Path folder) throws Exception {
+    URL[] classes = {FolderLock.class.getProtectionDomain().getCodeSource().getLocation()};
+    try (URLClassLoader loader =
+        new URLClassLoader(classes, FolderLock.class.getClassLoader()) {
+          @Override
+          public Class<?> loadClass(String name) throws ClassNotFoundException {
+            return name.startsWith(FolderLock.class.getPackageName())
+                ? findClass(name)
+                : super.loadClass(name);
+          }
+        }) {
+      Method take =
+          loader.loadClass(FolderLock.class.getName()).getDeclaredMethod("take", Path.class);
+      take.setAccessible(true);
+      Throwable refusal =
+          assertThrows(InvocationTargetException.class, () -> take.invoke(null, folder)).getCause();
+      assertTrue(refusal.getMessage().contains("another peer of this JVM"), refusal.toString());
     }
   }
 
@@ -191,18 +219,6 @@ class StoreOpeningTest {
   }
 
   @Test
-  void sharesOneStoreForEachFolderWithinAProcess() {
-    OpenStores.Lease first = OpenStores.acquire(temp, settings());
-    OpenStores.Lease second = OpenStores.acquire(temp.resolve("."), settings());
-    assertSame(first.store(), second.store());
-    first.close();
-    first.close();
-    write(second.store(), 1);
-    second.close();
-    Store.open(temp, settings()).close();
-  }
-
-  @Test
   void doesNotReopenAStoreWithAFailedWrite() {
     AtomicBoolean broken = new AtomicBoolean();
     OpenStores.Lease lease =
@@ -215,12 +231,15 @@ class StoreOpeningTest {
                     throw new RocksDBException("fdatasync: Input/output error");
                   }
                   real.write(batches, sync);
-                });
+                },
+            Migrator.installed(),
+            () -> OpenStores.UserState.RUNNING);
     broken.set(true);
     assertThrows(StoreException.class, () -> write(lease.store(), 1));
     lease.close();
     StoreException refusal =
-        assertThrows(StoreException.class, () -> OpenStores.acquire(temp, settings()));
+        assertThrows(
+            StoreException.class, () -> OpenStores.acquire(temp, settings(), Migrator.installed()));
     assertTrue(refusal.getMessage().contains("until this process is restarted"));
   }
 

@@ -145,8 +145,13 @@ public final class MeshNode implements AutoCloseable {
               settings.dataDir(),
               StoreSettings.of(config),
               new ReleaseCheck(Migrator.installed(), given));
-      MeshNode node =
-          new MeshNode(config, nodeSettings, store, Peer.selfIn(store.store(), settings));
+      MeshNode node;
+      try {
+        node = new MeshNode(config, nodeSettings, store, Peer.selfIn(store.store(), settings));
+      } catch (RuntimeException e) {
+        store.close();
+        throw e;
+      }
       try {
         node.startParts(httpSettings, beforeJoining);
         return node;
