@@ -8,9 +8,12 @@ import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.libraries.Libraries;
 import dev.mesh.peer.TracingSetup;
+import dev.mesh.persistence.store.Store;
+import dev.mesh.persistence.store.StoreException;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.schedule.Schedule;
 import io.opentelemetry.api.OpenTelemetry;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +49,11 @@ final class MeshLifecycle implements SmartLifecycle {
     Libraries.checkPeer(); // Pekko would fail first, without naming the version
     context.getBeanProvider(ValueMapper.class).ifAvailable(MeshJson::use);
     TransactionWarning.detectWith(Transactions::isOpen);
-    Config config = MeshProperties.toConfig(context.getEnvironment(), context.getClassLoader());
+    TemporaryMesh temporary = context.getBeanProvider(TemporaryMesh.class).getIfAvailable();
+    Config config =
+        temporary == null
+            ? MeshProperties.toConfig(context.getEnvironment(), context.getClassLoader())
+            : temporary.toConfig(context.getEnvironment(), context.getClassLoader());
     ActorSystemSetup setup =
         ActorSystemSetup.create(BootstrapSetup.create(config), new TracingSetup(() -> telemetry));
     system = ActorSystem.create(guardian(), "mesh", setup);
@@ -54,6 +61,11 @@ final class MeshLifecycle implements SmartLifecycle {
       mesh = Mesh.get(system);
     } catch (RuntimeException e) {
       stop();
+      if (e instanceof StoreException
+          && Store.isInUse(Path.of(config.getString("mesh.data-dir")))) {
+        throw new StoreException(
+            e.getMessage() + ". In a test, @AutoConfigureTestMesh does that for each context", e);
+      }
       throw e;
     }
   }

@@ -22,6 +22,12 @@ final class MeshProperties {
 
   /** Ranks the properties first, then {@code application.conf}, then a launched peer's file. */
   static Config toConfig(ConfigurableEnvironment environment, ClassLoader loader) {
+    return toConfig(ConfigFactory.empty(), environment, loader);
+  }
+
+  /** Ranks {@code overrides} above all other sources. */
+  static Config toConfig(
+      Config overrides, ConfigurableEnvironment environment, ClassLoader loader) {
     Config reference = ConfigFactory.defaultReferenceUnresolved(loader);
     Config own =
         ConfigFactory.defaultOverrides().withFallback(ConfigFactory.defaultApplication(loader));
@@ -29,7 +35,7 @@ final class MeshProperties {
       Config one = ConfigFactory.parseMap(Map.of(it.getKey(), it.getValue()), "Spring properties");
       own = one.withFallback(own);
     }
-    return MeshBuilder.complete(own, loader);
+    return MeshBuilder.complete(overrides.withFallback(own), loader);
   }
 
   /** Reads known keys in all of Spring's spellings, and others as written: the peer checks them. */

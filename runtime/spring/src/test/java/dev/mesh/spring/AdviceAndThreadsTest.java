@@ -243,8 +243,6 @@ class AdviceAndThreadsTest {
                     "mesh.data-dir", folder.toString(),
                     "mesh.tasks.slots", "1",
                     "mesh.replication.groups", "1",
-                    "pekko.logger-startup-timeout", "2m",
-                    "pekko.remote.artery.bind.bind-timeout", "2m",
                     "pekko.remote.artery.canonical.port", "0"))
             .run();
   }

@@ -192,8 +192,6 @@ class StarterTest {
                 Map.of(
                     "mesh.data-dir", folder.toString(),
                     "mesh.replication.groups", "1",
-                    "pekko.logger-startup-timeout", "2m",
-                    "pekko.remote.artery.bind.bind-timeout", "2m",
                     "pekko.remote.artery.canonical.port", "0"))
             .run();
     mesh = context.getBean(Mesh.class).ready().toCompletableFuture().join();
