@@ -10,6 +10,9 @@
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- Without these options, JDK 24 and later warn of libraries. .mvn/jvm.config has them for Maven's own JVM. -->
+    <jvm.options>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</jvm.options>
+    <argLine>${jvm.options}</argLine>
   </properties>
 
   <!-- The mesh's libraries are in no public registry, so this project has copies of them. -->

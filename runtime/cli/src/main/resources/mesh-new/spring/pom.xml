@@ -11,6 +11,9 @@
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- Without these options, JDK 24 and later warn of libraries. .mvn/jvm.config has them for Maven's own JVM. -->
+    <jvm.options>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</jvm.options>
+    <argLine>${jvm.options}</argLine>
   </properties>
 
   <!-- The mesh's libraries are in no public registry, so this project has copies of them. -->
@@ -36,7 +39,11 @@
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter</artifactId>
+      <artifactId>spring-boot-starter-web</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-actuator</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.mesh</groupId>
@@ -70,6 +77,7 @@
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-maven-plugin</artifactId>
         <version>${spring-boot.version}</version>
+        <configuration><jvmArguments>${jvm.options}</jvmArguments></configuration>
         <executions><execution><goals><goal>repackage</goal></goals></execution></executions>
       </plugin>
     </plugins>

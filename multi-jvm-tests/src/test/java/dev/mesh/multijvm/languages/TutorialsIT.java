@@ -69,7 +69,10 @@ class TutorialsIT {
     int http = Ports.free();
     Files.write(
         project.resolve("application.properties"),
-        List.of("mesh.http.port=" + http, "pekko.remote.artery.canonical.port=" + Ports.free()));
+        List.of(
+            "mesh.http.port=" + http,
+            "server.port=0",
+            "pekko.remote.artery.canonical.port=" + Ports.free()));
     assertSurvivesAKill("http://127.0.0.1:" + http, maven + shown("mvn -q spring-boot:run"));
   }
 

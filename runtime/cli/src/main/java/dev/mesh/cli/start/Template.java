@@ -51,6 +51,9 @@ enum Template {
     }
     files.put(README, nextSteps().getBytes(UTF_8));
     files.put(".gitignore", resource("gitignore")); // Maven would leave out the name with the dot
+    if (files.containsKey("pom.xml")) {
+      files.put(".mvn/jvm.config", resource("jvm.config"));
+    }
     return files;
   }
 
