@@ -2,6 +2,7 @@
 
 The engine and the client are the real ones. _Door answers their requests, _Scheduler runs the tasks,
 _Ledger and _Record have the rules of a mesh, and _Replays looks for code that would not survive a crash.
+_exports replays the tasks of a real mesh.
 """
 
 from ._kit import WorkflowKit

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import math
+import os
 import queue
 from datetime import datetime, timezone
 from typing import Any, Callable
@@ -18,6 +19,7 @@ from .._transport import _Answer, _Call
 from .._values import Json, Seconds, _millis, _seconds
 from .._waiting import _Outcome, _outcome_of
 from ._door import _Door
+from ._exports import _replay_export
 from ._ledger import _Ledger
 from ._record import _unmodelled
 from ._scheduler import _Scheduler
@@ -52,6 +54,13 @@ class WorkflowKit:
     def use(self, worker: Worker) -> None:
         """Takes the handlers that a worker has now. They replace those of the same kinds, like a deploy."""
         self.worker._handlers.update(worker._handlers)
+
+    def replay(self, export: str | os.PathLike[str]) -> int:
+        """Replays the tasks in a file of `mesh export` without running a step, and returns their number.
+
+        Raises an AssertionError that names each task that would stop with the kit's handlers, and why.
+        """
+        return _replay_export(export, self.worker)
 
     def now(self) -> datetime:
         """Returns the kit's time, which starts at the present."""

@@ -11,6 +11,7 @@ import { execute } from "../workflow/execution.js";
 import { checkOptions } from "../workflow/kinds.js";
 import type { Run } from "../workflow/run.js";
 import { Door } from "./door.js";
+import { replayExport } from "./exports.js";
 import { Ledger } from "./ledger.js";
 import { check, NotModelled } from "./refusals.js";
 import { Scheduler } from "./scheduler.js";
@@ -63,6 +64,14 @@ export class WorkflowKit {
   use(worker: Worker): this {
     for (const [kind, handler] of worker.handlers) this.worker.handlers.set(kind, handler);
     return this;
+  }
+
+  /**
+   * Replays the tasks in a file of `mesh export` without running a step, and returns their number.
+   * Rejects with an AssertionError that names each task that would stop with the kit's handlers, and why.
+   */
+  replay(file: string | URL): Promise<number> {
+    return replayExport(file, this.worker.handlers);
   }
 
   /** Returns the kit's time, which starts at the present. */

@@ -56,6 +56,10 @@ final class KitWorker {
     handlers.put(kind, handler);
   }
 
+  Optional<TaskHandler> handlerOf(String kind) {
+    return Optional.ofNullable(handlers.get(kind));
+  }
+
   boolean handles(String kind) {
     return handlers.containsKey(kind);
   }

@@ -20,6 +20,9 @@ import dev.mesh.task.calls.TaskViews;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.TaskContents;
 import dev.mesh.workflow.Workflows;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -108,6 +111,21 @@ public final class WorkflowKit implements HandlerRegistry {
    */
   public Workflows workflows() {
     return new KitDoor(this, ledger).workflows();
+  }
+
+  /**
+   * Replays the tasks in a file of {@code mesh export} with this kit's handlers, and returns their
+   * number. No step runs, and the kit's own tasks stay as they are.
+   *
+   * @throws AssertionError if tasks would stop; the message names each with its reason
+   * @throws IllegalArgumentException if the file is no export
+   */
+  public int replay(Path export) {
+    try {
+      return new ExportReplay(export, worker::handlerOf).run();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   // ---- calls

@@ -25,6 +25,7 @@ import dev.mesh.cli.security.TokenCommand;
 import dev.mesh.cli.start.DevCommand;
 import dev.mesh.cli.start.NewCommand;
 import dev.mesh.cli.task.CancelCommand;
+import dev.mesh.cli.task.ExportCommand;
 import dev.mesh.cli.task.HistoryCommand;
 import dev.mesh.cli.task.PauseCommand;
 import dev.mesh.cli.task.RepairCommand;
@@ -92,6 +93,7 @@ public final class Main implements Runnable {
               SignalCommand.class,
               StreamCommand.class,
               HistoryCommand.class,
+              ExportCommand.class,
               RepairCommand.class,
               RetentionCommand.class,
               ScheduleCommand.class,

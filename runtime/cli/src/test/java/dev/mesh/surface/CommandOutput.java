@@ -115,6 +115,7 @@ final class CommandOutput {
       print("stream", "chat" + peer);
     }
     print("history", "chat" + peer);
+    print("export", peer, folder.resolve("open.jsonl").toString());
     print("tasks", "--tag=a=b --state" + peer);
     Stream.of("rerun", "copy", "delete")
         .forEach(it -> print("repair " + it, "chat --dry-run" + peer));

@@ -98,11 +98,17 @@ public final class TasksCommand implements Callable<Integer> {
   @Option(names = "--state", description = "Add the tags and the published state of each task.")
   private boolean withState;
 
+  @Mixin private VersionOptions versions;
+
   @Override
   public Integer call() {
     if (limit < 1) {
       throw new ParameterException(spec.commandLine(), "--limit " + limit + " is less than 1");
+    } else if (versions.isGiven() && kind == null) {
+      throw new ParameterException(
+          spec.commandLine(), "a version belongs to the code of one kind; add --kind");
     }
+    versions.check();
     Console console = mesh.console();
     TaskCalls tasks = mesh.tasks();
     Table table =
@@ -118,14 +124,16 @@ public final class TasksCommand implements Callable<Integer> {
               search(Math.min(left, Tasks.MAX_LIST)),
               Optional.ofNullable(since),
               Optional.ofNullable(until));
-      for (JsonNode task : page.items()) {
+      List<JsonNode> found =
+          page.items().valueStream().filter(it -> versions.accepts(tasks, it)).toList();
+      for (JsonNode task : found) {
         if (mesh.json()) {
           console.print(task);
         } else {
           table.row(cells(task).toArray());
         }
       }
-      left -= page.items().size();
+      left -= found.size();
       after = page.next().orElse(null);
     } while (left > 0 && after != null);
     if (!mesh.json()) {
@@ -133,8 +141,9 @@ public final class TasksCommand implements Callable<Integer> {
     }
     if (after != null) {
       console.report(
-          "mesh: there are more tasks; go on with %s, or raise --limit"
-              .formatted(ShellWords.option("--after", after)));
+          "mesh: there %s more tasks; go on with %s, or raise --limit"
+              .formatted(
+                  versions.isGiven() ? "may be" : "are", ShellWords.option("--after", after)));
     }
     return ExitCode.DONE;
   }

@@ -1,0 +1,103 @@
+"""Replays exports with the test kit."""
+
+from __future__ import annotations
+
+import base64
+import json
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+
+import mesh
+from mesh.testing import WorkflowKit
+from recorded_workflows import Workflows
+
+RECORDINGS = Path(__file__).parents[2] / "recordings"
+ORDER = mesh.Kind("order", int, str)
+
+
+def task(task_id: str, history: dict[str, str], signals: tuple[str, ...] = (), payload: str = "1") -> dict[str, Any]:
+    claim = {"id": task_id, "kind": "order", "payload": payload, "attempt": 1, "token": 1, "notes": True, "level": 3,
+             "steps": [{"name": name, "value": it} for name, it in history.items()]}
+    return {"claim": claim, "begun": bool(history), "signals": signals}
+
+
+WAITING = task("waiting", {"begun:": "", "pay": "1", "note:": "signal:go"}, ("signal:go",))
+WOKEN = task("woken", {"begun:": "", "pay": "1", "note:": "signal:go", "signal:go": "1"})
+
+
+class Exports(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.file = Path(folder.name) / "open.jsonl"
+        self.effects: list[str] = []
+
+    def write(self, *lines: dict[str, Any]) -> Path:
+        self.file.write_text("".join(json.dumps(it) + "\n" for it in ({"meshExport": 1}, *lines)))
+        return self.file
+
+    def kits(self, step: str, signal: str) -> list[WorkflowKit]:
+        def plain(task: mesh.Task, cents: int) -> str:
+            task.step(step, lambda: self.effects.append(step))
+            task.signal(signal)
+            task.step("ship", lambda: self.effects.append("ship"))
+            return "shipped"
+
+        async def awaiting(task: mesh.AsyncTask, cents: int) -> str:
+            await task.step(step, lambda: self.effects.append(step))
+            await task.signal(signal)
+            await task.step("ship", lambda: self.effects.append("ship"))
+            return "shipped"
+
+        kits = [WorkflowKit(), WorkflowKit()]
+        kits[0].worker.handle(ORDER)(plain)
+        kits[1].worker.handle(ORDER)(awaiting)
+        return kits
+
+    def test_the_same_code_stops_no_task_and_runs_no_step(self) -> None:
+        for kit in self.kits("pay", "go"):
+            self.assertEqual(3, kit.replay(self.write(WAITING, WOKEN, task("new", {}))))
+        self.assertEqual([], self.effects)
+
+    def test_each_task_that_would_stop_is_named(self) -> None:
+        for kits, reason in ((self.kits("charge", "go"), "(?s)2 of 2.*'waiting'.*left out 'pay'.*'woken'"),
+                             (self.kits("pay", "ok"), "(?s)1 of 2.*'waiting'.*waits for 'signal:go'"),
+                             ([WorkflowKit()], "(?s)2 of 2.*no handler")):
+            for kit in kits:
+                self.assertRaisesRegex(AssertionError, reason, kit.replay, self.write(WAITING, WOKEN))
+        self.assertEqual([], self.effects)
+
+    def test_of_a_task_that_has_not_begun_only_the_payload_is_read(self) -> None:
+        def works_at_once(task: mesh.Task, cents: int) -> str:
+            self.effects.append("handler")
+            return ""
+
+        kit = WorkflowKit()
+        kit.worker.handle(ORDER)(works_at_once)
+        file = self.write(task("good", {}), task("bad", {}, payload='"text"'))
+        self.assertRaisesRegex(AssertionError, "(?s)1 of 2.*'bad'.*payload", kit.replay, file)
+        self.assertEqual([], self.effects)
+
+    def test_no_recorded_history_stops_or_runs_a_step(self) -> None:
+        recorded = json.loads(min(RECORDINGS.glob("*/python.json")).read_bytes())
+        kit, lines = WorkflowKit(), []
+        for kind, handler in Workflows(self.effects.append, True).handlers():
+            kit.worker.handle(kind)(handler)
+        runs = [it for it in recorded["runs"] if it["works"] or "error" not in it["end"]]
+        for run in runs:
+            lines += [{"large": name, "base64": base64.b64encode(it.replace("*", " " * 262_144).encode()).decode()}
+                      for name, it in recorded["values"].items() if name in json.dumps(run["claim"])]
+            lines.append({"claim": run["claim"], "begun": True, "signals": []})
+        self.assertEqual(len(runs), kit.replay(self.write(*lines)))
+        self.assertEqual([], self.effects)
+
+    def test_other_files_are_refused(self) -> None:
+        for text in ("", "{}", '{"meshExport":1}\n{"claim":'):
+            self.file.write_text(text)
+            self.assertRaisesRegex(ValueError, "no whole export", WorkflowKit().replay, self.file)
+
+
+if __name__ == "__main__":
+    unittest.main()
