@@ -23,7 +23,7 @@ def task(task_id: str, history: dict[str, str], signals: tuple[str, ...] = (), p
     return {"claim": claim, "begun": bool(history), "signals": signals}
 
 
-WAITING = task("waiting", {"begun:": "", "pay": "1", "note:": "signal:go"}, ("signal:go",))
+WAITING = task("waiting", {"begun:": "", "pay": "1", "note:": "signal:go"}, ("go",))
 WOKEN = task("woken", {"begun:": "", "pay": "1", "note:": "signal:go", "signal:go": "1"})
 
 
@@ -63,7 +63,7 @@ class Exports(unittest.TestCase):
 
     def test_each_task_that_would_stop_is_named(self) -> None:
         for kits, reason in ((self.kits("charge", "go"), "(?s)2 of 2.*'waiting'.*left out 'pay'.*'woken'"),
-                             (self.kits("pay", "ok"), "(?s)1 of 2.*'waiting'.*waits for 'signal:go'"),
+                             (self.kits("pay", "ok"), "(?s)1 of 2.*'waiting'.*waits for the signal 'go'"),
                              ([WorkflowKit()], "(?s)2 of 2.*no handler")):
             for kit in kits:
                 self.assertRaisesRegex(AssertionError, reason, kit.replay, self.write(WAITING, WOKEN))

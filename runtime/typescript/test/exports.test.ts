@@ -34,7 +34,7 @@ function kitWith(step: string, signal: string): WorkflowKit {
   return kit;
 }
 
-const waiting = task("waiting", { "begun:": "", pay: "1", "note:": "signal:go" }, ["signal:go"]);
+const waiting = task("waiting", { "begun:": "", pay: "1", "note:": "signal:go" }, ["go"]);
 const woken = task("woken", { "begun:": "", pay: "1", "note:": "signal:go", "signal:go": "1" });
 
 test("the same code stops no task, and runs no step", async () => {
@@ -45,7 +45,7 @@ test("the same code stops no task, and runs no step", async () => {
 test("each task that would stop is named", async () => {
   write(waiting, woken);
   await assert.rejects(kitWith("charge", "go").replay(file), /2 of 2.*'waiting'.*left out 'pay'.*'woken'/s);
-  await assert.rejects(kitWith("pay", "ok").replay(file), /1 of 2.*'waiting'.*waits for 'signal:go'/s);
+  await assert.rejects(kitWith("pay", "ok").replay(file), /1 of 2.*'waiting'.*waits for the signal 'go'/s);
   await assert.rejects(new WorkflowKit().replay(file), /2 of 2.*no handler/s);
   assert.deepEqual(effects, []);
 });

@@ -12,7 +12,7 @@ import os
 from typing import Any, Callable, Iterator, Sequence
 
 from .. import Worker
-from .._entries import _EntryKind, _WaitNote
+from .._entries import _EntryKind, _kind_of, _signal_in, _WaitNote
 from .._errors import _describe, _Left
 from .._handlers import _Handler
 from .._large import _reference_in
@@ -91,8 +91,9 @@ class _DryRun(_Run):
             raise KeyboardInterrupt
         if "error" in end:
             return str(end["error"]) or "the handler fails"
-        return next((f"it waits for '{it}', which the handler no longer awaits at that point; keep that wait for older"
-                     " tasks (task.version tells them apart)" for it in signals if it not in end.get("waitFor", ())), "")
+        awaited = {_signal_in(it) for it in end.get("waitFor", ()) if _kind_of(it) is _EntryKind.SIGNAL}
+        return next((f"it waits for the signal '{it}', which the handler no longer awaits at that point; keep that wait"
+                     " for older tasks (task.version tells them apart)" for it in signals if it not in awaited), "")
 
     def _halt(self) -> _Left:
         return self.leave({"waitFor": list(self._awaited)})

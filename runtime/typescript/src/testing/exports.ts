@@ -91,7 +91,7 @@ async function whyStops({ claim, begun, signals }: Exported, values: ReadonlyMap
   const execution = execute(run, kind, begun ? handler : halt);
   const end = await execution.report;
   const awaited = end ? (end.waitFor ?? []) : noted;
-  const lost = signals.find((it) => !awaited.includes(it));
+  const lost = signals.find((name) => !awaited.some((it) => `${it}:`.startsWith(`signal:${name}:`)));
   if (end?.error !== undefined || lost === undefined) return end?.error;
-  return `it waits for '${lost}', which the handler no longer awaits at that point; keep that wait for older tasks (task.version tells them apart)`;
+  return `it waits for the signal '${lost}', which the handler no longer awaits at that point; keep that wait for older tasks (task.version tells them apart)`;
 }

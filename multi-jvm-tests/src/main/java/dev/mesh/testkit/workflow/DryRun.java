@@ -4,6 +4,7 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.history.WaitNote;
@@ -61,7 +62,7 @@ final class DryRun implements RunHost {
    * Returns why the task would not go on with this handler.
    *
    * @param hasBegun if false, the handler is not called, because it may work without steps
-   * @param signals the entries of the signals that the task waits for
+   * @param signals the names of the signals that the task waits for
    */
   Optional<String> whyStops(TaskHandler handler, boolean hasBegun, List<String> signals) {
     Optional<TaskHandler> called = hasBegun ? Optional.of(handler) : payloadReaderOf(handler);
@@ -79,11 +80,16 @@ final class DryRun implements RunHost {
               : List.of();
     }
     return signals.stream()
-        .filter(it -> !awaited.contains(it))
+        .filter(
+            it ->
+                awaited.stream()
+                    .filter(EntryKind.SIGNAL::matches)
+                    .map(EntryNames::signalOf)
+                    .noneMatch(it::equals))
         .findFirst()
         .map(
             it ->
-                "it waits for '%s', which the handler no longer awaits at that point; keep that wait for older tasks (steps.version tells them apart)"
+                "it waits for the signal '%s', which the handler no longer awaits at that point; keep that wait for older tasks (steps.version tells them apart)"
                     .formatted(it));
   }
 

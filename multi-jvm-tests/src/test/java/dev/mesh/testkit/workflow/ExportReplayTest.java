@@ -87,10 +87,9 @@ class ExportReplayTest {
       for (String id : List.of("marked", "woken", "cancelled", "failed")) {
         worker.start(ORDER.task(id).id(id));
       }
-      List.of("large", "marked", "woken", "cancelled")
-          .forEach(id -> awaitOutput("history " + id, "signal:go"));
+      List.of("large", "marked", "woken", "cancelled").forEach(id -> awaitWait(id, "go"));
       run(0, "cancel cancelled");
-      awaitOutput("history cancelled:cleanup", "signal:undone");
+      awaitWait("cancelled:cleanup", "undone");
       awaitOutput("tasks --status failed --json", "declined");
     }
     run(0, "signal woken go");
@@ -114,6 +113,10 @@ class ExportReplayTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .untilAsserted(() -> assertTrue(run(0, command).contains(part)));
+  }
+
+  private static void awaitWait(String id, String signal) {
+    awaitOutput("task --json " + id, "\"awaitedSignals\":[\"%s\"]".formatted(signal));
   }
 
   @AfterAll
@@ -169,7 +172,21 @@ class ExportReplayTest {
   void namesTasksThatWaitForASignalThatTheCodeNoLongerAwaits() {
     assertEquals(
         List.of("large", "marked"),
-        stoppedBy("waits for 'signal:go'", () -> replay(open, ORDER, order("pay", "ok"))));
+        stoppedBy("waits for the signal 'go'", () -> replay(open, ORDER, order("pay", "ok"))));
+  }
+
+  @Test
+  void aVersionKeepsTheWaitOfOlderTasks() {
+    Handler<String, String> guarded =
+        (text, steps) -> {
+          steps.step("pay", String.class, () -> effect(text));
+          steps.signal(steps.version("v3") ? "ok" : "go");
+          return text;
+        };
+    assertEquals(
+        List.of("cancelled:cleanup", "marked"),
+        stoppedBy("", () -> replay(open, ORDER, guarded)),
+        "only their calls are left out");
   }
 
   @Test

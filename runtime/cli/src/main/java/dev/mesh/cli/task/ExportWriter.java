@@ -72,7 +72,11 @@ record ExportWriter(TaskCalls tasks, int level, boolean withFailed, OutputStream
       if (!isWanted(after.view().status())) {
         return Optional.empty();
       } else if (isWhole && after.payload().equals(before.payload())) {
-        return Optional.of(new Snapshot(after, history));
+        boolean isSameWait =
+            after.view().attempt() == before.view().attempt()
+                && after.awaitedSignals().equals(before.awaitedSignals());
+        return Optional.of(
+            new Snapshot(after, isSameWait ? history.waitingFor(after.awaitedSignals()) : history));
       }
       before = after;
     }

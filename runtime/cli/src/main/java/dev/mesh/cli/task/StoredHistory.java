@@ -6,6 +6,7 @@ import dev.mesh.client.WorkflowCalls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
+import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.task.json.HistoryJson;
 import dev.mesh.task.json.runs.Claiming.Entry;
@@ -45,6 +46,31 @@ record StoredHistory(List<Entry> entries, int pages) {
         .reduce((a, b) -> b);
   }
 
+  /**
+   * Returns the history with the note of a wait for signals, which the ledger adds only when that
+   * wait ends. A call of {@code version} before the wait depends on the note.
+   */
+  StoredHistory waitingFor(List<String> signals) {
+    if (signals.isEmpty()) {
+      return this;
+    }
+    WaitNote note =
+        WaitNote.of(List.of(), signals.stream().distinct().map(this::nextSignal).toList());
+    List<Entry> noted = new ArrayList<>(entries);
+    noted.removeIf(it -> EntryKind.NOTE.matches(it.name()));
+    noted.add(new Entry(EntryKind.NOTE.entry(), note.toBytes()));
+    return new StoredHistory(noted, pages);
+  }
+
+  private String nextSignal(String name) {
+    long arrived =
+        entries.stream()
+            .map(Entry::name)
+            .filter(it -> EntryKind.SIGNAL.matches(it) && EntryNames.signalOf(it).equals(name))
+            .count();
+    return EntryNames.signal(name, (int) arrived + 1);
+  }
+
   /** Returns whether a handler has come to a step, a wait or a child of this task. */
   boolean hasBegun() {
     return has(EntryKind.BEGUN.entry())
@@ -52,14 +78,14 @@ record StoredHistory(List<Entry> entries, int pages) {
         || entries.stream().anyMatch(it -> EntryKind.of(it.name()).has(Trait.REPLAYED));
   }
 
-  /** Returns the entries of the signals in the handler's latest wait, unless that wait is over. */
+  /** Returns the names of the signals in the handler's latest wait, unless that wait is over. */
   List<String> awaitedSignals() {
     List<String> awaited =
         WaitNote.fromBytes(find(EntryKind.NOTE.entry()).orElse(Bytes.EMPTY)).awaited();
     boolean isCancelDue = has(EntryKind.CANCEL.entry()) && !has(EntryKind.CANCELLED.entry());
     return isCancelDue || awaited.stream().anyMatch(this::hasOutcome)
         ? List.of()
-        : awaited.stream().filter(EntryKind.SIGNAL::matches).toList();
+        : awaited.stream().filter(EntryKind.SIGNAL::matches).map(EntryNames::signalOf).toList();
   }
 
   private boolean hasOutcome(String name) {

@@ -43,13 +43,13 @@ final class VersionOptions {
     TaskStatus status = TaskStatus.parse(listed.path("status").asText());
     return (!status.terminal() || status == TaskStatus.FAILED)
         && StoredHistory.unlessDropped(() -> StoredHistory.read(tasks, listed.path("id").asText()))
-            .filter(this::matches)
+            .filter(it -> matches(it, listed.path("attempt").asInt() > 0))
             .isPresent();
   }
 
-  private boolean matches(StoredHistory history) {
+  private boolean matches(StoredHistory history, boolean hasRun) {
     return (with == null || history.has(EntryKind.VERSION.entry(with)))
         && (without == null
-            || (history.hasBegun() && !history.has(EntryKind.VERSION.entry(without))));
+            || ((hasRun || history.hasBegun()) && !history.has(EntryKind.VERSION.entry(without))));
   }
 }
