@@ -85,7 +85,7 @@ class _DryRun(_Run):
         if handler.is_async:
             end = asyncio.run_coroutine_threadsafe(handler.execute(self), self.move_to_loop()).result() or {}
         else:
-            end = contextvars.copy_context().run(_finish, handler.execute(self)) or {}
+            end = contextvars.copy_context().run(lambda: _finish(handler.execute(self)) or {})
         self.has_returned = True
         if end.get("error") == _describe(KeyboardInterrupt()):
             raise KeyboardInterrupt

@@ -22,7 +22,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Replays a file of {@code mesh export}, one task at a time; see {@code histories.md}. */
+/**
+ * Replays a file of {@code mesh export}, one task at a time; see {@code runtime/docs/histories.md}.
+ */
 final class ExportReplay {
   private static final int FORMAT = 1;
   private static final int MAX_NAMED = 1_000;

@@ -197,7 +197,8 @@ class ExportReplayTest {
   @Test
   void readsOnlyThePayloadOfATaskThatHasNotBegun() {
     Kind<Integer, String> numbers = Kind.of("order", Integer.class, String.class);
-    assertTrue(stoppedBy("payload", () -> replay(open, numbers, (n, steps) -> "")).contains("new"));
+    assertTrue(
+        stoppedBy("as Integer", () -> replay(open, numbers, (n, steps) -> "")).contains("new"));
     Handler<String, String> plain = (text, steps) -> text.equals("new") ? effect(text) : "";
     assertEquals(4, stoppedBy("", () -> replay(open, ORDER, plain)).size());
   }
