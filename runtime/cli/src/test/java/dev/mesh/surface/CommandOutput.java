@@ -165,8 +165,11 @@ final class CommandOutput {
   private void folders() throws IOException {
     String backup =
         print("backup", peer, folder.resolve("backups").toString()).get("backup").asText();
+    print("submit", "--kind=sleep --id=unfinished --payload=10m" + peer);
+    await().atMost(Duration.ofMinutes(1)).until(() -> statusOf("unfinished").equals("running"));
     print("backup", peer, folder.resolve("final").toString(), "--final", "--wait=0s");
     print("unseal", peer);
+    execute(new StringWriter(), new StringWriter(), "cancel unfinished" + peer);
     print("restore", "", backup, "--data=" + folder.resolve("restored"));
     Path copy = StoreFixtures.killedCopy(data, folder.resolve("copy"));
     print("log inspect", "--entries", "--data=" + copy);
@@ -221,6 +224,13 @@ final class CommandOutput {
       JsonShape.describe(line, field -> lines.add("mesh %s | prints %s".formatted(command, field)));
     }
     return printed.get(printed.size() - 1);
+  }
+
+  /** Reads a status, and records no field: those of a running task vary. */
+  private String statusOf(String task) {
+    StringWriter out = new StringWriter();
+    execute(out, new StringWriter(), "task --json " + task + peer);
+    return JsonShape.parse(out.toString()).path("status").asText();
   }
 
   private void exits(String command, String when, String arguments, String... more) {
