@@ -128,6 +128,7 @@ final class TaskService {
             new Slots(
                 tasks.slots(),
                 tasks.spareThreads(),
+                tasks.threads(),
                 new Deadlock(
                     peer.id(),
                     id -> peer.state().registry().contains(id),

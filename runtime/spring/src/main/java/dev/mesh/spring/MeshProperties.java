@@ -3,6 +3,7 @@ package dev.mesh.spring;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.MeshBuilder;
+import dev.mesh.task.HandlerThreads;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -35,7 +36,16 @@ final class MeshProperties {
       Config one = ConfigFactory.parseMap(Map.of(it.getKey(), it.getValue()), "Spring properties");
       own = one.withFallback(own);
     }
-    return MeshBuilder.complete(overrides.withFallback(own), loader);
+    return MeshBuilder.complete(
+        overrides.withFallback(own).withFallback(threadsOf(environment)), loader);
+  }
+
+  /** Follows Spring's switch for virtual threads, which Spring ignores before JDK 21. */
+  private static Config threadsOf(ConfigurableEnvironment environment) {
+    return HandlerThreads.VIRTUAL.isAvailable()
+            && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false)
+        ? ConfigFactory.parseMap(Map.of("mesh.tasks.virtual-threads", true), "Spring properties")
+        : ConfigFactory.empty();
   }
 
   /** Reads known keys in all of Spring's spellings, and others as written: the peer checks them. */

@@ -54,6 +54,15 @@ class MeshPropertiesTest {
     assertEquals("shop-1", config.getString("pekko.remote.artery.canonical.hostname"));
   }
 
+  @Test
+  void followsSpringsSwitchForVirtualThreadsWhereTheJdkHasThem() {
+    String key = "mesh.tasks.virtual-threads";
+    Map<String, Object> on = Map.of("SPRING_THREADS_VIRTUAL_ENABLED", "true");
+    assertEquals(Runtime.version().feature() >= 21, read(on, Map.of()).getBoolean(key));
+    assertFalse(read(on, Map.of(key, "false")).getBoolean(key));
+    assertFalse(read(Map.of(), Map.of()).getBoolean(key));
+  }
+
   private Config read(Map<String, Object> variables, Map<String, Object> file) {
     StandardEnvironment environment = new StandardEnvironment();
     String name = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;

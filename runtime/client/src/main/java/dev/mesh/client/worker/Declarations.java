@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /** Tells the mesh the retention of each typed kind of a worker, once. Thread-safe. */
 final class Declarations {
@@ -19,6 +21,9 @@ final class Declarations {
   private final Map<String, Optional<Duration>> declared = new ConcurrentHashMap<>();
   private final AtomicLong failures = new AtomicLong();
 
+  /** Held during a request, for which a monitor would pin a virtual thread. */
+  private final Lock lock = new ReentrantLock();
+
   Declarations(MeshClient client) {
     this.client = client;
   }
@@ -26,12 +31,18 @@ final class Declarations {
   /** Returns when the mesh has answered. After a temporary failure, the next run tries again. */
   void declare(String kind, Optional<Duration> retention) {
     if (!retention.equals(declared.get(kind))) {
-      send(kind, retention, failures.get());
+      long failuresBefore = failures.get();
+      lock.lock();
+      try {
+        send(kind, retention, failuresBefore);
+      } finally {
+        lock.unlock();
+      }
     }
   }
 
   /** Runs that have waited for another run's request share its outcome. */
-  private synchronized void send(String kind, Optional<Duration> retention, long failuresBefore) {
+  private void send(String kind, Optional<Duration> retention, long failuresBefore) {
     if (retention.equals(declared.get(kind)) || failures.get() != failuresBefore) {
       return;
     }

@@ -7,6 +7,7 @@ import dev.mesh.client.ValueCalls;
 import dev.mesh.client.WorkflowCalls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.spec.Serial;
+import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
@@ -64,11 +65,13 @@ record RemoteDoor(
     private record OfKind(RemoteWorker worker, int concurrency) {}
 
     private final WorkerOptions options;
+    private final HandlerThreads threads;
     private final Map<String, OfKind> byKind = new HashMap<>();
     private volatile boolean isClosed;
 
-    Workers(WorkerOptions options) {
+    Workers(WorkerOptions options, HandlerThreads threads) {
       this.options = options;
+      this.threads = threads;
     }
 
     synchronized void handle(RemoteMesh mesh, KindHandler<?, ?> handler) {
@@ -84,7 +87,9 @@ record RemoteDoor(
           .computeIfAbsent(
               kind,
               any ->
-                  new OfKind(RemoteWorker.of(mesh, options.concurrency(concurrency)), concurrency))
+                  new OfKind(
+                      RemoteWorker.of(mesh, options.concurrency(concurrency), threads),
+                      concurrency))
           .worker()
           .handle(kind, handler);
     }
@@ -104,10 +109,10 @@ record RemoteDoor(
     }
   }
 
-  static RemoteDoor of(RemoteMesh mesh, WorkerOptions options) {
+  static RemoteDoor of(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
     return new RemoteDoor(
         mesh,
-        new Workers(options),
+        new Workers(options, threads),
         pool(CALL_THREADS),
         pool(WAIT_THREADS),
         new CallOrder(MAX_QUEUED),

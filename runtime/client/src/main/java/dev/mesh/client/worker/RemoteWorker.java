@@ -3,6 +3,7 @@ package dev.mesh.client.worker;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.usercode.WorkerThreads;
@@ -47,12 +48,13 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   private final NestedWaits nestedWaits;
 
   /** Has as many threads as {@link Slots} and the limit of parallel steps allow. */
-  private final ExecutorService pool = Executors.newCachedThreadPool(daemons("mesh-worker-"));
+  private final ExecutorService pool;
 
   private final ScheduledExecutorService checks =
       Executors.newScheduledThreadPool(3, daemons("mesh-worker-checks-"));
 
-  private RemoteWorker(RemoteMesh mesh, WorkerOptions options) {
+  private RemoteWorker(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
+    this.pool = numbered(threads, "mesh-worker-").newExecutor();
     String name = options.name().orElseGet(RemoteWorker::uniqueName);
     MeshClient client = mesh.client().withTimeouts(Duration.ZERO, ANSWER_TIMEOUT).withReferences();
     this.slots = new Slots(options.concurrency());
@@ -71,7 +73,16 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   }
 
   public static RemoteWorker of(RemoteMesh mesh, WorkerOptions options) {
-    return new RemoteWorker(mesh, options);
+    return of(mesh, options, HandlerThreads.PLATFORM);
+  }
+
+  /**
+   * Creates a worker whose handlers and steps run on the given kind of thread.
+   *
+   * @throws IllegalArgumentException if this JVM has no such threads
+   */
+  public static RemoteWorker of(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
+    return new RemoteWorker(mesh, options, threads);
   }
 
   private static String uniqueName() {
@@ -79,8 +90,12 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   }
 
   static ThreadFactory daemons(String prefix) {
+    return numbered(HandlerThreads.PLATFORM, prefix);
+  }
+
+  private static WorkerThreads numbered(HandlerThreads kind, String prefix) {
     AtomicInteger count = new AtomicInteger();
-    return new WorkerThreads(() -> prefix + count.incrementAndGet());
+    return new WorkerThreads(kind, () -> prefix + count.incrementAndGet());
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the checks end with their executor

@@ -1,6 +1,8 @@
 package dev.mesh.client.worker;
 
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.task.HandlerThreads;
+import dev.mesh.task.usercode.WorkerThreads;
 import dev.mesh.workflow.Workflows;
 
 /**
@@ -30,6 +32,15 @@ public final class RemoteWorkflows {
    * @param options for each worker, except that the kind sets the concurrency
    */
   public static Workflows of(RemoteMesh mesh, WorkerOptions options) {
-    return RemoteDoor.of(mesh, options).workflows();
+    return of(mesh, options, HandlerThreads.PLATFORM);
+  }
+
+  /**
+   * Runs the handlers and their steps on the given kind of thread.
+   *
+   * @throws IllegalArgumentException if this JVM has no such threads
+   */
+  public static Workflows of(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
+    return RemoteDoor.of(mesh, options, WorkerThreads.checkAvailable(threads)).workflows();
   }
 }

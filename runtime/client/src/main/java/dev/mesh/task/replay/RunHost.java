@@ -3,13 +3,12 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
+import dev.mesh.task.usercode.Delays;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** What a {@link HandlerRun} needs from its worker. */
 public interface RunHost extends ValueTransfers.Store {
@@ -46,7 +45,7 @@ public interface RunHost extends ValueTransfers.Store {
 
   /** Runs a short action after a time. */
   default void later(long millis, Runnable action) {
-    CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run).execute(action);
+    Delays.run(millis, action);
   }
 
   /** Returns the time for {@link dev.mesh.task.DurableSteps#now}. */

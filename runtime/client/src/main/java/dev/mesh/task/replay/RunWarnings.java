@@ -30,12 +30,16 @@ final class RunWarnings {
   }
 
   /** Adds a warning, and logs it unless another task of this kind has had it. */
-  synchronized void add(String warning) {
+  void add(String warning) {
     String line = warning.replaceAll("\\R", " ");
     // The steps of a loop differ only in their numbers.
     if (WrittenValue.isNew(kind + " " + line.replaceAll("\\d+", ""))) {
-      host.warn(line);
+      host.warn(line); // outside the monitor, because a logger may wait for a lock
     }
+    keep(line);
+  }
+
+  private synchronized void keep(String line) {
     if (!Behaviour.WARNINGS.isAt(host.level()) || lines.contains(line) || lines.contains(MORE)) {
       return;
     }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 
@@ -68,6 +69,7 @@ final class UnsentRequests {
   private boolean hasAdditionsStep;
   private long batches;
   private boolean isSending;
+  private CountDownLatch sendingEnded = new CountDownLatch(0);
   private boolean isClosed;
 
   /** The thread that sends lingering requests now. */
@@ -184,28 +186,37 @@ final class UnsentRequests {
 
   /** Returns when the ledger has all requests. */
   void flush() throws InterruptedException {
-    synchronized (this) {
-      awaitSent();
-      beginSending();
-    }
+    whenSent(this::beginSending);
     send(true);
   }
 
   /** Returns when the ledger has all that leaves by itself. Any thread may call this. */
   void sendResults() throws InterruptedException {
-    synchronized (this) {
-      awaitSent();
-      if (isClosed) {
-        throw new CancellationException("the run of this step has ended");
-      }
-      beginSending();
-    }
+    whenSent(
+        () -> {
+          if (isClosed) {
+            throw new CancellationException("the run of this step has ended");
+          }
+          beginSending();
+        });
     send(false);
   }
 
-  private synchronized void awaitSent() throws InterruptedException {
-    while (isSending) {
-      wait();
+  /**
+   * Does an action inside the monitor, once no thread sends. Waits outside the monitor, so that a
+   * virtual thread leaves its carrier to the sender.
+   */
+  private void whenSent(Runnable action) throws InterruptedException {
+    while (true) {
+      CountDownLatch end;
+      synchronized (this) {
+        if (!isSending) {
+          action.run();
+          return;
+        }
+        end = sendingEnded;
+      }
+      end.await();
     }
   }
 
@@ -319,15 +330,16 @@ final class UnsentRequests {
 
   private void beginSending() {
     isSending = true;
+    sendingEnded = new CountDownLatch(1);
     releaseChunks();
   }
 
   private synchronized void endSending() {
     isSending = false;
+    sendingEnded.countDown();
     if (!gathered.isEmpty()) {
       lingerChunks();
     }
-    notifyAll();
   }
 
   // ---- the end
@@ -338,11 +350,11 @@ final class UnsentRequests {
    * @param mayRunAgain false drops the notes that only later runs would read
    */
   List<StepRequest> takeRest(int outputBytes, boolean mayRunAgain) throws InterruptedException {
-    synchronized (this) {
-      awaitSent();
-      isClosed = true;
-      releaseChunks();
-    }
+    whenSent(
+        () -> {
+          isClosed = true;
+          releaseChunks();
+        });
     if (wouldExceed(outputBytes, 2 * BATCH_BYTES)) {
       flush();
     }

@@ -9,7 +9,9 @@ import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -61,6 +63,7 @@ public final class HeapAccount {
   }
 
   private static final class Waiter {
+    final Thread thread = Thread.currentThread();
     final Share share;
     final long bytes;
     int passesLeft = MAX_PASSES;
@@ -141,7 +144,11 @@ public final class HeapAccount {
   void take(Share share, long bytes, Runnable look) throws InterruptedException {
     Waiter waiter = join(share, bytes);
     try {
-      while (!awaitTurn(waiter)) {
+      while (!takeIfTurn(waiter)) {
+        LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS));
+        if (Thread.interrupted()) {
+          throw new InterruptedException();
+        }
         look.run();
       }
     } finally {
@@ -164,17 +171,20 @@ public final class HeapAccount {
 
   private synchronized void leave(Waiter waiter) {
     line.remove(waiter);
-    notifyAll();
+    wakeAll();
   }
 
-  @SuppressWarnings("WaitNotInLoop") // the loop is in take, which looks outside the lock
-  private synchronized boolean awaitTurn(Waiter waiter) throws InterruptedException {
+  /** Waiters park outside the monitor, where a virtual thread frees its carrier. */
+  private void wakeAll() {
+    line.forEach(it -> LockSupport.unpark(it.thread));
+  }
+
+  private synchronized boolean takeIfTurn(Waiter waiter) {
     if (waiter.share.isClosed || isTurnOf(waiter)) {
       charge(waiter.share, waiter.bytes);
       progressMillis = nowMillis.getAsLong();
       return true;
     }
-    wait(LOOK_MILLIS);
     return false;
   }
 
@@ -255,6 +265,6 @@ public final class HeapAccount {
     held -= share.bytes;
     share.bytes = 0;
     share.isClosed = true;
-    notifyAll();
+    wakeAll();
   }
 }

@@ -1,42 +1,94 @@
 package dev.mesh.task.usercode;
 
+import dev.mesh.task.HandlerThreads;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Makes the daemon threads of a worker. They inherit each {@code InheritableThreadLocal} from the
  * thread that has created this factory, and never from a handler that makes a pool grow.
+ *
+ * <p>Before JDK 24, a virtual thread keeps its carrier while it holds a monitor or waits for one.
+ * So code that handlers reach must not wait inside a monitor for anything that a virtual thread
+ * provides. That includes a {@code Lock} which other virtual threads take outside a monitor.
  */
 public final class WorkerThreads implements ThreadFactory {
+  /** Virtual threads are made ahead, because their parent costs far more than one of them. */
+  private static final int VIRTUAL_BATCH = 64;
+
+  /** A thread that gets its work before it starts. */
+  private static final class Blank {
+    final Thread thread;
+    Runnable work = () -> {};
+
+    Blank(ThreadFactory factory) {
+      thread = factory.newThread(() -> work.run());
+      thread.setDaemon(true);
+    }
+  }
+
   private final Supplier<String> names;
+  private final boolean isVirtual;
+  private final ThreadFactory factory;
+  private final Deque<Blank> blanks = new ArrayDeque<>();
 
-  /** A thread that has not started, and so only holds the inherited values. */
-  private Thread parent = new Thread(this::makeChild);
+  /** A platform thread that has not started, and so only holds the inherited values. */
+  private Thread parent = new Thread(this::makeChildren);
 
-  private Runnable work = () -> {};
-  private CompletableFuture<Thread> child = new CompletableFuture<>();
+  private CompletableFuture<List<Blank>> children = new CompletableFuture<>();
 
-  public WorkerThreads(Supplier<String> names) {
+  public WorkerThreads(HandlerThreads kind, Supplier<String> names) {
     this.names = names;
+    this.isVirtual = checkAvailable(kind) == HandlerThreads.VIRTUAL;
+    this.factory = isVirtual ? VirtualThreads.factory() : Thread::new;
+  }
+
+  /**
+   * Returns its argument.
+   *
+   * @throws IllegalArgumentException if this JVM has no such threads
+   */
+  public static HandlerThreads checkAvailable(HandlerThreads kind) {
+    if (!kind.isAvailable()) {
+      throw new IllegalArgumentException(
+          "virtual threads need JDK 21 or later, and this is JDK %d; use a later JDK, or platform threads"
+              .formatted(Runtime.version().feature()));
+    }
+    return kind;
+  }
+
+  /** Returns an executor that starts all work at once. It takes no lock for a virtual thread. */
+  public ExecutorService newExecutor() {
+    return isVirtual ? VirtualThreads.perTask(this) : Executors.newCachedThreadPool(this);
   }
 
   @Override
-  public synchronized Thread newThread(Runnable next) {
-    work = next;
-    child = new CompletableFuture<>();
-    parent.start();
-    return child.join();
+  public synchronized Thread newThread(Runnable work) {
+    if (blanks.isEmpty()) {
+      children = new CompletableFuture<>();
+      parent.start();
+      blanks.addAll(children.join());
+    }
+    Blank next = blanks.remove();
+    next.work = work;
+    next.thread.setName(names.get());
+    return next.thread;
   }
 
-  private void makeChild() {
+  private void makeChildren() {
     try {
-      parent = new Thread(this::makeChild);
-      Thread thread = new Thread(work, names.get());
-      thread.setDaemon(true);
-      child.complete(thread);
+      parent = new Thread(this::makeChildren);
+      children.complete(
+          Stream.generate(() -> new Blank(factory)).limit(isVirtual ? VIRTUAL_BATCH : 1).toList());
     } catch (RuntimeException | Error e) {
-      child.completeExceptionally(e);
+      children.completeExceptionally(e);
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.usercode.WorkerThreads;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -10,11 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,9 +43,13 @@ public final class Slots {
 
   private int slots;
   private final int spareThreads;
+  private final HandlerThreads threadKind;
   private final Deadlock deadlock;
   private final ThreadPoolExecutor threads;
-  private final ExecutorService stepThreads = Executors.newCachedThreadPool(newThreads());
+  private final ExecutorService stepThreads;
+
+  /** No monitor, because its holder waits for the lock of the pool: see {@link WorkerThreads}. */
+  private final Lock lock = new ReentrantLock();
 
   /** The runs whose threads should end, and the ends of their grace periods. */
   private final Map<Execution, Long> ending = new LinkedHashMap<>();
@@ -53,10 +58,12 @@ public final class Slots {
   private final Set<Execution> lenders = new HashSet<>();
   private SlotUse use;
 
-  public Slots(int slots, int spareThreads, Deadlock deadlock) {
+  public Slots(int slots, int spareThreads, HandlerThreads threadKind, Deadlock deadlock) {
     this.slots = slots;
     this.spareThreads = spareThreads;
+    this.threadKind = threadKind;
     this.deadlock = deadlock;
+    this.stepThreads = newThreads().newExecutor();
     this.use = SlotUse.normal(slots);
     this.threads =
         new ThreadPoolExecutor(
@@ -70,22 +77,27 @@ public final class Slots {
 
   /** Returns further slots, for one kind. Their threads end when they have no work. */
   Slots forKind(int count) {
-    Slots own = new Slots(count, spareThreads, deadlock.forOtherSlots());
+    Slots own = new Slots(count, spareThreads, threadKind, deadlock.forOtherSlots());
     own.threads.allowCoreThreadTimeOut(true);
     return own;
   }
 
   /** Returns the state of these slots, after changing their number. */
-  synchronized SlotUse useWith(int count) {
-    if (count != slots) {
-      slots = count;
-      resize();
+  SlotUse useWith(int count) {
+    lock.lock();
+    try {
+      if (count != slots) {
+        slots = count;
+        resize();
+      }
+      return use;
+    } finally {
+      lock.unlock();
     }
-    return use;
   }
 
-  private static ThreadFactory newThreads() {
-    return new WorkerThreads(() -> "mesh-task");
+  private WorkerThreads newThreads() {
+    return new WorkerThreads(threadKind, () -> "mesh-task");
   }
 
   /** Queues a run for a slot. */
@@ -99,15 +111,25 @@ public final class Slots {
   }
 
   /** Notes that the threads of a run were interrupted. The next tick begins their grace period. */
-  synchronized void expectEnd(Execution run) {
-    if (!hung.contains(run)) {
-      ending.putIfAbsent(run, Long.MAX_VALUE);
+  void expectEnd(Execution run) {
+    lock.lock();
+    try {
+      if (!hung.contains(run)) {
+        ending.putIfAbsent(run, Long.MAX_VALUE);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Keeps the thread of a handler without a slot from taking the next run. */
-  synchronized void retire() {
-    resize();
+  void retire() {
+    lock.lock();
+    try {
+      resize();
+    } finally {
+      lock.unlock();
+    }
   }
 
   /**
@@ -116,37 +138,47 @@ public final class Slots {
    * @param open the runs that wait for a slot or have not ended
    * @param nowMillis of a monotonic clock
    */
-  synchronized SlotUse tick(Collection<Execution> open, long nowMillis) {
-    ending.replaceAll((run, end) -> Math.min(end, nowMillis + GRACE_MILLIS));
-    ending.entrySet().removeIf(it -> settle(it.getKey(), nowMillis >= it.getValue()));
-    resize();
-    List<Execution> inSlots =
-        open.stream().filter(it -> it.isInHandler() && !lenders.contains(it)).toList();
-    boolean isBlocked =
-        inSlots.size() >= usableSlots(use.hung().size())
-            && inSlots.stream().allMatch(it -> it.awaitedTask().isPresent());
-    int spare = spareThreads - use.hung().size() - lenders.size();
-    List<Execution> stuck = new ArrayList<>();
-    if (isBlocked && spare > 0) {
-      inSlots.stream().limit(spare).forEach(this::lend);
-    } else if (isBlocked) {
-      stuck.addAll(inSlots);
-      stuck.addAll(lenders);
+  SlotUse tick(Collection<Execution> open, long nowMillis) {
+    lock.lock();
+    try {
+      ending.replaceAll((run, end) -> Math.min(end, nowMillis + GRACE_MILLIS));
+      ending.entrySet().removeIf(it -> settle(it.getKey(), nowMillis >= it.getValue()));
+      resize();
+      List<Execution> inSlots =
+          open.stream().filter(it -> it.isInHandler() && !lenders.contains(it)).toList();
+      boolean isBlocked =
+          inSlots.size() >= usableSlots(use.hung().size())
+              && inSlots.stream().allMatch(it -> it.awaitedTask().isPresent());
+      int spare = spareThreads - use.hung().size() - lenders.size();
+      List<Execution> stuck = new ArrayList<>();
+      if (isBlocked && spare > 0) {
+        inSlots.stream().limit(spare).forEach(this::lend);
+      } else if (isBlocked) {
+        stuck.addAll(inSlots);
+        stuck.addAll(lenders);
+      }
+      deadlock.watch(stuck, nowMillis);
+      resize();
+      return use;
+    } finally {
+      lock.unlock();
     }
-    deadlock.watch(stuck, nowMillis);
-    resize();
-    return use;
   }
 
   /**
    * Frees the slot of a run with a large value for small tasks. Runs that have room go on working,
    * so only as many of them as there are slots may lend.
    */
-  synchronized void lendForValue(Execution run, boolean waitsForRoom) {
-    boolean hasSpare = use.hung().size() + lenders.size() < spareThreads;
-    if (hasSpare && (waitsForRoom || lenders.size() < slots) && !hung.contains(run)) {
-      lend(run);
-      resize();
+  void lendForValue(Execution run, boolean waitsForRoom) {
+    lock.lock();
+    try {
+      boolean hasSpare = use.hung().size() + lenders.size() < spareThreads;
+      if (hasSpare && (waitsForRoom || lenders.size() < slots) && !hung.contains(run)) {
+        lend(run);
+        resize();
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -197,8 +229,13 @@ public final class Slots {
   }
 
   /** Returns whether {@link #tick} has nothing to do unless a run is open. */
-  synchronized boolean isIdle() {
-    return ending.isEmpty() && hung.isEmpty() && lenders.isEmpty();
+  boolean isIdle() {
+    lock.lock();
+    try {
+      return ending.isEmpty() && hung.isEmpty() && lenders.isEmpty();
+    } finally {
+      lock.unlock();
+    }
   }
 
   void close() {

@@ -8,9 +8,11 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.security.PeerKeys;
+import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.usercode.WorkerThreads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -31,6 +33,7 @@ public record TaskSettings(
     DeskSettings ledger,
     int slots,
     int spareThreads,
+    HandlerThreads threads,
     boolean isCancelSticky,
     ExecSettings exec,
     Optional<List<Path>> readableFolders,
@@ -66,6 +69,7 @@ public record TaskSettings(
             LOST_AFTER_MILLIS),
         slots == 0 ? Runtime.getRuntime().availableProcessors() : slots,
         tasks.integer("spare-threads", 0, 10_000),
+        threads(tasks),
         tasks.config().getBoolean("sticky-cancel"),
         ExecSettings.of(tasks.sub("exec")),
         root.getString(PeerKeys.SETTING).isEmpty()
@@ -131,6 +135,13 @@ public record TaskSettings(
   /** Returns the largest payload or result that is not stored in pieces. */
   public int maxInline() {
     return Math.min(maxPayload, LargeValue.PIECE_BYTES);
+  }
+
+  private static HandlerThreads threads(CheckedConfig tasks) {
+    return tasks.config().getBoolean("virtual-threads")
+        ? tasks.parsed(
+            "virtual-threads", on -> WorkerThreads.checkAvailable(HandlerThreads.VIRTUAL))
+        : HandlerThreads.PLATFORM;
   }
 
   private static long maxOpenBytes(CheckedConfig tasks) {

@@ -16,6 +16,7 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.Predecessors;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.task.HandlerThreads;
 import io.opentelemetry.api.OpenTelemetry;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +33,11 @@ class ExecutionsTest {
   private final Executions executions =
       new Executions(
           handlers,
-          new Slots(1, 1, new Deadlock(new PeerId("a"), any -> true, id -> null)),
+          new Slots(
+              1,
+              1,
+              HandlerThreads.PLATFORM,
+              new Deadlock(new PeerId("a"), any -> true, id -> null)),
           100,
           Optional.empty(),
           new AttemptCounts(),

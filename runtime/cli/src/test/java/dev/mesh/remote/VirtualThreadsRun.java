@@ -1,0 +1,155 @@
+package dev.mesh.remote;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.Mesh;
+import dev.mesh.cli.client.Ports;
+import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.worker.RemoteWorkflows;
+import dev.mesh.client.worker.WorkerOptions;
+import dev.mesh.task.HandlerThreads;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.TaskHandle;
+import dev.mesh.workflow.Workflows;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
+import org.slf4j.MDC;
+
+/** The program of {@link VirtualThreadsTest}: runs handlers at a peer and at an outside worker. */
+final class VirtualThreadsRun {
+  private static final int TASKS = 100;
+  private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+  private final String door;
+  private final Workflows workflows;
+
+  private VirtualThreadsRun(String door, Workflows workflows) {
+    this.door = door;
+    this.workflows = workflows;
+  }
+
+  public static void main(String[] arguments) {
+    try {
+      int port = Ports.free();
+      Mesh mesh =
+          Mesh.builder(Path.of(arguments[0]))
+              .httpPort(port)
+              .set("mesh.tasks.virtual-threads", true)
+              .start();
+      RemoteMesh remote = RemoteMesh.at("http://127.0.0.1:" + port);
+      new VirtualThreadsRun("peer", mesh.workflows()).checkAll();
+      try (Workflows outside =
+          RemoteWorkflows.of(remote, WorkerOptions.DEFAULT, HandlerThreads.VIRTUAL)) {
+        new VirtualThreadsRun("outside", outside).checkAll();
+      }
+      mesh.workflows().close();
+    } catch (Throwable failure) {
+      failure.printStackTrace();
+      System.exit(1);
+    }
+    System.exit(0);
+  }
+
+  private void checkAll() throws Exception {
+    stepsBlockTogetherInTheirContext();
+    aTimeOutAndACancelInterrupt();
+    runsWaitForRoomInTheHeap();
+  }
+
+  private static boolean isVirtual() throws ReflectiveOperationException {
+    return (Boolean) Thread.class.getMethod("isVirtual").invoke(Thread.currentThread());
+  }
+
+  private void stepsBlockTogetherInTheirContext() {
+    Kind<Integer, String> kind =
+        Kind.of("block-" + door, Integer.class, String.class).concurrency(TASKS);
+    CountDownLatch blocked = new CountDownLatch(2 * TASKS);
+    workflows.handle(
+        kind,
+        (number, steps) -> {
+          TENANT.set("t" + number);
+          steps.carry(TENANT);
+          Step<String> block =
+              Step.of(
+                  "block",
+                  String.class,
+                  () -> {
+                    steps.emit("begun");
+                    blocked.countDown();
+                    blocked.await();
+                    return "%s %s %s".formatted(isVirtual(), TENANT.get(), MDC.get("mesh.kind"));
+                  });
+          List<Pending<String>> both = List.of(steps.start(block), steps.start(block));
+          String seen = steps.all(both).get(1);
+          // A result that is on its way makes the handler's next call wait for the sender.
+          steps.step("pause", () -> Thread.sleep(1));
+          Thread.sleep(2);
+          return steps.step("last", Boolean.class, VirtualThreadsRun::isVirtual) + " " + seen;
+        });
+    List<TaskHandle<String>> runs =
+        IntStream.range(0, TASKS).mapToObj(i -> workflows.start(kind.task(i))).toList();
+    for (int i = 0; i < TASKS; i++) {
+      assertEquals("true true t%d block-%s".formatted(i, door), runs.get(i).result());
+    }
+  }
+
+  private void aTimeOutAndACancelInterrupt() throws InterruptedException {
+    Kind<Void, Void> kind = Kind.of("stop-" + door, Void.class, Void.class);
+    CountDownLatch hasTimedOut = new CountDownLatch(1);
+    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch isCancelled = new CountDownLatch(1);
+    workflows.handle(
+        kind,
+        (none, steps) -> {
+          Step<Boolean> slow = Step.of("slow", Boolean.class, () -> awaitInterrupt(hasTimedOut));
+          try {
+            steps.step(slow.retries(0).timeout(Duration.ofMillis(500)));
+          } catch (TimeoutException expected) {
+            steps.step(
+                "endless",
+                Boolean.class,
+                () -> {
+                  begun.countDown();
+                  return awaitInterrupt(isCancelled);
+                });
+          }
+          return null;
+        });
+    TaskHandle<Void> run = workflows.start(kind.task(null));
+    assertTrue(hasTimedOut.await(30, TimeUnit.SECONDS), "the time-out interrupts");
+    assertTrue(begun.await(30, TimeUnit.SECONDS), "the handler goes on");
+    run.cancel();
+    assertTrue(isCancelled.await(30, TimeUnit.SECONDS), "the cancel interrupts");
+  }
+
+  private static boolean awaitInterrupt(CountDownLatch interrupted) throws InterruptedException {
+    try {
+      return new CountDownLatch(1).await(1, TimeUnit.HOURS);
+    } finally {
+      interrupted.countDown();
+    }
+  }
+
+  /** The payloads are together larger than the twelfth of the heap that runs may hold. */
+  private void runsWaitForRoomInTheHeap() {
+    int bytes = 4 << 20;
+    Kind<byte[], Integer> kind = Kind.of("large-" + door, byte[].class, Integer.class);
+    List<TaskHandle<Integer>> runs =
+        IntStream.range(0, 8).mapToObj(i -> workflows.start(kind.task(new byte[bytes]))).toList();
+    workflows.handle(
+        kind,
+        (payload, steps) -> {
+          Thread.sleep(200); // holds the room, as a slow call would
+          return payload.length;
+        });
+    runs.forEach(it -> assertEquals(bytes, it.result()));
+  }
+}
