@@ -3,9 +3,13 @@ package dev.mesh.remote;
 import dev.mesh.Mesh;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
+import dev.mesh.workflow.TaskHandle;
+import dev.mesh.workflow.Workflows;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -33,24 +37,34 @@ final class BlockingSteps {
               blocked.countDown();
               return release.await(10, TimeUnit.MINUTES);
             });
-    mesh.workflows().handle(kind, (number, steps) -> steps.step(block));
+    List<TaskHandle<Boolean>> runs = submit(mesh.workflows(), kind, count);
 
     long startNanos = System.nanoTime();
-    var runs =
-        IntStream.range(0, count).mapToObj(i -> mesh.workflows().start(kind.task(i))).toList();
-    blocked.await();
-    System.out.printf("all block after %d ms%n", millisSince(startNanos));
+    mesh.workflows().handle(kind, (number, steps) -> steps.step(block));
+    blocked.await(100, TimeUnit.SECONDS);
+    System.out.printf(
+        "%d block after %d ms%n", count - blocked.getCount(), millisSince(startNanos));
     printMemory();
 
     startNanos = System.nanoTime();
     release.countDown();
-    for (var run : runs) {
-      run.result();
-    }
+    runs.forEach(TaskHandle::result);
     System.out.printf("all have ended after another %d ms%n", millisSince(startNanos));
     int peak = ManagementFactory.getThreadMXBean().getPeakThreadCount();
     System.out.printf("at most %d platform threads%n", peak);
     mesh.workflows().close();
+  }
+
+  private static List<TaskHandle<Boolean>> submit(
+      Workflows workflows, Kind<Integer, Boolean> kind, int count) {
+    List<TaskHandle<Boolean>> runs = new ArrayList<>();
+    while (runs.size() < count) {
+      IntStream.range(runs.size(), Math.min(count, runs.size() + 500))
+          .mapToObj(i -> workflows.startAsync(kind.task(i)).toCompletableFuture())
+          .toList()
+          .forEach(it -> runs.add(it.join()));
+    }
+    return runs;
   }
 
   private static void printMemory() throws Exception {

@@ -127,7 +127,8 @@ public final class StartWindow {
   /** Returns the time until the next try; 0 if the work may begin. */
   private synchronized long admitOrPause(Place place) {
     if (!place.equals(line.getFirst())) {
-      return LOOK_MILLIS;
+      // A waiter is woken when it is first. All others together look about once a millisecond.
+      return Math.max(LOOK_MILLIS, line.size());
     }
     widenIfStalled();
     if (!hasRoom()) {
