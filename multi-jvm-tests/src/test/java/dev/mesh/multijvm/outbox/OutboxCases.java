@@ -28,6 +28,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -69,6 +70,10 @@ abstract class OutboxCases {
   Runs runs;
 
   abstract Database createDatabase(String name) throws SQLException;
+
+  String tableOfTheManual() throws IOException {
+    return sqlOfTheManual().get(0);
+  }
 
   @BeforeAll
   void startMesh(@TempDir Path folder) {
@@ -141,7 +146,7 @@ abstract class OutboxCases {
   @EnumSource
   void aRowRefusedForGoodHoldsBackOnlyItsKey(Place place) throws Exception {
     List<String> manual = sqlOfTheManual();
-    database.execute(manual.get(0));
+    database.execute(tableOfTheManual());
     TypedTask<Integer> taken = runs.task("first", "a");
     String id = at(place).start(taken).id();
     try (TaskOutbox outbox = at(place).outbox(database.source())) {
@@ -150,14 +155,14 @@ abstract class OutboxCases {
           taken.with(it -> it.payload("\"other\"")),
           runs.task("held", "a"),
           runs.task("free", "b"));
-      soon().until(() -> database.column(manual.get(1)).size() == 1);
+      soon().until(() -> database.column(manual.get(2)).size() == 1);
       commit(outbox, runs.task("later", "a"), runs.task("plain"));
       soon().until(() -> sorted(runs.labels()), List.of("first", "free", "plain")::equals);
       soon().until(() -> outbox.backlog().waiting() == 3);
       assertEquals(1, outbox.backlog().refused());
       assertUnknown(runs.task("held", "a").untyped().id());
 
-      database.execute(manual.get(2).replace("ada~o-17", id));
+      database.execute(manual.get(3).replace("ada~o-17", id));
       outbox.wake();
       soon()
           .until(
@@ -166,7 +171,7 @@ abstract class OutboxCases {
                           .column("SELECT seq FROM mesh_outbox WHERE retry_at = " + Long.MAX_VALUE)
                           .size()
                       == 1);
-      database.execute(manual.get(3).replace("ada~o-17", id));
+      database.execute(manual.get(4).replace("ada~o-17", id));
       outbox.wake();
       soon().until(() -> runs.labels().size() == 5);
       assertEquals(List.of("held", "later"), runs.labels().subList(3, 5));
@@ -236,7 +241,7 @@ abstract class OutboxCases {
   void submitsPredecessorsFirst() throws Exception {
     List<String> chain = IntStream.range(0, 12).mapToObj(i -> "link" + i).toList();
     AtomicInteger refusals = new AtomicInteger();
-    Database.Watcher counter = sql -> refusals.addAndGet(sql.startsWith("UPDATE") ? 1 : 0);
+    Database.Watcher counter = sql -> refusals.addAndGet(sql.contains("SET retry_at") ? 1 : 0);
     try (TaskOutbox outbox = outside.outbox(database.source(counter));
         Connection connection = database.begin()) {
       String[] previous = {};
@@ -277,6 +282,61 @@ abstract class OutboxCases {
   }
 
   @Test
+  void aRowUnderADeletedIdStaysAlsoAfterAnOutage() throws Exception {
+    AtomicInteger calls = new AtomicInteger();
+    Workflows gone =
+        Doors.answering(
+            task -> Doors.refusal(calls.incrementAndGet() < 3 ? Code.READ_ONLY : Code.GONE));
+    try (TaskOutbox outbox = gone.outbox(database.source());
+        TaskOutbox other = gone.outbox(database.source())) {
+      commit(outbox, runs.task("again", "a"));
+      other.wake();
+      soon()
+          .until(
+              () -> database.column("SELECT retry_at FROM mesh_outbox"),
+              List.of("" + Long.MAX_VALUE)::equals);
+      assertEquals(1, outbox.backlog().refused());
+    }
+  }
+
+  @Test
+  void deletesARowUnderADeletedIdIfItMayHaveBeenSubmitted() throws Exception {
+    Workflows losing =
+        Doors.answering(
+            task ->
+                CompletableFuture.failedStage(new TasksException(Code.UNAVAILABLE, "lost", false)));
+    try (TaskOutbox outbox = losing.outbox(database.source())) {
+      commit(outbox, runs.task("lost"), runs.task("of-0.4"));
+      soon()
+          .until(
+              () ->
+                  database.column("SELECT seq FROM mesh_outbox WHERE writer LIKE '%@%'").size()
+                      == 2);
+    }
+    database.execute("UPDATE mesh_outbox SET writer = 'crashed@1', created_at = 1");
+    database.execute(
+        "UPDATE mesh_outbox SET writer = '%s' WHERE task_id LIKE '%%of-0.4'"
+            .formatted(UUID.randomUUID()));
+    try (TaskOutbox outbox =
+        Doors.answering(task -> Doors.refusal(Code.GONE)).outbox(database.source())) {
+      soon().until(() -> outbox.backlog().waiting() == 0);
+    }
+  }
+
+  @Test
+  void aRelayDoesNotWaitForTheRowOfAnOpenTransaction() throws Exception {
+    try (TaskOutbox outbox = outside.outbox(database.source());
+        Connection open = database.begin()) {
+      outbox.enqueue(open, runs.task("open"));
+      commit(
+          outbox,
+          IntStream.range(0, 20).mapToObj(i -> runs.task("t" + i)).toArray(TypedTask<?>[]::new));
+      awaitEmptyTable();
+      open.rollback();
+    }
+  }
+
+  @Test
   void deletesAcceptedRowsBehindOneThatIsUnavailable() throws Exception {
     String stuck = runs.name("stuck");
     Workflows halfDown =
@@ -304,7 +364,7 @@ abstract class OutboxCases {
       connection.commit();
       soon().until(() -> sorted(runs.labels()), List.of("before", "free")::equals);
       soon().until(() -> outbox.backlog().refused() == 1);
-      assertEquals(List.of(broken, behind), database.waitingIds());
+      soon().until(database::waitingIds, List.of(broken, behind)::equals);
     }
   }
 
@@ -351,7 +411,7 @@ abstract class OutboxCases {
     assertEquals(Code.NOT_FOUND, assertThrows(TasksException.class, task::view, id).code());
   }
 
-  private void commit(TaskOutbox outbox, TypedTask<?>... tasks) throws SQLException {
+  void commit(TaskOutbox outbox, TypedTask<?>... tasks) throws SQLException {
     try (Connection connection = database.begin()) {
       for (TypedTask<?> task : tasks) {
         outbox.enqueue(connection, task);
@@ -364,8 +424,11 @@ abstract class OutboxCases {
     return labels.stream().sorted().toList();
   }
 
-  /** Returns the blocks that create the table, list refused rows, retry one and delete one. */
-  private static List<String> sqlOfTheManual() throws IOException {
+  /**
+   * Returns the blocks that create the table, create it in MySQL, list refused rows, retry one and
+   * delete one.
+   */
+  static List<String> sqlOfTheManual() throws IOException {
     String page = Files.readString(Path.of("..", "runtime", "docs", "outbox.md"));
     return Pattern.compile("(?ms)^```sql$(.*?)^```$")
         .matcher(page)

@@ -4,9 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.testkit.ChildJvm;
 import dev.mesh.workflow.TaskOutbox;
+import dev.mesh.workflow.TypedTask;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -34,6 +37,25 @@ class PostgresOutboxIT extends OutboxCases {
   @Override
   Database createDatabase(String name) throws SQLException {
     return server.createDatabase(name);
+  }
+
+  /** A relay of release 0.4 deletes its rows in a transaction, and may freeze before the commit. */
+  @Test
+  void passesTheRowsThatAFrozenRelayHasLocked() throws Exception {
+    TaskOutbox stopped = at(Place.PEER).outbox(database.source());
+    stopped.close();
+    commit(
+        stopped,
+        IntStream.range(0, 100)
+            .mapToObj(i -> runs.task("t" + i, "k" + i))
+            .toArray(TypedTask<?>[]::new));
+    try (Connection frozen = database.begin()) {
+      Database.execute(frozen, "DELETE FROM mesh_outbox");
+      try (TaskOutbox outbox = at(Place.PEER).outbox(database.source())) {
+        commit(outbox, runs.task("behind"));
+        soon().until(() -> runs.labels().contains("behind") && outbox.backlog().waiting() == 100);
+      }
+    }
   }
 
   @Test

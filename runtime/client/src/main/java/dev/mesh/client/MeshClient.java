@@ -146,6 +146,12 @@ public final class MeshClient {
     return new MeshClient(this, retryTimeout, answerTimeout, current);
   }
 
+  /** Returns a client that asks each peer only once. */
+  @API(status = API.Status.INTERNAL)
+  public MeshClient withoutRetries() {
+    return new MeshClient(this, Duration.ZERO, answerTimeout, current, reached, takesReferences);
+  }
+
   /** Returns a client whose failures do not turn this client to another peer. */
   @API(status = API.Status.INTERNAL)
   public MeshClient withOwnChoiceOfPeer() {

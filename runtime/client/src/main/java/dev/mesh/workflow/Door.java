@@ -24,6 +24,11 @@ public interface Door {
 
   CompletionStage<?> enqueue(Task task);
 
+  /** Submits a task like {@link #enqueue}, but fails at once if the mesh has no room for it. */
+  default CompletionStage<?> offer(Task task) {
+    return enqueue(task);
+  }
+
   /** Returns the payload of a task; empty if the mesh has dropped it. */
   CompletionStage<Optional<Bytes>> payloadOf(String id);
 

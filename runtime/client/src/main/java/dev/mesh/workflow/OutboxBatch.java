@@ -13,12 +13,14 @@ import dev.mesh.task.json.NewTask;
 import dev.mesh.workflow.OutboxTable.Refusal;
 import dev.mesh.workflow.OutboxTable.Row;
 import java.lang.System.Logger.Level;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -32,7 +34,9 @@ import java.util.function.BooleanSupplier;
  *
  * <pre>
  * answer                           the row
- * accepted, or GONE                is deleted
+ * accepted                         is deleted
+ * GONE, at its first submission    is refused for good, because another task has had its id
+ * GONE, after a lost answer        is deleted, because its own task may have run
  * INVALID, after the deadline      is deleted, because the task has expired
  * CONFLICT, TOO_LARGE              is refused for good, and holds back its key
  * UNAVAILABLE, READ_ONLY, none     stays as it is, and the batch ends
@@ -66,14 +70,17 @@ final class OutboxBatch {
 
   private record Entry(Row row, Task task) {}
 
+  private final OutboxTable table;
   private final Door door;
   private final Instant readAt;
   private final List<Entry> left = new ArrayList<>();
   private final Set<String> heldKeys = new HashSet<>();
   private final List<Long> finished = new ArrayList<>();
   private final List<Refusal> refusals = new ArrayList<>();
+  private int storedRefusals;
 
-  OutboxBatch(Door door, List<Row> rows, Instant readAt) {
+  OutboxBatch(OutboxTable table, Door door, List<Row> rows, Instant readAt) {
+    this.table = table;
     this.door = door;
     this.readAt = readAt;
     for (Row row : rows) {
@@ -107,11 +114,12 @@ final class OutboxBatch {
    *
    * @param giveUp says whether to stop waiting for the answers
    */
-  void submitWave(BooleanSupplier giveUp) throws InterruptedException {
+  void submitWave(BooleanSupplier giveUp) throws InterruptedException, SQLException {
     List<Entry> wave = takeWave();
+    String mark = table.beginSubmission(wave.stream().map(it -> it.row().seq()).toList());
     CompletableFuture<?>[] answers =
         wave.stream()
-            .map(it -> door.enqueue(it.task()).toCompletableFuture())
+            .map(it -> door.offer(it.task()).toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     CountDownLatch answered = new CountDownLatch(1);
     CompletionStage<?> all = CompletableFuture.allOf(answers);
@@ -122,13 +130,16 @@ final class OutboxBatch {
       }
     }
     RuntimeException failure = null;
+    List<Long> notStored = new ArrayList<>();
     for (int i = 0; i < answers.length; i++) {
       try {
-        note(wave.get(i), answers[i]);
+        note(wave.get(i), answers[i], mark, notStored);
       } catch (RuntimeException e) {
         failure = e;
       }
     }
+    table.undoSubmission(notStored, mark);
+    storeRefusals();
     if (failure != null) {
       throw failure;
     }
@@ -151,7 +162,8 @@ final class OutboxBatch {
     return wave;
   }
 
-  private void note(Entry entry, CompletableFuture<?> answer) {
+  private void note(Entry entry, CompletableFuture<?> answer, String mark, List<Long> notStored)
+      throws SQLException {
     if (!answer.isDone()) {
       throw new TasksException(Code.UNAVAILABLE, "the outbox was closed before an answer", false);
     }
@@ -159,7 +171,33 @@ final class OutboxBatch {
       TaskHandle.join(answer);
       finished.add(entry.row().seq());
     } catch (TasksException e) {
-      noteRefusal(entry.row(), entry.task(), e);
+      if (e.outcomeKnown()) {
+        notStored.add(entry.row().seq());
+      }
+      if (e.code() == Code.GONE) {
+        noteGone(entry.row(), entry.task(), mark);
+      } else {
+        noteRefusal(entry.row(), entry.task(), e);
+      }
+    }
+  }
+
+  private void noteGone(Row row, Task task, String mark) throws SQLException {
+    Optional<String> writer = table.writerOf(row.seq());
+    String why =
+        "a deleted task has had the id '%s', and the mesh still remembers it".formatted(task.id());
+    if (writer.isEmpty()) {
+      finished.add(row.seq());
+    } else if (writer.get().equals(mark)) {
+      refuseForGood(row, why);
+    } else if (OutboxWriter.isAnswerLost(writer.get(), readAt.toEpochMilli())) {
+      LOG.log(
+          Level.WARNING,
+          "a row of mesh_outbox may have been submitted before, and is deleted: {0}",
+          why);
+      finished.add(row.seq());
+    } else {
+      refuse(row, retryAt(row), why); // the relay that was first may yet note its answer
     }
   }
 
@@ -168,21 +206,30 @@ final class OutboxBatch {
     boolean hasExpired = task.timing().deadline().filter(Instant.now()::isAfter).isPresent();
     if (code == Code.UNAVAILABLE || code == Code.READ_ONLY) {
       throw refusal;
-    } else if (code == Code.GONE) {
-      finished.add(row.seq()); // an earlier submission has run
     } else if (code == Code.INVALID && hasExpired) {
       LOG.log(Level.WARNING, "task {0} has expired in mesh_outbox, and is deleted", task.id());
       finished.add(row.seq());
     } else if (code == Code.CONFLICT || code == Code.TOO_LARGE) {
-      LOG.log(
-          Level.ERROR,
-          "the mesh has refused row {0} of mesh_outbox, which now holds back its key: {1}; delete the row, or set its retry_at to 0",
-          Long.toString(row.seq()),
-          refusal.getMessage());
-      refuse(row, OutboxTable.NEVER, refusal.getMessage());
+      refuseForGood(row, refusal.getMessage());
     } else {
       refuse(row, retryAt(row), refusal.getMessage());
     }
+  }
+
+  private void refuseForGood(Row row, String error) {
+    LOG.log(
+        Level.ERROR,
+        "the mesh has refused row {0} of mesh_outbox, which now holds back its key: {1}; delete the row, or set its retry_at to 0",
+        Long.toString(row.seq()),
+        error);
+    refuse(row, OutboxTable.NEVER, error);
+  }
+
+  /** Writes the refusals that the table does not have yet. */
+  void storeRefusals() throws SQLException {
+    List<Refusal> added = List.copyOf(refusals.subList(storedRefusals, refusals.size()));
+    storedRefusals = refusals.size();
+    table.refuse(added);
   }
 
   private static long retryAt(Row row) {

@@ -5,7 +5,10 @@ import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -33,12 +36,25 @@ final class OutboxRelay {
   /** How long a stop waits in all, if the database does not answer either. */
   private static final long STOP_MILLIS = 10_000;
 
+  /** Submitted rows that a lock kept from being deleted are left out for this long. */
+  private static final Duration LEAVE_LOCKED_ROWS = Duration.ofSeconds(10);
+
+  private static final int MAX_LOCKED_ROWS = 1_000;
+  private static final long FIRST_LOOK_MILLIS = 2_000;
+
   private final OutboxTable table;
   private final Door door;
   private final Semaphore wakeUps = new Semaphore(0);
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final Thread thread = new Thread(this::run, "mesh-outbox");
 
+  private final CountDownLatch hasLooked = new CountDownLatch(1);
+
+  /** The time at which each locked row is read again, oldest first. */
+  private final Map<Long, Instant> lockedRows = new LinkedHashMap<>();
+
+  private volatile Optional<String> place = Optional.empty();
+  private volatile boolean hasTable;
   private volatile boolean isGraceOver;
   private Instant warnOfFailureAt = Instant.MIN;
   private Instant warnOfOldRowsAt = Instant.MIN;
@@ -54,11 +70,28 @@ final class OutboxRelay {
     this.door = door;
   }
 
-  static OutboxRelay start(OutboxTable table, Door door) {
+  /** Starts a relay. Unless its table is known to exist, the relay waits for it in silence. */
+  static OutboxRelay start(OutboxTable table, Door door, boolean hasTable) {
     OutboxRelay relay = new OutboxRelay(table, door);
+    relay.hasTable = hasTable;
     relay.thread.setDaemon(true);
     relay.thread.start();
     return relay;
+  }
+
+  /** Returns where this thread finds its table; empty if it has not found one yet. */
+  Optional<String> place() {
+    try {
+      return hasLooked.await(FIRST_LOOK_MILLIS, TimeUnit.MILLISECONDS) ? place : giveUpWaiting();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return place;
+    }
+  }
+
+  private Optional<String> giveUpWaiting() {
+    hasLooked.countDown(); // only the first caller waits for a database that does not answer
+    return place;
   }
 
   void wake() {
@@ -70,6 +103,7 @@ final class OutboxRelay {
   /** Ends the thread without an interrupt, because some drivers then close their database. */
   void stop() {
     stopped.countDown();
+    hasLooked.countDown();
     wake();
     try {
       thread.join(GRACE_MILLIS);
@@ -114,17 +148,24 @@ final class OutboxRelay {
   /** Submits one batch. */
   private Look look() throws InterruptedException {
     try {
+      if (place.isEmpty()) {
+        findTable();
+      }
+      if (!hasTable) {
+        return Look.FAILED;
+      }
       warnOfOldRows();
       Instant readAt = Instant.now();
-      List<Row> rows = table.next(readAt.toEpochMilli());
-      OutboxBatch batch = new OutboxBatch(door, rows, readAt);
+      lockedRows.values().removeIf(readAt::isAfter);
+      List<Row> rows = table.next(readAt.toEpochMilli(), lockedRows.keySet());
+      OutboxBatch batch = new OutboxBatch(table, door, rows, readAt);
       try {
         while (batch.hasNextWave() && !isStopped()) {
           batch.submitWave(() -> isGraceOver);
         }
       } finally {
-        table.delete(batch.finished());
-        table.mark(batch.refusals());
+        delete(batch.finished());
+        batch.storeRefusals();
       }
       batch.refusals().stream().findFirst().ifPresent(it -> warnOfFailure(it.error()));
       return OutboxTable.isFull(rows) ? Look.MORE_ROWS : Look.DONE;
@@ -134,9 +175,31 @@ final class OutboxRelay {
     }
   }
 
+  private void findTable() throws SQLException {
+    try {
+      Optional<String> found = table.place();
+      if (found.isPresent() && (hasTable || table.exists())) {
+        hasTable = true;
+        place = found;
+      }
+    } finally {
+      hasLooked.countDown();
+    }
+  }
+
+  private void delete(List<Long> rows) throws SQLException {
+    if (!table.delete(rows)) {
+      Instant until = Instant.now().plus(LEAVE_LOCKED_ROWS);
+      rows.forEach(it -> lockedRows.put(it, until));
+      while (lockedRows.size() > MAX_LOCKED_ROWS) {
+        lockedRows.remove(lockedRows.keySet().iterator().next());
+      }
+    }
+  }
+
   private void warnOfFailure(String why) {
     Instant now = Instant.now();
-    if (!now.isBefore(warnOfFailureAt) && !isStopped()) {
+    if (!now.isBefore(warnOfFailureAt) && !isStopped() && hasTable) {
       warnOfFailureAt = now.plus(WARN_EVERY);
       LOG.log(Level.WARNING, "rows stay in mesh_outbox: {0}", why);
     }

@@ -7,6 +7,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Optional;
+import javax.sql.DataSource;
+import org.apiguardian.api.API;
 
 /**
  * Enqueues tasks inside a database transaction. A task runs if, and only if, its transaction
@@ -45,9 +47,33 @@ public final class TaskOutbox implements AutoCloseable {
   private final Door door;
 
   TaskOutbox(OutboxTable table, Door door) {
+    this(table, door, true);
+  }
+
+  private TaskOutbox(OutboxTable table, Door door, boolean hasTable) {
     this.table = table;
     this.door = door;
-    this.relay = OutboxRelay.start(table, door);
+    this.relay = OutboxRelay.start(table, door, hasTable);
+  }
+
+  /** Opens an outbox in another database, which creates no table but waits until there is one. */
+  @API(status = API.Status.INTERNAL)
+  public TaskOutbox alsoIn(DataSource database) {
+    return new TaskOutbox(table.in(database), door, false);
+  }
+
+  /**
+   * Returns the catalog and schema whose rows this outbox submits; empty until it has found them.
+   */
+  @API(status = API.Status.INTERNAL)
+  public Optional<String> place() {
+    return relay.place();
+  }
+
+  /** Returns the catalog and schema into which a connection would enqueue, if that is known. */
+  @API(status = API.Status.INTERNAL)
+  public static Optional<String> placeOf(Connection connection) throws SQLException {
+    return OutboxDialect.of(connection).placeOf(connection);
   }
 
   /**

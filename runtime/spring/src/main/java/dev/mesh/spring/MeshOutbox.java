@@ -6,11 +6,14 @@ import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.TaskOutbox;
 import dev.mesh.workflow.TypedTask;
 import dev.mesh.workflow.Workflows;
+import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import javax.sql.DataSource;
-import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -31,13 +34,18 @@ import org.springframework.transaction.support.TransactionTemplate;
  * outbox.enqueue(SHIP.task(order));
  * }</pre>
  *
+ * <p>After the end of a transaction, as in a {@code @TransactionalEventListener}, a task is
+ * committed by itself.
+ *
  * <p>The bean exists once another bean asks for it, and uses the primary {@code DataSource}. See
  * {@link TaskOutbox}. Thread-safe.
  */
 public final class MeshOutbox implements AutoCloseable {
 
+  private static final System.Logger LOG = System.getLogger(MeshOutbox.class.getName());
+
   private final DataSource database;
-  private final TaskOutbox outbox;
+  private final OutboxRoutes routes;
   private final TransactionTemplate mandatory;
 
   /** Opens the outbox of a database. */
@@ -47,8 +55,11 @@ public final class MeshOutbox implements AutoCloseable {
         database instanceof TransactionAwareDataSourceProxy proxy
             ? proxy.getTargetDataSource()
             : database;
-    this.outbox = workflows.outbox(this.database);
-    this.mandatory = new TransactionTemplate(new DataSourceTransactionManager(this.database));
+    this.routes = new OutboxRoutes(workflows, this.database);
+    DataSourceTransactionManager manager = new DataSourceTransactionManager(this.database);
+    // Otherwise a join after the commit would clear what this thread knows of its transaction.
+    manager.setTransactionSynchronization(DataSourceTransactionManager.SYNCHRONIZATION_NEVER);
+    this.mandatory = new TransactionTemplate(manager);
     mandatory.setPropagationBehavior(TransactionDefinition.PROPAGATION_MANDATORY);
   }
 
@@ -57,15 +68,16 @@ public final class MeshOutbox implements AutoCloseable {
    * after the commit.
    *
    * @throws IllegalTransactionStateException if the current transaction is not one of the outbox's
-   *     {@code DataSource}
+   *     {@code DataSource}, or is routed to a database that the outbox does not read
    */
   public <R> TaskHandle<R> enqueue(TypedTask<R> task) {
-    return insert(connection -> outbox.enqueue(connection, task.with(MeshOutbox::traced)));
+    return insert(
+        (outbox, connection) -> outbox.enqueue(connection, task.with(MeshOutbox::traced)));
   }
 
   /** Adds a task of any kind, and returns its id. */
   public String enqueue(Task task) {
-    return insert(connection -> outbox.enqueue(connection, traced(task)));
+    return insert((outbox, connection) -> outbox.enqueue(connection, traced(task)));
   }
 
   /** Names the current span in the task, because another thread submits the task. */
@@ -78,19 +90,15 @@ public final class MeshOutbox implements AutoCloseable {
         .orElse(task);
   }
 
-  private <T> T insert(ConnectionCallback<T> insert) {
+  private interface Insert<T> {
+    T into(TaskOutbox outbox, Connection connection) throws SQLException;
+  }
+
+  private <T> T insert(Insert<T> insert) {
     boolean isInTransaction = TransactionSynchronizationManager.isActualTransactionActive();
     if (isInTransaction && !hasOwnTransaction()) {
       throw new IllegalTransactionStateException(
           "the current transaction is not one of the outbox's DataSource; enqueue the task in a transaction of that DataSource");
-    } else if (TransactionSynchronizationManager.isSynchronizationActive()) {
-      TransactionSynchronizationManager.registerSynchronization(
-          new TransactionSynchronization() {
-            @Override
-            public void afterCommit() {
-              outbox.wake();
-            }
-          });
     }
     return new JdbcTemplate(database)
         .execute(
@@ -99,8 +107,87 @@ public final class MeshOutbox implements AutoCloseable {
                 throw new IllegalTransactionStateException(
                     "there is no transaction, and the connection does not commit by itself; enqueue the task in a transaction");
               }
-              return insert.doInConnection(connection);
+              List<TaskOutbox> readers = routes.readersOf(connection);
+              T result = insert.into(readers.get(0), connection);
+              if (isInTransaction && TransactionSynchronizationManager.isSynchronizationActive()) {
+                completion().readers.addAll(readers);
+                return result;
+              } else if (isInTransaction && !commitLateRows(connection)) {
+                LOG.log(
+                    Level.WARNING,
+                    "a task is enqueued after the end of one of two nested transactions, and may never be committed; enqueue it with REQUIRES_NEW");
+              }
+              readers.forEach(TaskOutbox::wake);
+              return result;
             });
+  }
+
+  private Completion completion() {
+    for (TransactionSynchronization it : TransactionSynchronizationManager.getSynchronizations()) {
+      if (it instanceof Completion known && known.isOf(database)) {
+        return known;
+      }
+    }
+    Completion added = new Completion();
+    TransactionSynchronizationManager.registerSynchronization(added);
+    return added;
+  }
+
+  /**
+   * Commits once more after a transaction, and wakes the relays. Spring's transaction looks open in
+   * an {@code afterCommit} callback, and to a {@code @Transactional} method that a listener calls.
+   */
+  private final class Completion implements TransactionSynchronization {
+    private final Set<TaskOutbox> readers = new HashSet<>();
+    private boolean isCommitted;
+
+    boolean isOf(DataSource source) {
+      return database.equals(source);
+    }
+
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE; // before listeners write on the connection
+    }
+
+    @Override
+    public void afterCommit() {
+      isCommitted = true; // a method that has joined an ended transaction gets STATUS_UNKNOWN
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      if (isCommitted || status == STATUS_COMMITTED) {
+        if (TransactionSynchronizationManager.hasResource(database)) {
+          new JdbcTemplate(database).execute((Connection it) -> commitLateRows(it));
+        }
+        readers.forEach(TaskOutbox::wake);
+      }
+    }
+  }
+
+  /**
+   * Commits what was written after the end of a transaction. Returns false, and does nothing, if
+   * the thread has the resource of another manager, because the connection's own transaction may
+   * then still be open.
+   */
+  private boolean commitLateRows(Connection connection) throws SQLException {
+    if (connection.getAutoCommit()) {
+      return true;
+    }
+    Object own = TransactionSynchronizationManager.getResource(database);
+    boolean isAlone =
+        TransactionSynchronizationManager.getResourceMap().values().stream()
+            .allMatch(it -> it.equals(own) || isSessionOfOrm(it));
+    if (isAlone) {
+      connection.commit();
+    }
+    return isAlone;
+  }
+
+  /** Decides by name, because an application need not have spring-orm. */
+  private static boolean isSessionOfOrm(Object resource) {
+    return resource.getClass().getName().startsWith("org.springframework.orm.");
   }
 
   /**
@@ -124,11 +211,11 @@ public final class MeshOutbox implements AutoCloseable {
 
   /** Counts the rows that wait, see {@link TaskOutbox#backlog}. */
   public TaskOutbox.Backlog backlog() throws SQLException {
-    return outbox.backlog();
+    return routes.backlog();
   }
 
   @Override
   public void close() {
-    outbox.close();
+    routes.close();
   }
 }

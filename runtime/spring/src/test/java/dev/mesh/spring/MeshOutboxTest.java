@@ -20,6 +20,9 @@ import io.opentelemetry.api.trace.SpanContext;
 import io.opentelemetry.api.trace.TraceFlags;
 import io.opentelemetry.api.trace.TraceState;
 import io.opentelemetry.context.Context;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Id;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -28,16 +31,22 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -48,8 +57,15 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.orm.jpa.EntityManagerFactoryUtils;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -60,6 +76,8 @@ class MeshOutboxTest {
   private static final Kind<String, String> SHIP = Kind.of("ship", String.class, String.class);
   private static final DataSource SHOP = database("shop");
   private static final DataSource OTHER = database("other");
+
+  private static final ThreadLocal<DataSource> ROUTE = new ThreadLocal<>();
 
   private static final Logger WARNINGS = Logger.getLogger(TransactionWarning.class.getName());
   private static final Queue<Object> WARNED_KINDS = new ConcurrentLinkedQueue<>();
@@ -199,7 +217,113 @@ class MeshOutboxTest {
     }
   }
 
-  /** JPA's transaction manager binds its connection like this. */
+  @Entity(name = "Purchase")
+  static class Purchase {
+    @Id String id;
+  }
+
+  /** Spring's listeners run in {@code afterCompletion}. */
+  @ParameterizedTest
+  @CsvSource({"jdbc,ON", "jdbc,OFF", "jpa,ON", "jpa,OFF"})
+  void runsTheTasksOfCallbacksAfterTheCommit(String manager, String autoCommit)
+      throws SQLException {
+    String name = manager + autoCommit;
+    DataSource source = database(name + ";AUTOCOMMIT=" + autoCommit);
+    try (EntityManagerFactory jpa = manager.equals("jpa") ? jpa(source) : null;
+        MeshOutbox own = new MeshOutbox(workflows, source)) {
+      TransactionTemplate transaction =
+          jpa == null
+              ? transaction(source)
+              : new TransactionTemplate(new JpaTransactionManager(jpa));
+      Consumer<String> enqueue = it -> own.enqueue(SHIP.task(it).id(name + it));
+      Map<String, Function<Runnable, TransactionSynchronization>> phases =
+          Map.of(
+              "commit", MeshOutboxTest::afterCommit, "completion", MeshOutboxTest::afterCompletion);
+      phases.forEach(
+          (phase, callback) -> {
+            Consumer<Runnable> later =
+                work ->
+                    transaction.executeWithoutResult(
+                        status ->
+                            TransactionSynchronizationManager.registerSynchronization(
+                                callback.apply(work)));
+            later.accept(
+                () -> Stream.of("-first", "-second").forEach(it -> enqueue.accept(phase + it)));
+            later.accept(
+                () ->
+                    transaction.executeWithoutResult(joined -> enqueue.accept(phase + "-joined")));
+            for (String it : List.of("-first", "-second", "-joined")) {
+              assertEquals(
+                  "shipped " + phase + it, resultOf(workflows.task(SHIP, name + phase + it)));
+            }
+          });
+    }
+  }
+
+  @Test
+  void commitsAndRollsBackTogetherWithTheEntitiesOfJpa() throws SQLException {
+    DataSource source = database("entities");
+    try (EntityManagerFactory jpa = jpa(source);
+        MeshOutbox own = new MeshOutbox(workflows, source)) {
+      for (String id : List.of("jpa-undone", "jpa-kept")) {
+        new TransactionTemplate(new JpaTransactionManager(jpa))
+            .executeWithoutResult(
+                status -> {
+                  Purchase purchase = new Purchase();
+                  purchase.id = id;
+                  EntityManagerFactoryUtils.getTransactionalEntityManager(jpa).persist(purchase);
+                  own.enqueue(SHIP.task(id).id(id));
+                  if (id.equals("jpa-undone")) {
+                    status.setRollbackOnly();
+                  }
+                });
+      }
+      assertEquals("shipped jpa-kept", resultOf(workflows.task(SHIP, "jpa-kept")));
+      assertUnknown("jpa-undone");
+      assertEquals(
+          List.of("jpa-kept"),
+          new JdbcTemplate(source).queryForList("SELECT id FROM Purchase", String.class));
+    }
+  }
+
+  @Test
+  void readsEachTargetOfARoutingDataSourceAndRefusesOtherRoutes() throws SQLException {
+    DataSource acme = database("acme");
+    DataSource unlisted = database("unlisted");
+    new MeshOutbox(workflows, acme).close(); // this creates the table
+    new MeshOutbox(workflows, unlisted).close();
+    AbstractRoutingDataSource router =
+        new AbstractRoutingDataSource() {
+          @Override
+          protected Object determineCurrentLookupKey() {
+            return "none";
+          }
+
+          @Override
+          protected DataSource determineTargetDataSource() {
+            return ROUTE.get() == null ? super.determineTargetDataSource() : ROUTE.get();
+          }
+        };
+    router.setTargetDataSources(Map.of("acme", acme));
+    router.setDefaultTargetDataSource(database("home"));
+    router.afterPropertiesSet();
+    MeshOutbox own = new MeshOutbox(workflows, router);
+    try (own) {
+      ROUTE.set(acme);
+      assertEquals(
+          "shipped acme",
+          resultOf(transaction(router).execute(status -> own.enqueue(SHIP.task("acme")))));
+      ROUTE.set(unlisted);
+      await().pollInSameThread().atMost(TIMEOUT).untilAsserted(() -> assertRefused(own));
+      ROUTE.set(acme);
+      await().atMost(TIMEOUT).until(() -> own.backlog().waiting() == 0);
+    }
+    own.enqueue(SHIP.task("waiting"));
+    ROUTE.remove();
+    assertEquals(1, own.backlog().waiting());
+  }
+
+  /** The end of an inner transaction of another manager must not commit the connection. */
   @Test
   void usesAConnectionThatAnotherManagerLends() throws SQLException {
     try (Connection lent = SHOP.getConnection()) {
@@ -307,6 +431,34 @@ class MeshOutboxTest {
             "pekko.remote.artery.canonical.port=0")
         .properties(properties)
         .run();
+  }
+
+  private static EntityManagerFactory jpa(DataSource database) {
+    LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+    factory.setDataSource(database);
+    factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+    factory.setManagedTypes(PersistenceManagedTypes.of(Purchase.class.getName()));
+    factory.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "create-only"));
+    factory.afterPropertiesSet();
+    return factory.getObject();
+  }
+
+  private static TransactionSynchronization afterCommit(Runnable work) {
+    return new TransactionSynchronization() {
+      @Override
+      public void afterCommit() {
+        work.run();
+      }
+    };
+  }
+
+  private static TransactionSynchronization afterCompletion(Runnable work) {
+    return new TransactionSynchronization() {
+      @Override
+      public void afterCompletion(int status) {
+        work.run();
+      }
+    };
   }
 
   private static MeshOutbox outbox() {

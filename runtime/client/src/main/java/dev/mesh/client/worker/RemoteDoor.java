@@ -153,6 +153,12 @@ record RemoteDoor(
   }
 
   @Override
+  public CompletionStage<?> offer(Task task) {
+    RemoteMesh once = new RemoteMesh(mesh.client().withoutRetries());
+    return inOrder(task.metadata().turns().key().map(any -> task.id()), () -> once.submit(task));
+  }
+
+  @Override
   public CompletionStage<Optional<Bytes>> payloadOf(String id) {
     return call(calls, () -> mesh.describe(id).payload());
   }
