@@ -241,7 +241,7 @@ abstract class OutboxCases {
   void submitsPredecessorsFirst() throws Exception {
     List<String> chain = IntStream.range(0, 12).mapToObj(i -> "link" + i).toList();
     AtomicInteger refusals = new AtomicInteger();
-    Database.Watcher counter = sql -> refusals.addAndGet(sql.contains("SET retry_at") ? 1 : 0);
+    Database.Watcher counter = sql -> refusals.addAndGet(sql.contains("error = ") ? 1 : 0);
     try (TaskOutbox outbox = outside.outbox(database.source(counter));
         Connection connection = database.begin()) {
       String[] previous = {};

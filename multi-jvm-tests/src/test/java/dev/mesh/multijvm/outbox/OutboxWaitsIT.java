@@ -87,7 +87,7 @@ class OutboxWaitsIT {
       outbox.enqueue(connection, other.task("behind"));
       connection.commit();
       soon().until(other::labels, List.of("behind")::equals);
-      assertTrue(outbox.backlog().refused() > 200, outbox.backlog().toString());
+      assertTrue(outbox.backlog().waiting() > 200, outbox.backlog().toString());
     }
   }
 

@@ -10,6 +10,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.json.NewTask;
+import dev.mesh.workflow.OutboxCalls.Call;
 import dev.mesh.workflow.OutboxTable.Refusal;
 import dev.mesh.workflow.OutboxTable.Row;
 import java.lang.System.Logger.Level;
@@ -18,8 +19,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +42,8 @@ import java.util.function.BooleanSupplier;
  * GONE, after a lost answer        is deleted, because its own task may have run
  * INVALID, after the deadline      is deleted, because the task has expired
  * CONFLICT, TOO_LARGE              is refused for good, and holds back its key
- * UNAVAILABLE, READ_ONLY, none     stays as it is, and the batch ends
+ * UNAVAILABLE, READ_ONLY           stays as it is, and the batch ends
+ * none within 2 s                  is put off, like the other rows of its kind, until the answer
  * any other                        is tried again later, and holds back its key
  * </pre>
  *
@@ -58,6 +62,7 @@ final class OutboxBatch {
 
   private static final long LONGEST_RETRY_MILLIS = 60_000;
 
+  private static final Duration WAIT_FOR_ANSWERS = Duration.ofSeconds(2);
   private static final long GIVE_UP_CHECK_MILLIS = 100;
 
   /** The largest payload in Base64 is longer than the texts that Jackson reads by default. */
@@ -72,6 +77,7 @@ final class OutboxBatch {
 
   private final OutboxTable table;
   private final Door door;
+  private final OutboxCalls late;
   private final Instant readAt;
   private final List<Entry> left = new ArrayList<>();
   private final Set<String> heldKeys = new HashSet<>();
@@ -79,7 +85,8 @@ final class OutboxBatch {
   private final List<Refusal> refusals = new ArrayList<>();
   private int storedRefusals;
 
-  OutboxBatch(OutboxTable table, Door door, List<Row> rows, Instant readAt) {
+  OutboxBatch(OutboxTable table, Door door, OutboxCalls late, List<Row> rows, Instant readAt) {
+    this.late = late;
     this.table = table;
     this.door = door;
     this.readAt = readAt;
@@ -116,34 +123,82 @@ final class OutboxBatch {
    */
   void submitWave(BooleanSupplier giveUp) throws InterruptedException, SQLException {
     List<Entry> wave = takeWave();
-    String mark = table.beginSubmission(wave.stream().map(it -> it.row().seq()).toList());
-    CompletableFuture<?>[] answers =
-        wave.stream()
-            .map(it -> door.offer(it.task()).toCompletableFuture())
-            .toArray(CompletableFuture<?>[]::new);
-    CountDownLatch answered = new CountDownLatch(1);
-    CompletionStage<?> all = CompletableFuture.allOf(answers);
-    all.whenComplete((done, failure) -> answered.countDown());
-    while (!answered.await(GIVE_UP_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
-      if (giveUp.getAsBoolean()) {
-        break;
-      }
-    }
+    boolean mayLeaveCalls = late.hasRoom() && wave.stream().noneMatch(it -> it.row().isLarge());
+    List<Entry> waiting =
+        wave.stream().filter(it -> late.isWaiting(it.row().seq(), it.task().kind())).toList();
+    wave.removeIf(it -> waiting.stream().anyMatch(other -> other.row().seq() == it.row().seq()));
+    putOff(waiting);
+    List<Call> calls = send(wave);
+    awaitAnswers(calls, mayLeaveCalls ? Instant.now().plus(WAIT_FOR_ANSWERS) : Instant.MAX, giveUp);
     RuntimeException failure = null;
-    List<Long> notStored = new ArrayList<>();
-    for (int i = 0; i < answers.length; i++) {
+    Map<String, List<Long>> notStored = new HashMap<>();
+    List<Entry> unanswered = new ArrayList<>();
+    for (int i = 0; i < calls.size(); i++) {
+      Call call = calls.get(i);
       try {
-        note(wave.get(i), answers[i], mark, notStored);
+        if (call.answer().isDone() || giveUp.getAsBoolean()) {
+          note(
+              wave.get(i),
+              call.answer(),
+              call.mark(),
+              notStored.computeIfAbsent(call.mark(), any -> new ArrayList<>()));
+        } else {
+          late.keep(wave.get(i).row().seq(), call);
+          unanswered.add(wave.get(i));
+        }
       } catch (RuntimeException e) {
         failure = e;
       }
     }
-    table.undoSubmission(notStored, mark);
+    for (Map.Entry<String, List<Long>> it : notStored.entrySet()) {
+      table.undoSubmission(it.getValue(), it.getKey());
+    }
     storeRefusals();
+    putOff(unanswered);
     if (failure != null) {
       throw failure;
     }
     left.removeIf(it -> isHeld(it.row()));
+  }
+
+  /** Returns a call for each row: a new one, or an earlier one that has its answer by now. */
+  private List<Call> send(List<Entry> wave) throws SQLException {
+    String mark =
+        table.beginSubmission(
+            wave.stream().map(it -> it.row().seq()).filter(it -> !late.has(it)).toList());
+    return wave.stream()
+        .map(
+            it ->
+                late.take(it.row().seq())
+                    .orElseGet(
+                        () ->
+                            new Call(
+                                it.task().kind(),
+                                door.offer(it.task()).toCompletableFuture(),
+                                mark,
+                                Instant.now())))
+        .toList();
+  }
+
+  private static void awaitAnswers(List<Call> calls, Instant until, BooleanSupplier giveUp)
+      throws InterruptedException {
+    CountDownLatch answered = new CountDownLatch(1);
+    CompletionStage<?> all =
+        CompletableFuture.allOf(
+            calls.stream().map(Call::answer).toArray(CompletableFuture<?>[]::new));
+    all.whenComplete((done, failure) -> answered.countDown());
+    while (!answered.await(GIVE_UP_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
+      if (giveUp.getAsBoolean() || Instant.now().isAfter(until)) {
+        break;
+      }
+    }
+  }
+
+  /** Lets other rows pass these, which hold back their keys but are not refused. */
+  private void putOff(List<Entry> entries) throws SQLException {
+    entries.forEach(it -> it.row().key().ifPresent(heldKeys::add));
+    long retryAt = entries.stream().mapToLong(it -> retryAt(it.row())).min().orElse(0);
+    table.putOff(entries.stream().map(it -> it.row().seq()).toList(), retryAt);
   }
 
   private List<Entry> takeWave() {

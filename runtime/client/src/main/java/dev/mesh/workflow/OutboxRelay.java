@@ -44,6 +44,7 @@ final class OutboxRelay {
 
   private final OutboxTable table;
   private final Door door;
+  private final OutboxCalls lateCalls = new OutboxCalls();
   private final Semaphore wakeUps = new Semaphore(0);
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final Thread thread = new Thread(this::run, "mesh-outbox");
@@ -158,7 +159,7 @@ final class OutboxRelay {
       Instant readAt = Instant.now();
       lockedRows.values().removeIf(readAt::isAfter);
       List<Row> rows = table.next(readAt.toEpochMilli(), lockedRows.keySet());
-      OutboxBatch batch = new OutboxBatch(table, door, rows, readAt);
+      OutboxBatch batch = new OutboxBatch(table, door, lateCalls, rows, readAt);
       try {
         while (batch.hasNextWave() && !isStopped()) {
           batch.submitWave(() -> isGraceOver);

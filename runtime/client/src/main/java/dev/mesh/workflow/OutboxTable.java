@@ -234,6 +234,15 @@ final class OutboxTable {
     return change(rows, sql -> sql.delete(rows)) == rows.size();
   }
 
+  /** Sets the time at which rows are read again, unless they are refused for good. */
+  void putOff(List<Long> rows, long retryAt) throws SQLException {
+    change(
+        rows,
+        sql -> sql.update() + " SET retry_at = ? WHERE retry_at <> ? AND " + among(rows),
+        retryAt,
+        NEVER);
+  }
+
   /** Stores refusals. A refusal for good is not replaced. */
   void refuse(List<Refusal> refusals) throws SQLException {
     List<Long> rows = refusals.stream().map(Refusal::seq).toList();
