@@ -68,7 +68,7 @@ public final class MeshOutbox implements AutoCloseable {
    * after the commit.
    *
    * @throws IllegalTransactionStateException if the current transaction is not one of the outbox's
-   *     {@code DataSource}, or is routed to a database that the outbox does not read
+   *     {@code DataSource}
    */
   public <R> TaskHandle<R> enqueue(TypedTask<R> task) {
     return insert(

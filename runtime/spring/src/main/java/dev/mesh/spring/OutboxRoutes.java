@@ -3,6 +3,7 @@ package dev.mesh.spring;
 import dev.mesh.workflow.TaskOutbox;
 import dev.mesh.workflow.TaskOutbox.Backlog;
 import dev.mesh.workflow.Workflows;
+import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -18,7 +19,6 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
  * The outboxes behind a {@code DataSource}: its own, and one for each target of an {@link
@@ -26,9 +26,13 @@ import org.springframework.transaction.IllegalTransactionStateException;
  */
 final class OutboxRoutes implements AutoCloseable {
 
+  private static final System.Logger LOG = System.getLogger(OutboxRoutes.class.getName());
+  private static final int MAX_WARNED_PLACES = 1_000;
+
   private final DataSource database;
   private final TaskOutbox first;
   private final Map<DataSource, TaskOutbox> outboxes = new LinkedHashMap<>();
+  private final Set<String> warnedPlaces = new HashSet<>();
   private boolean isClosed;
 
   OutboxRoutes(Workflows workflows, DataSource database) throws SQLException {
@@ -80,11 +84,7 @@ final class OutboxRoutes implements AutoCloseable {
     return new LinkedHashMap<>(outboxes);
   }
 
-  /**
-   * Returns the outboxes that may read a connection's table; at least one.
-   *
-   * @throws IllegalTransactionStateException if it is certain that none does
-   */
+  /** Returns the outboxes that may read a connection's table; else the first, after a warning. */
   List<TaskOutbox> readersOf(Connection connection) throws SQLException {
     Optional<String> place = TaskOutbox.placeOf(connection);
     List<TaskOutbox> readers =
@@ -92,11 +92,23 @@ final class OutboxRoutes implements AutoCloseable {
             .filter(it -> place.isEmpty() || it.place().isEmpty() || it.place().equals(place))
             .toList();
     if (readers.isEmpty()) {
-      throw new IllegalTransactionStateException(
-          "the DataSource has routed this thread to %s, where the outbox reads no rows; make that database a target of an AbstractRoutingDataSource, or give it a MeshOutbox of its own"
-              .formatted(place.orElseThrow()));
+      warnOfUnread(place.orElseThrow());
+      return List.of(first);
     }
     return readers;
+  }
+
+  /** Does not refuse the task, because another outbox may read that table. */
+  private synchronized void warnOfUnread(String place) {
+    if (warnedPlaces.size() == MAX_WARNED_PLACES) {
+      warnedPlaces.clear();
+    }
+    if (warnedPlaces.add(place)) {
+      LOG.log(
+          Level.WARNING,
+          "the DataSource has routed a task to {0}, where this outbox reads no rows, so the task waits until another one does; make that database a target of an AbstractRoutingDataSource, or give it a MeshOutbox of its own",
+          place);
+    }
   }
 
   /** Adds up the tables that have been found. Targets with the same URL and schema count once. */

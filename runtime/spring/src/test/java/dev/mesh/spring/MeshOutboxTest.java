@@ -80,6 +80,7 @@ class MeshOutboxTest {
   private static final ThreadLocal<DataSource> ROUTE = new ThreadLocal<>();
 
   private static final Logger WARNINGS = Logger.getLogger(TransactionWarning.class.getName());
+  private static final Logger ROUTE_WARNINGS = Logger.getLogger(OutboxRoutes.class.getName());
   private static final Queue<Object> WARNED_KINDS = new ConcurrentLinkedQueue<>();
 
   @TempDir static Path folder;
@@ -287,7 +288,7 @@ class MeshOutboxTest {
   }
 
   @Test
-  void readsEachTargetOfARoutingDataSourceAndRefusesOtherRoutes() throws SQLException {
+  void readsEachTargetOfARoutingDataSourceAndWarnsOfOtherRoutes() throws SQLException {
     DataSource acme = database("acme");
     DataSource unlisted = database("unlisted");
     new MeshOutbox(workflows, acme).close(); // this creates the table
@@ -314,7 +315,17 @@ class MeshOutboxTest {
           "shipped acme",
           resultOf(transaction(router).execute(status -> own.enqueue(SHIP.task("acme")))));
       ROUTE.set(unlisted);
-      await().pollInSameThread().atMost(TIMEOUT).untilAsserted(() -> assertRefused(own));
+      Queue<Object> warned = new ConcurrentLinkedQueue<>();
+      ROUTE_WARNINGS.setFilter(it -> warned.add(it.getParameters()[0]));
+      await()
+          .pollInSameThread()
+          .atMost(TIMEOUT)
+          .until(() -> own.enqueue(SHIP.task("unlisted").id("unlisted")), any -> !warned.isEmpty());
+      assertEquals(List.of("UNLISTED.PUBLIC"), List.copyOf(warned));
+      try (MeshOutbox reader = new MeshOutbox(workflows, unlisted)) {
+        await().atMost(TIMEOUT).until(() -> reader.backlog().waiting() == 0);
+        assertEquals("shipped unlisted", resultOf(workflows.task(SHIP, "unlisted")));
+      }
       ROUTE.set(acme);
       await().atMost(TIMEOUT).until(() -> own.backlog().waiting() == 0);
     }
