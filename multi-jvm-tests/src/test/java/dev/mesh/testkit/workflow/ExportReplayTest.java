@@ -76,6 +76,8 @@ class ExportReplayTest {
             "0s",
             "mesh.http.port",
             0,
+            "pekko.fail-mixed-versions", // the multi-node testkit has another version
+            "off",
             "pekko.remote.artery.canonical.port",
             Ports.free());
     peer = MeshNode.start(MeshNode.configuration(ConfigFactory.parseMap(settings)));
