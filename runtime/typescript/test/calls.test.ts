@@ -399,3 +399,31 @@ test("a shuffled loop that awaits its children one by one never gives a call the
   }
   assert.ok(completed > 100, `${completed} loops have completed`);
 });
+
+test("a branch of Promise.all that ends with a signal is not taken for the loser of a race", async () => {
+  const plain = async (task: TaskContext): Promise<unknown> => await task.signal("go");
+  const nested = async (task: TaskContext): Promise<string> => String(await plain(task));
+  const afterStep = async (task: TaskContext): Promise<string> => String(await task.step("ask", () => 1)) + (await nested(task));
+  const mapped = (task: TaskContext): Promise<string> => plain(task).then(String);
+  const besideOther = async (task: TaskContext): Promise<unknown[]> => {
+    const [signal, other] = [plain(task), (async () => await task.step("other", () => 1))()];
+    return [await signal, await other];
+  };
+  const awaitedLate = async (task: TaskContext): Promise<unknown> => {
+    const signal = plain(task).catch(String);
+    await task.sleep(1);
+    return await signal;
+  };
+  for (const branch of [plain, nested, afterStep, mapped, besideOther, awaitedLate]) {
+    const ledger = atLevel3();
+    const run = () =>
+      ledger.run(job, async (_, task) => {
+        await Promise.all([branch(task), task.sleep(1)]);
+        return task.signal("go");
+      });
+    await run();
+    ledger.entries.push({ name: "signal:go", value: "1" }, ...ledger.coming.splice(0));
+    const report = await run();
+    assert.deepEqual([report?.error, report?.waitFor], [undefined, ["signal:go:2"]]);
+  }
+});

@@ -146,7 +146,8 @@ async function check(seed: number): Promise<void> {
     }
   }
 
-  assert.deepEqual([repeated, ledger.warnings.filter((it) => !/has 0 retries|had lost a race/.test(it))], [[], []]);
+  const hasRace = nodesOf(program).some((it) => ["race", "any"].includes(it.op) || it.fails); // a failure ends Promise.all early
+  assert.deepEqual([repeated, ledger.warnings.filter((it) => !it.includes("has 0 retries") && !(hasRace && it.includes("had lost a race")))], [[], []]);
   for (const earlier of actedOn) assert.deepEqual(log.slice(0, earlier.length), earlier);
   if (!ledger.has("cancelled:")) return assert.deepEqual(log, await oracle(program, log));
   // A handler that has returned before its cancel has dropped the branches that wait for events.

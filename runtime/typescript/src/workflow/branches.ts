@@ -97,8 +97,10 @@ export class Branches {
   private formerHead: Link | undefined;
   /** The signals that this turn delivers, until the handler makes a call. */
   private delivered: readonly string[] = [];
-  /** The promise that has lost, by the name of its signal. */
-  private readonly losers = new Map<string, object | undefined>();
+  /** The reaction of the race to the promise that has lost, by the name of its signal. */
+  private readonly losers = new Map<string, Link>();
+  /** The reaction that has last been taken for a loser's. */
+  private suspect: Link | undefined;
   /** The pending promises that have a head. */
   private readonly members = new Set<Link>();
 
@@ -184,8 +186,11 @@ export class Branches {
       isSettled: false,
       isDecided: false,
     };
+    this.clearSuspect();
     if (!parent) [this.formerHead, this.head] = [this.head, link];
-    else if (this.losers.size > 0) for (const [signal, loser] of this.losers) if (loser === parent) this.losers.delete(signal);
+    else if (this.losers.size > 0) {
+      for (const [signal, loser] of this.losers) if (loser.parent === parent || loser === link.watched) this.losers.delete(signal);
+    }
     if (link.head) this.members.add(link);
     this.countWatcher(link.watched, 1);
     return link;
@@ -193,6 +198,7 @@ export class Branches {
 
   settle(link: Link): void {
     if (link.head) this.members.delete(link);
+    if (link !== reacting) this.clearSuspect();
     this.stopWatching(link);
     if (reacting?.branches !== this) this.hasPassedGate ||= (scopes.getStore()?.owner.branches ?? this) !== this;
     link.isSettled = true;
@@ -210,7 +216,15 @@ export class Branches {
     this.resume(point);
     if (head && !head.isSettled) head.settledAt = joined(head.settledAt, point);
     this.head = this.formerHead = undefined;
-    if (head?.isDecided) for (const it of this.delivered) this.losers.set(it, parent);
+    this.suspect = head?.isDecided && link.watchers === 0 ? link : undefined;
+    if (this.suspect) for (const it of this.delivered) this.losers.set(it, link);
+  }
+
+  /** An `await` looks like a member of a race, until it creates or settles another promise. A loser's reaction does neither. */
+  private clearSuspect(): void {
+    if (!this.suspect || this.suspect !== reacting) return;
+    for (const it of this.delivered) this.losers.delete(it);
+    this.suspect = undefined;
   }
 
   private ownLink(promise: object): Link | undefined {
