@@ -20,6 +20,7 @@ import dev.mesh.memory.TypedMemory;
 import dev.mesh.pbft.PbftSettings;
 import dev.mesh.peer.EarlyCalls;
 import dev.mesh.peer.Peer;
+import dev.mesh.peer.PeerInterceptors;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.peer.PeerStart;
 import dev.mesh.peer.settings.OldGossipLimits;
@@ -33,9 +34,11 @@ import dev.mesh.protocols.gossip.aggregation.Aggregate;
 import dev.mesh.statemachine.Consensus;
 import dev.mesh.statemachine.Replicated;
 import dev.mesh.statemachine.ReplicatedMachine;
+import dev.mesh.task.Interceptor;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.schedule.Schedules;
 import dev.mesh.task.schedule.service.ScheduleClient;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -81,7 +84,12 @@ public final class Mesh implements Extension, LockFactory, AutoCloseable {
   private final Peer peer;
   private final PeerLifecycle lifecycle;
   private final OpenCalls calls;
+  private final Interceptors interceptors;
   private final Tasks tasks;
+
+  /** The calls for {@link #workflows}, which lets its starts pass the interceptors by itself. */
+  private final Tasks plainTasks;
+
   private final MeshGossip gossip;
   private final OperatorCalls operator;
   private final CompletionStage<Void> serving;
@@ -93,7 +101,9 @@ public final class Mesh implements Extension, LockFactory, AutoCloseable {
     this.lifecycle = peer.lifecycle();
     this.calls = OpenCalls.get(system);
     EarlyCalls early = new EarlyCalls(system, EarlyCalls.TIMEOUT, this::waitReason);
-    this.tasks = FACADE.wrap(early.tasks());
+    this.interceptors = PeerInterceptors.get(system).all();
+    this.plainTasks = FACADE.wrap(early.tasks());
+    this.tasks = FACADE.wrap(PeerInterceptors.get(system).around(early.tasks()));
     this.gossip = FACADE.wrap(OldGossipLimits.around(peer.gossip(), system.settings().config()));
     this.operator = new OperatorCalls(system, peer);
     this.serving = lifecycle.ready().thenAcceptAsync(early::forwardTo, system.executionContext());
@@ -142,8 +152,17 @@ public final class Mesh implements Extension, LockFactory, AutoCloseable {
    * start.
    */
   public Workflows workflows() {
-    return new PeerDoor(tasks, this::close, () -> system.whenTerminated().isCompleted())
+    return new PeerDoor(
+            plainTasks, interceptors, this::close, () -> system.whenTerminated().isCompleted())
         .workflows();
+  }
+
+  /**
+   * Adds an interceptor inside the earlier ones, for the handlers at this peer and for the starts
+   * through {@link #tasks} and {@link #workflows}. Call this before a handler is registered.
+   */
+  public void intercept(Interceptor interceptor) {
+    interceptors.add(interceptor);
   }
 
   private String waitReason() {

@@ -10,6 +10,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Door;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
@@ -18,7 +19,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
 /** The calls of {@link Mesh#workflows}. */
-record PeerDoor(Tasks tasks, Runnable closing, BooleanSupplier hasEnded) implements Door {
+record PeerDoor(Tasks tasks, Interceptors interceptors, Runnable closing, BooleanSupplier hasEnded)
+    implements Door {
   @Override
   public void handle(KindHandler<?, ?> handler) {
     if (hasEnded.getAsBoolean()) {

@@ -18,6 +18,7 @@ import dev.mesh.task.replay.RunHost;
 import dev.mesh.task.replay.RunInput;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import java.util.List;
@@ -35,12 +36,14 @@ final class DryRun implements RunHost {
 
   private final Claiming.Run claim;
   private final Map<String, Bytes> values;
+  private final Interceptors interceptors;
   private final HandlerRun run;
 
   /** The entries of the handler's latest wait. */
   private volatile List<String> awaited = List.of();
 
-  DryRun(Claiming.Run claim, Map<String, Bytes> values) {
+  DryRun(Claiming.Run claim, Map<String, Bytes> values, Interceptors interceptors) {
+    this.interceptors = interceptors;
     this.claim = claim;
     this.values = values;
     TaskClaims.Claimed task = claim.task();
@@ -141,6 +144,11 @@ final class DryRun implements RunHost {
   @Override
   public Bytes getValue(LargeValue value) {
     return Objects.requireNonNull(values.get(value.name()), "the export lacks this value");
+  }
+
+  @Override
+  public Interceptors interceptors() {
+    return interceptors;
   }
 
   @Override

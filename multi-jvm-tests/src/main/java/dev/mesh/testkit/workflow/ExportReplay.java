@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
 
 /**
  * Replays a file of {@code mesh export}, one task at a time; see {@code runtime/docs/histories.md}.
@@ -37,15 +36,15 @@ final class ExportReplay {
   }
 
   private final Path file;
-  private final Function<String, Optional<TaskHandler>> handlers;
+  private final KitWorker worker;
   private final Map<String, Bytes> values = new HashMap<>();
   private final List<String> named = new ArrayList<>();
   private int tasks;
   private int stopped;
 
-  ExportReplay(Path file, Function<String, Optional<TaskHandler>> handlers) {
+  ExportReplay(Path file, KitWorker worker) {
     this.file = file;
-    this.handlers = handlers;
+    this.worker = worker;
   }
 
   /** Returns the number of tasks, or throws if any would stop. */
@@ -96,11 +95,11 @@ final class ExportReplay {
     }
     Claiming.Run claim = Wire.read(line.get("claim"), Claiming.Run.class);
     List<String> signals = line.path("signals").valueStream().map(JsonNode::asText).toList();
-    Optional<TaskHandler> handler = handlers.apply(claim.task().kind());
+    Optional<TaskHandler> handler = worker.handlerOf(claim.task().kind());
     Optional<String> why =
         handler.isEmpty()
             ? Optional.of("its kind has no handler; register one, or export only other kinds")
-            : new DryRun(claim, values)
+            : new DryRun(claim, values, worker.interceptorsOf(claim.task().kind()))
                 .whyStops(handler.get(), line.path("begun").asBoolean(), signals);
     values.clear();
     tasks++;

@@ -23,6 +23,7 @@ import dev.mesh.task.calls.TaskViews;
 import dev.mesh.task.data.StreamItem;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Door;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
@@ -42,8 +43,13 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   }
 
   @Override
+  public Interceptors interceptors() {
+    return kit.interceptors();
+  }
+
+  @Override
   public CompletionStage<?> enqueue(Task task) {
-    return now(() -> kit.submit(task));
+    return now(() -> kit.submitIntercepted(task));
   }
 
   @Override

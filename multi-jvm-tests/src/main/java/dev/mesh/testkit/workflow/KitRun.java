@@ -20,6 +20,7 @@ import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.service.StepCommands;
 import dev.mesh.task.service.TaskContents;
+import dev.mesh.task.usercode.Interceptors;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -39,6 +40,7 @@ final class KitRun implements RunHost {
   private final KitLedger ledger;
   private final StepCommands commands;
   private final ReplayCheck check;
+  private final Interceptors interceptors;
   private final HandlerRun run;
 
   private final Deque<Runnable> lingering = new ArrayDeque<>();
@@ -46,7 +48,13 @@ final class KitRun implements RunHost {
   private Optional<Throwable> failure = Optional.empty();
   private boolean isCutShort;
 
-  KitRun(AwardedTask claimed, KitLedger ledger, StepCommands commands, ReplayCheck check) {
+  KitRun(
+      AwardedTask claimed,
+      KitLedger ledger,
+      StepCommands commands,
+      ReplayCheck check,
+      Interceptors interceptors) {
+    this.interceptors = interceptors;
     this.task =
         ledger.state().awardOf(ledger.state().heldTask(claimed.id()).orElseThrow().record());
     this.ledger = ledger;
@@ -161,6 +169,11 @@ final class KitRun implements RunHost {
             run.kind(),
             retention.isPresent() ? KindRetention.Source.CODE : KindRetention.Source.TYPED,
             retention.map(Duration::toMillis).orElse(KindRetention.TYPED_MILLIS)));
+  }
+
+  @Override
+  public Interceptors interceptors() {
+    return interceptors;
   }
 
   @Override

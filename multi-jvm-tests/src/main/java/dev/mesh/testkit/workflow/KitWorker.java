@@ -6,10 +6,12 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.spec.WorkerId;
+import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.service.StepCommands;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.HandledKinds;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -29,6 +31,8 @@ final class KitWorker {
 
   /** A run takes about as long as the replay of this many entries. */
   private static final int EFFORT_OF_RUN = 100;
+
+  final Interceptors interceptors = new Interceptors();
 
   private final KitLedger ledger;
   private final boolean replaysEveryStep;
@@ -54,6 +58,13 @@ final class KitWorker {
   void handle(String kind, TaskHandler handler) {
     HandledKinds.add(kind, handler);
     handlers.put(kind, handler);
+  }
+
+  /** Returns the interceptors for the runs of a kind. Those of the mesh's own kinds have none. */
+  Interceptors interceptorsOf(String kind) {
+    return kind.equals(KitVotes.KIND) || kind.equals(BuiltInKinds.WINNER)
+        ? new Interceptors()
+        : interceptors;
   }
 
   Optional<TaskHandler> handlerOf(String kind) {
@@ -114,7 +125,8 @@ final class KitWorker {
     failures.remove(task.id());
     boolean isReported = false;
     while (!isReported) {
-      KitRun run = new KitRun(task, ledger, commands, check);
+      KitRun run =
+          new KitRun(task, ledger, commands, check, interceptorsOf(task.content().readKind()));
       effort += EFFORT_OF_RUN + run.history().entries().size();
       runs.push(run);
       try {

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.Interceptor;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
@@ -19,6 +20,7 @@ import dev.mesh.task.builtin.WinnerKind;
 import dev.mesh.task.calls.TaskViews;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.TaskContents;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -105,6 +107,15 @@ public final class WorkflowKit implements HandlerRegistry {
     worker.handle(Task.checkKind(kind), handler);
   }
 
+  /** Adds an interceptor inside the earlier ones, for this kit's starts, runs and replays. */
+  public void intercept(Interceptor interceptor) {
+    worker.interceptors.add(interceptor);
+  }
+
+  Interceptors interceptors() {
+    return worker.interceptors;
+  }
+
   /**
    * Returns the typed calls on this kit. A wait for a result, a reply or a chunk runs the tasks and
    * skips time, and reading the state runs what is due now.
@@ -122,7 +133,7 @@ public final class WorkflowKit implements HandlerRegistry {
    */
   public int replay(Path export) {
     try {
-      return new ExportReplay(export, worker::handlerOf).run();
+      return new ExportReplay(export, worker).run();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -132,9 +143,13 @@ public final class WorkflowKit implements HandlerRegistry {
 
   /** Submits a task without running it, and returns its id. */
   public String submit(Task task) {
+    return worker.interceptors.start(task, this::submitIntercepted);
+  }
+
+  String submitIntercepted(Task task) {
     TaskContent content = contentOf(task);
     call(number -> new Call.Submit(number, task.id(), content, false));
-    task.relations().notifyUrl().ifPresent(url -> submit(Notification.after(task, url)));
+    task.relations().notifyUrl().ifPresent(url -> submitIntercepted(Notification.after(task, url)));
     return task.id();
   }
 

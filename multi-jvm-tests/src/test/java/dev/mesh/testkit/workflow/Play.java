@@ -99,6 +99,7 @@ final class Play extends KitLedger {
   private final Audience audience = new Audience(this);
 
   private final SplittableRandom random;
+  private final Optional<Interception> interception;
   private final WorkflowKit kit;
   private final Map<Long, Run> byToken = new HashMap<>();
 
@@ -122,6 +123,9 @@ final class Play extends KitLedger {
     this.plan = plan;
     this.random = new SplittableRandom(plan.seed());
     this.kit = new WorkflowKit(this, plan.replaysEveryStep(), 1_000_000);
+    this.interception =
+        Optional.of(new Interception()).filter(any -> plan.level() >= 3 && plan.seed() % 2 == 0);
+    interception.ifPresent(kit::intercept);
   }
 
   @Override
@@ -167,6 +171,7 @@ final class Play extends KitLedger {
       rerun();
     }
     state().checkInvariants();
+    interception.ifPresent(Interception::check);
     return story;
   }
 
@@ -286,6 +291,7 @@ final class Play extends KitLedger {
             !held.id().equals(task.id()),
             isDeployed && part.equals(Interpreter.ROOT));
     story.runs.add(run);
+    interception.ifPresent(it -> it.sawHandler(task));
     histories.put(run, held.history());
     SuiteRun.largeValuesIn(held.history())
         .forEach(
@@ -360,6 +366,7 @@ final class Play extends KitLedger {
       int number = story.worksOf(run.part, step).size() + 1;
       Work work = new Work(run, step, now(), number <= step.fails() ? number : 0);
       story.works.add(work);
+      interception.ifPresent(it -> it.sawWork(run.task));
       run.events.add(work);
       if (!run.isStopped()) {
         audience.list(run);

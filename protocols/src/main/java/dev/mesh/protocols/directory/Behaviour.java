@@ -103,6 +103,8 @@ public enum Behaviour {
   OVERFLOW_TO_LARGE_VALUES(LEVEL_3),
   /** A library stores what a value needs beside its JSON. Before, it warns of the loss. */
   VALUE_ADDITIONS(LEVEL_3),
+  /** Tasks have headers, which their children inherit. Before, headers are refused. */
+  HEADERS(LEVEL_3),
   /** A mesh can be sealed for a final backup. Before, that is refused. */
   FINAL_BACKUP(LEVEL_3),
   /** A cancel can spare a failed workflow. Before, there is no such call. */

@@ -67,6 +67,7 @@ final class Cases {
           cheap("a chunk; its stream", ValueTrials::stream),
           heavy("a reply; its replies", ValueTrials::replies),
           cheap("tags of a task", ValueTrials::tags),
+          cheap("headers of a task", ValueTrials::headers),
           cheap(RETENTION, ValueTrials::retention),
           heavy(RETENTION, ValueTrials::kindsWithRetention),
           cheap("the reason of a repair; each list of its plan", ValueTrials::repair),

@@ -159,6 +159,24 @@ final class ValueTrials {
         () -> assertEquals(tags, join(peer.tasks().search(search)).tasks().get(0).tags()));
   }
 
+  static void headers(TrialPeer peer, Row row) {
+    Map<String, String> headers = new HashMap<>();
+    int length = row.number(2) / row.number(0) - row.number(1);
+    list(row.number(0), i -> name("h", i, row.number(1)))
+        .forEach(it -> headers.put(it, "x".repeat(length)));
+    Task task = Task.of("headers").metadata(TaskMetadata.NONE.withHeaders(headers));
+    String first = name("h", 0, row.number(1));
+    refused(Code.INVALID, () -> peer.tasks().enqueue(task.header(first, "").header("more", "")));
+    refused(Code.INVALID, () -> peer.tasks().enqueue(task.header(first, "x".repeat(length + 1))));
+    refused(Code.INVALID, () -> peer.tasks().enqueue(Task.of("headers").header(first + "h", "")));
+    join(peer.tasks().enqueue(task));
+    peer.afterRestart(
+        () ->
+            assertEquals(
+                headers,
+                join(peer.tasks().describe(task.id(), Duration.ZERO)).metadata().headers()));
+  }
+
   private static CompletionStage<List<RetentionRule>> keep(
       TrialPeer peer, String kind, long millis) {
     return peer.tasks().setRetention(kind, Optional.of(Duration.ofMillis(millis)));

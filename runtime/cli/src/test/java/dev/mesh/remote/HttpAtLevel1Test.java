@@ -95,6 +95,15 @@ class HttpAtLevel1Test {
   }
 
   @Test
+  void ignoresHeadersUnlessTheSenderInsists() {
+    JsonNode task = json("kind = same, taskHeaders.user = ada");
+
+    assertHas(
+        "'taskHeaders' is ignored: peers of 0.4", client.post("/v1/tasks", task).path("warning"));
+    assertHas("peers of 0.4 cannot store", run(1, "submit --kind same --header user=ada"));
+  }
+
+  @Test
   void ignoresATenant() throws IOException {
     JsonNode task = json("kind = same, fairTenant = acme");
     Path file = Files.writeString(folder.resolve("tenants.jsonl"), task.toString());

@@ -38,6 +38,9 @@ class RemoteClientTest {
   class Keys extends KeyCases {}
 
   @Nested
+  class Interceptors extends InterceptorCases {}
+
+  @Nested
   class Conversations extends ConversationCases {}
 
   @Nested

@@ -74,7 +74,7 @@ abstract class RoundTripCases extends RemoteFixture {
    * them.
    */
   private static final Set<String> NOT_COMPARED =
-      Set.of("id", "key", "notBefore", "deadline", "traceparent", "tracestate");
+      Set.of("id", "key", "notBefore", "deadline", "traceparent", "tracestate", "headers");
 
   private static Set<String> plus(Set<String> names, String... more) {
     return Stream.concat(names.stream(), Stream.of(more)).collect(Collectors.toSet());
@@ -197,6 +197,7 @@ abstract class RoundTripCases extends RemoteFixture {
             case "fair-tenant", "fair-weight" ->
                 "--" + name.replace("fair-", "") + "=" + it.asText();
             case "tags" -> "--tag=name=" + it.get("name").asText();
+            case "task-headers" -> "--header=name=" + it.get("name").asText();
             case "agree" -> "--agree=%s/%s".formatted(it.get("matching"), it.get("of"));
             default -> "--" + name + "=" + (it.isArray() ? it.get(0) : it).asText();
           });

@@ -52,7 +52,7 @@ final class ConversationRoutes {
     peer.call(ASK + "/start").json(body).expect(400);
     peer.call(ASK + "/start?id=one").json("{'task':{'id':'other','kind':'talk'}}").expect(400);
     assertFalse(peer.ok(ASK + "/start?id=one", body).get("existing").asBoolean());
-    assertTrue(peer.ok(ASK + "/start?id=two", body).get("existing").asBoolean());
+    assertTrue(peer.ok(ASK + "/start?id=two&withHeaders=true", body).get("existing").asBoolean());
 
     claim();
     assertEquals(LARGE, run.path("payload").asText());

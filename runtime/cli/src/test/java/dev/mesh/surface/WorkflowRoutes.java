@@ -123,7 +123,7 @@ final class WorkflowRoutes {
 
   private void keysAndTenants() {
     String turns =
-        "'serialKey':'k','serialMode':'debounce','serialTtl':'1h','serialWait':'1s','fairTenant':'t','fairWeight':2,'limits':[{'key':'l','max':9,'per':'1s'}]";
+        "'taskHeaders':{'a':'b'},'serialKey':'k','serialMode':'debounce','serialTtl':'1h','serialWait':'1s','fairTenant':'t','fairWeight':2,'limits':[{'key':'l','max':9,'per':'1s'}]";
     submit("{'id':'old','kind':'flow',%s}".formatted(turns));
     submit("{'id':'new','kind':'flow',%s}".formatted(turns));
     assertEquals("k~new", peer.ok("GET /v1/tasks/{id=k~old}").path("supersededBy").asText());

@@ -1,6 +1,7 @@
 package dev.mesh.client;
 
 import dev.mesh.client.ClientException.Reason;
+import dev.mesh.task.json.NewTask;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.SafeForm;
 import java.io.IOException;
@@ -68,6 +69,9 @@ record Failure(
       message = "'%s' answered with status %d; is it a peer?".formatted(response.uri(), status);
     } else if (status == 404 && !isMissing) {
       message += "; is '%s' the address of a peer of this release?".formatted(peer);
+    } else if (message.startsWith("this request has no query parameter '" + NewTask.WITH_HEADERS)) {
+      message =
+          "the peer at %s knows no headers; upgrade all peers to 0.5 (%s)".formatted(peer, message);
     } else if (NEW_PARAMETER.matcher(message).lookingAt()
         && response.headers().firstValue(SafeForm.API_HEADER).isEmpty()) {
       message =

@@ -7,6 +7,7 @@ import dev.mesh.client.ClientException.Reason;
 import dev.mesh.client.SafeForms.Line;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.json.Place;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.ExactJson;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
@@ -78,6 +79,7 @@ public final class MeshClient {
 
   private final HttpClient http;
   private final SafeForms forms;
+  private final Interceptors interceptors;
 
   /**
    * @param peers the HTTP addresses of one or more peers. Behind a proxy, an address may have a
@@ -103,6 +105,7 @@ public final class MeshClient {
     credentials.tls().ifPresent(builder::sslContext);
     this.http = builder.build();
     this.forms = new SafeForms();
+    this.interceptors = new Interceptors();
     this.answerTimeout = answerTimeout;
     this.peers = Urls.ofPeers(peers);
     this.token = credentials.token();
@@ -132,6 +135,7 @@ public final class MeshClient {
       boolean takesReferences) {
     this.http = other.http;
     this.forms = other.forms;
+    this.interceptors = other.interceptors;
     this.peers = other.peers;
     this.token = other.token;
     this.reached = reached;
@@ -164,6 +168,12 @@ public final class MeshClient {
     return takesReferences
         ? this
         : new MeshClient(this, retryTimeout, answerTimeout, current, reached, true);
+  }
+
+  /** Returns the interceptors, which this client shares with all that were made from it. */
+  @API(status = API.Status.INTERNAL)
+  public Interceptors interceptors() {
+    return interceptors;
   }
 
   public JsonNode get(String path) {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.Interceptor;
 import dev.mesh.task.KeyPage;
 import dev.mesh.task.KeySearch;
 import dev.mesh.task.KeySpace;
@@ -40,6 +41,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apiguardian.api.API;
 
 /**
  * A client for the tasks, the schedules and the shared memory of a mesh.
@@ -69,10 +71,21 @@ public record RemoteMesh(MeshClient client) {
         new MeshClient(Stream.of(urls).map(URI::create).toList(), Credentials.NONE, RETRY_TIMEOUT));
   }
 
+  /**
+   * Adds an interceptor inside the earlier ones, for the starts of this client and for the workers
+   * and workflows that are made from it. Call this before a handler is registered.
+   */
+  public void intercept(Interceptor interceptor) {
+    client.interceptors().add(interceptor);
+  }
+
   // ---- tasks
 
   /** Submits a task, and returns its id once a majority has stored it. */
   public String submit(String kind, byte[] payload) {
+    if (!client.interceptors().isEmpty()) {
+      return submit(Task.of(kind).payload(payload));
+    }
     TransactionWarning.check(kind);
     ObjectNode task = MeshClient.MAPPER.createObjectNode();
     String id = UUID.randomUUID().toString();
@@ -85,6 +98,12 @@ public record RemoteMesh(MeshClient client) {
    * task again; a different task under the same id fails with the code {@code conflict}.
    */
   public String submit(Task task) {
+    return client.interceptors().start(task, this::submitIntercepted);
+  }
+
+  /** Submits a task that has passed the interceptors already. */
+  @API(status = API.Status.INTERNAL)
+  public String submitIntercepted(Task task) {
     TransactionWarning.check(task.kind());
     calls().withReferences().submit(task, Optional.empty());
     return task.id();
@@ -97,7 +116,8 @@ public record RemoteMesh(MeshClient client) {
    *
    * @return why tasks were refused, by their ids; empty if a majority has stored all
    */
-  public Map<String, ClientException> submitAll(List<Task> tasks) {
+  public Map<String, ClientException> submitAll(List<Task> given) {
+    List<Task> tasks = given.stream().map(client.interceptors()::start).toList();
     tasks.forEach(it -> TransactionWarning.check(it.kind()));
     List<ObjectNode> all = tasks.stream().map(NewTask::write).toList();
     Map<String, ClientException> refused = new LinkedHashMap<>();
@@ -153,6 +173,10 @@ public record RemoteMesh(MeshClient client) {
 
   /** Submits a task and waits like {@link #result}. A short task needs only one request. */
   public TaskResult run(Task task, Duration timeout) {
+    return client.interceptors().start(task, it -> runIntercepted(it, timeout));
+  }
+
+  private TaskResult runIntercepted(Task task, Duration timeout) {
     TransactionWarning.check(task.kind());
     long startNanos = System.nanoTime();
     TaskView view =
@@ -243,6 +267,15 @@ public record RemoteMesh(MeshClient client) {
 
   /** Queues a signal, and first starts its task if need be; see {@link Tasks#signalOrStart}. */
   public Tasks.Submitted signalOrStart(Task task, String name, String signalId, byte[] value) {
+    return client
+        .interceptors()
+        .start(task, it -> signalOrStartIntercepted(it, name, signalId, value));
+  }
+
+  /** Signals or starts a task that has passed the interceptors already. */
+  @API(status = API.Status.INTERNAL)
+  public Tasks.Submitted signalOrStartIntercepted(
+      Task task, String name, String signalId, byte[] value) {
     TransactionWarning.check(task.kind());
     return new WorkflowCalls(client)
         .signalOrStart(NewTask.write(task), name, signalId, value)

@@ -116,10 +116,17 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
   static String query(List<JsonNode> tasks, Optional<Duration> wait) {
     StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
     wait.ifPresent(it -> query.add("wait=" + it));
-    if (tasks.stream().map(it -> it.path("tags")).anyMatch(it -> it.isObject() && !it.isEmpty())) {
+    if (anyHas("tags", tasks)) {
       query.add(NewTask.TAGGED + "=true");
     }
+    if (anyHas(NewTask.HEADERS, tasks)) {
+      query.add(NewTask.WITH_HEADERS + "=true");
+    }
     return query.toString();
+  }
+
+  static boolean anyHas(String field, List<JsonNode> tasks) {
+    return tasks.stream().map(it -> it.path(field)).anyMatch(it -> it.isObject() && !it.isEmpty());
   }
 
   /**

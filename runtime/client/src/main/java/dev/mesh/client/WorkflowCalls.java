@@ -51,10 +51,14 @@ public record WorkflowCalls(TaskCalls tasks) {
         new Requests.SignalOrStart(
             (ObjectNode) tasks.values().storePayload(task),
             tasks.values().store(id, Optional.of(task.path("kind").asText()), Bytes.wrap(value)));
+    String query =
+        "?id="
+            + Urls.encode(signalId)
+            + (TaskCalls.anyHas(NewTask.HEADERS, List.of(task))
+                ? "&" + NewTask.WITH_HEADERS + "=true"
+                : "");
     JsonNode answer =
-        tasks
-            .client()
-            .post(signalPath(id, name) + "/start?id=" + Urls.encode(signalId), Wire.write(body));
+        tasks.client().post(signalPath(id, name) + "/start" + query, Wire.write(body));
     return new Reply<>(
         new Tasks.Submitted(tasks.view(answer).value(), answer.path("existing").asBoolean()),
         answer);

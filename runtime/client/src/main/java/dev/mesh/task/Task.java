@@ -485,7 +485,18 @@ public record Task(
    * @param value 1 to 200 characters
    */
   public Task tag(String name, String value) {
-    return metadata(metadata.withTags(TaskChecks.withTag(metadata.tags(), name, value)));
+    return metadata(metadata.withTags(TaskChecks.plus(metadata.tags(), name, value)));
+  }
+
+  /**
+   * Sets one of up to 16 headers, which travel to the task's handler and on to its children. They
+   * have up to 8,192 bytes together. A repeated submission may have other headers, and the first
+   * ones stay. See {@link Interceptor}.
+   *
+   * @param name 1 to 100 characters of {@code [A-Za-z0-9._-]}
+   */
+  public Task header(String name, String value) {
+    return metadata(metadata.withHeaders(TaskChecks.plus(metadata.headers(), name, value)));
   }
 
   private Task turns(Turns value) {

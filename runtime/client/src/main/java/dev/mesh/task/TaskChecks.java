@@ -2,6 +2,7 @@ package dev.mesh.task;
 
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.placement.WantedCapability;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.Tags;
 import java.time.Duration;
 import java.time.Instant;
@@ -157,8 +158,33 @@ final class TaskChecks {
     return Tags.of(tags).all();
   }
 
-  static Map<String, String> withTag(Map<String, String> tags, String name, String value) {
-    Map<String, String> all = new HashMap<>(tags);
+  /**
+   * Returns a sorted copy. Headers are null in the JSON that an application has stored with 0.4.
+   */
+  static Map<String, String> checkHeaders(Map<String, String> given) {
+    if (given == null || given.isEmpty()) {
+      return Map.of();
+    }
+    given.forEach(
+        (name, value) -> {
+          if (name == null || value == null) {
+            throw new InvalidTaskException(
+                "the header '%s' has a null; give it a name and a value, or leave it out"
+                    .formatted(name));
+          }
+        });
+    Headers headers = new Headers(given);
+    headers
+        .refusal()
+        .ifPresent(
+            why -> {
+              throw new InvalidTaskException(why);
+            });
+    return headers.all();
+  }
+
+  static Map<String, String> plus(Map<String, String> present, String name, String value) {
+    Map<String, String> all = new HashMap<>(present);
     all.put(name, value);
     return all;
   }

@@ -4,6 +4,7 @@ import dev.mesh.json.MeshJson;
 import dev.mesh.task.steps.WrongVersion;
 import java.lang.reflect.Type;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 
 /** The task that a handler runs. Thread-safe. */
@@ -47,6 +48,11 @@ public interface TaskContext extends DurableSteps {
   /** Returns the fields that the mesh passes on from the submitter. */
   default TaskMetadata metadata() {
     return TaskMetadata.NONE;
+  }
+
+  /** Returns the task's headers, see {@link Task#header}. */
+  default Map<String, String> headers() {
+    return metadata().headers();
   }
 
   /** Reports progress. The mesh shows the latest note with the task, cut at 200 characters. */

@@ -15,45 +15,63 @@ import org.apiguardian.api.API;
  * @param turns the task's key, tenant and further limits
  * @param tags see {@link Task#tag}. A listed or claimed task also has those that its handler has
  *     set
+ * @param headers see {@link Task#header}. A child also has those of its parent
  */
 @Wire.Sparse
 public record TaskMetadata(
     Optional<String> traceparent,
     Optional<String> tracestate,
     @Wire.Flat Turns turns,
-    Map<String, String> tags) {
+    Map<String, String> tags,
+    @Wire.Name("taskHeaders") Map<String, String> headers) {
 
   public static final TaskMetadata NONE =
-      new TaskMetadata(Optional.empty(), Optional.empty(), Turns.NONE, Map.of());
+      new TaskMetadata(Optional.empty(), Optional.empty(), Turns.NONE, Map.of(), Map.of());
 
   @API(status = API.Status.INTERNAL)
   public TaskMetadata {
     tracestate = tracestate.filter(it -> !it.isEmpty());
     tags = TaskChecks.checkTags(tags);
+    headers = TaskChecks.checkHeaders(headers);
+  }
+
+  /** Creates the fields of a task without headers. */
+  @API(status = API.Status.INTERNAL)
+  public TaskMetadata(
+      Optional<String> traceparent,
+      Optional<String> tracestate,
+      Turns turns,
+      Map<String, String> tags) {
+    this(traceparent, tracestate, turns, tags, Map.of());
   }
 
   /** Creates the fields of a task without a key, a tenant or further limits. */
   @API(status = API.Status.INTERNAL)
   public TaskMetadata(Optional<String> traceparent, Optional<String> tracestate) {
-    this(traceparent, tracestate, Turns.NONE, Map.of());
+    this(traceparent, tracestate, Turns.NONE, Map.of(), Map.of());
   }
 
   /** Returns the same fields with another trace. */
   public TaskMetadata withTrace(Optional<String> parent, Optional<String> state) {
-    return new TaskMetadata(parent, state, turns, tags);
+    return new TaskMetadata(parent, state, turns, tags, headers);
   }
 
   /** Returns the same fields with other turns. */
   public TaskMetadata with(Turns other) {
-    return new TaskMetadata(traceparent, tracestate, other, tags);
+    return new TaskMetadata(traceparent, tracestate, other, tags, headers);
   }
 
   /** Returns the same fields with other tags. */
   public TaskMetadata withTags(Map<String, String> others) {
-    return new TaskMetadata(traceparent, tracestate, turns, others);
+    return new TaskMetadata(traceparent, tracestate, turns, others, headers);
   }
 
-  /** Returns the fields that a repeated submission must have, too. Its span may differ. */
+  /** Returns the same fields with other headers. */
+  public TaskMetadata withHeaders(Map<String, String> others) {
+    return new TaskMetadata(traceparent, tracestate, turns, tags, others);
+  }
+
+  /** Returns the same fields without a trace. */
   public TaskMetadata withoutTrace() {
     return withTrace(Optional.empty(), Optional.empty());
   }

@@ -9,6 +9,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.usercode.Interceptors;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,9 @@ import org.apiguardian.api.API;
 @API(status = API.Status.INTERNAL)
 public interface Door {
   void handle(KindHandler<?, ?> handler);
+
+  /** Returns the interceptors of the peer, client or kit. No start of a door passes them. */
+  Interceptors interceptors();
 
   CompletionStage<?> enqueue(Task task);
 

@@ -1,5 +1,6 @@
 package dev.mesh.workflow;
 
+import dev.mesh.task.Interceptor;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
@@ -8,6 +9,7 @@ import dev.mesh.task.json.TransactionWarning;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import javax.sql.DataSource;
 
 /** Implements {@link Workflows} for any {@link Door}. */
@@ -18,15 +20,25 @@ record DoorWorkflows(Door door) implements Workflows {
   }
 
   @Override
+  public void intercept(Interceptor interceptor) {
+    door.interceptors().add(interceptor);
+  }
+
+  @Override
   public <R> TaskHandle<R> start(TypedTask<R> task) {
-    TaskHandle.join(RepeatedSubmission.enqueue(door.blocking(), task));
+    intercepted(task, it -> TaskHandle.join(RepeatedSubmission.enqueue(door.blocking(), it)));
     return task(task.kind, task.untyped().id());
+  }
+
+  private <R, T> T intercepted(TypedTask<R> task, Function<TypedTask<R>, T> submit) {
+    return door.interceptors().start(task.untyped(), it -> submit.apply(task.with(any -> it)));
   }
 
   @Override
   public <R> CompletionStage<TaskHandle<R>> startAsync(TypedTask<R> task) {
     TransactionWarning.check(task.kind.name());
-    return RepeatedSubmission.enqueue(door, task)
+    return door.interceptors()
+        .startAsync(task.untyped(), it -> RepeatedSubmission.enqueue(door, task.with(any -> it)))
         .thenApply(stored -> task(task.kind, task.untyped().id()));
   }
 
@@ -39,13 +51,17 @@ record DoorWorkflows(Door door) implements Workflows {
   @Override
   public <R, T> TaskHandle<R> signalOrStart(
       TypedTask<R> task, Signal<T> signal, T value, String signalId) {
-    return TaskHandle.join(signalOrStart(door.blocking(), task, signal, value, signalId));
+    return intercepted(
+        task, it -> TaskHandle.join(signalOrStart(door.blocking(), it, signal, value, signalId)));
   }
 
   @Override
   public <R, T> CompletionStage<TaskHandle<R>> signalOrStartAsync(
       TypedTask<R> task, Signal<T> signal, T value, String signalId) {
-    return signalOrStart(door, task, signal, value, signalId);
+    return door.interceptors()
+        .startAsync(
+            task.untyped(),
+            it -> signalOrStart(door, task.with(any -> it), signal, value, signalId));
   }
 
   private <R, T> CompletionStage<TaskHandle<R>> signalOrStart(

@@ -94,7 +94,7 @@ public final class TaskOutbox implements AutoCloseable {
           "the payload of task '%s' has %d bytes, more than %d; store it elsewhere and submit its name"
               .formatted(task.id(), task.payload().length(), LargeValue.MAX_BYTES));
     }
-    table.insert(connection, task, System.currentTimeMillis());
+    table.insert(connection, door.interceptors().start(task), System.currentTimeMillis());
     wake();
     return task.id();
   }

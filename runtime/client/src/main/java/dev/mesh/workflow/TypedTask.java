@@ -66,6 +66,11 @@ public final class TypedTask<R> {
     return with(it -> it.tag(name, value));
   }
 
+  /** Sets a header, see {@link Task#header}. */
+  public TypedTask<R> header(String name, String value) {
+    return with(it -> it.header(name, value));
+  }
+
   /** Sets any other field, as in {@code with(it -> it.priority(5).group("night"))}. */
   public TypedTask<R> with(UnaryOperator<Task> change) {
     Task changed = change.apply(task);

@@ -1,5 +1,6 @@
 package dev.mesh.workflow;
 
+import dev.mesh.task.Interceptor;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
@@ -25,6 +26,14 @@ import javax.sql.DataSource;
 public interface Workflows extends AutoCloseable {
   /** Runs the tasks of a kind here from now on. Replaces an earlier handler of that name. */
   <P, R> void handle(Kind<P, R> kind, Handler<P, R> handler);
+
+  /**
+   * Adds an interceptor to the peer, client or test kit behind these workflows, inside the earlier
+   * ones. Call this before {@link #handle}, so that no run misses it.
+   */
+  default void intercept(Interceptor interceptor) {
+    throw unsupported("intercept");
+  }
 
   /**
    * Submits a task, and returns when a majority has stored it. If the mesh has the same task

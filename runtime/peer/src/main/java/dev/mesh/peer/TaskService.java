@@ -86,7 +86,7 @@ final class TaskService {
   private final PeerContext peer;
   private final ReputationRecorder recorder;
   private final ServiceMessages messages = new ServiceMessages();
-  private final Handlers handlers = new Handlers(this::updateOffer);
+  private final Handlers handlers;
   private final Resources resources = new Resources();
   private final Executions executions;
   private final TaskActors actors;
@@ -121,6 +121,7 @@ final class TaskService {
     this.schedules = new ScheduleService(system, settings, memory, shards, peer.state());
     this.peer = peer;
     this.recorder = recorder;
+    this.handlers = new Handlers(this::updateOffer, PeerInterceptors.get(system).all());
     TaskSettings tasks = settings.tasks();
     this.executions =
         new Executions(

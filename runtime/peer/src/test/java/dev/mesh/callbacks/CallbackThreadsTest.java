@@ -52,7 +52,12 @@ class CallbackThreadsTest {
 
   /** Handlers run in the slots for tasks, and a state machine runs on the replicas' thread. */
   private static final Set<String> ELSEWHERE =
-      Set.of("Decisions.onApproved", "Tasks.handle", "HandlerRegistry.handle", "Mesh.replicate");
+      Set.of(
+          "Decisions.onApproved",
+          "Tasks.handle",
+          "HandlerRegistry.handle",
+          "Mesh.replicate",
+          "Mesh.intercept");
 
   @TempDir static Path folder;
   private static MeshOfOne app;

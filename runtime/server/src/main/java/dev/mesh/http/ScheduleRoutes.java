@@ -42,7 +42,7 @@ final class ScheduleRoutes {
             .with(Route.Trait.OWN_PARAMETERS),
         Route.get("/v1/schedules/{name}", call -> get(call.path("name"))),
         Route.put("/v1/schedules/{name}", call -> put(call.path("name"), call.json()))
-            .taking(NewTask.TAGGED),
+            .taking(NewTask.TAGGED, NewTask.WITH_HEADERS),
         Route.delete("/v1/schedules/{name}", call -> remove(call.path("name"))),
         Route.post(
             "/v1/schedules/{name}/pause", call -> ok(mesh.schedules().pause(call.path("name")))),

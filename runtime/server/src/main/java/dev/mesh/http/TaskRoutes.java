@@ -57,7 +57,7 @@ final class TaskRoutes {
   List<Route> routes() {
     return List.of(
         Route.post("/v1/tasks", this::submit)
-            .taking("wait", NewTask.TAGGED)
+            .taking("wait", NewTask.TAGGED, NewTask.WITH_HEADERS)
             .with(Route.Trait.OWN_BODY),
         Route.get("/v1/tasks/{id}", this::readOne).taking("wait"),
         Route.get(
@@ -95,13 +95,14 @@ final class TaskRoutes {
 
   private CompletionStage<Response> submit(Call call) {
     Optional<Duration> wait = call.waitUpTo(settings.maxWait());
-    boolean isTagged = call.flag(NewTask.TAGGED).orElse(false);
+    boolean insists =
+        call.flag(NewTask.WITH_HEADERS).orElse(false) || call.flag(NewTask.TAGGED).orElse(false);
     Function<byte[], Submission> parser =
         json ->
             Submission.parse(
                 Submission.object(HeaderChecks.checkJson(call.exchange(), json)),
                 mesh.now(),
-                isTagged ? TagUse.REQUIRED : mesh.tagUse());
+                insists ? TagUse.REQUIRED : mesh.tagUse());
     String type = mediaType(call);
     return switch (type) {
       case TaskLines.TYPE ->

@@ -239,9 +239,11 @@ public class ServedPeer {
         .isPresent();
   }
 
-  /** Returns what becomes of tags that their sender does not insist on. */
+  /** Returns what becomes of tags and headers that their sender does not insist on. */
   public TagUse tagUse() {
-    return isBelowLevel2() ? TagUse.UNSUPPORTED : TagUse.IF_VALID;
+    return tasksIfStarted()
+        .map(it -> it instanceof StoredValues values ? TagUse.at(values.level()) : null)
+        .orElse(TagUse.IF_VALID);
   }
 
   public StoredValues values() {

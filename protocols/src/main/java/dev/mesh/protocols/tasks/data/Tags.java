@@ -115,7 +115,7 @@ public record Tags(Map<String, String> given, Map<String, String> added) {
     return new Tags(readMap(in), readMap(in));
   }
 
-  private static Map<String, String> readMap(BinaryReader in) {
+  static Map<String, String> readMap(BinaryReader in) {
     Map<String, String> tags = new LinkedHashMap<>();
     for (int left = in.count(); left > 0; left--) {
       tags.put(in.text(), in.text());

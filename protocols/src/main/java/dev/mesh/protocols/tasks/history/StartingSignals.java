@@ -47,7 +47,7 @@ public final class StartingSignals {
         : next.map(it -> it.name().equals(old.name()) ? payload : it);
   }
 
-  /** The digest leaves out the times and the trace. */
+  /** The digest leaves out the times, the headers and the trace. */
   private static boolean isSame(TaskContent one, TaskContent other) {
     TaskSpec spec = one.readSpec();
     return one.digest() == other.digest() && spec.equals(other.readSpec());

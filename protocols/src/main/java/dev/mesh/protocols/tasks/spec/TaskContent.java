@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.Tags;
 import java.util.Optional;
 import java.util.zip.CRC32;
@@ -32,8 +33,8 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
   }
 
   /**
-   * Encodes a task. The trace is not part of the digest, because a repeated submission has another
-   * span.
+   * Encodes a task. The trace and the headers are not part of the digest, because a repeated
+   * submission comes from another request.
    */
   public static TaskContent of(TaskSpec spec, Bytes payload, Optional<Trace> trace) {
     long digest =
@@ -113,6 +114,10 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
 
   public Tags readTags() {
     return TaskSpec.hasQueueingOrTags(spec) ? readSpec().tags() : Tags.NONE;
+  }
+
+  public Headers readHeaders() {
+    return TaskSpec.hasHeaders(spec) ? readSpec().headers() : Headers.NONE;
   }
 
   /** Returns the task with the tags that its handler has set. The digest stays. */

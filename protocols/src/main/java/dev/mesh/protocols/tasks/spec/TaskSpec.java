@@ -4,6 +4,7 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.Tags;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +34,8 @@ public record TaskSpec(
     Optional<String> group,
     Bytes metadata,
     Queueing queueing,
-    Tags tags) {
+    Tags tags,
+    Headers headers) {
   private static final int FIXED_BYTES = 3 * Byte.BYTES + 2 * Long.BYTES + Integer.BYTES;
 
   // Flags for the parts that most tasks do not have. They are the first byte of the binary form.
@@ -47,7 +49,10 @@ public record TaskSpec(
   private static final int METADATA = 64;
   private static final int QUEUEING_OR_TAGS = 128;
 
-  /** Creates the spec of a task without tags. */
+  /** A further flag. It is in the byte of the retries, which need only the lower seven bits. */
+  private static final int HEADERS = 128;
+
+  /** Creates the spec of a task without tags and headers. */
   public TaskSpec(
       Bytes requirement,
       int priority,
@@ -70,7 +75,8 @@ public record TaskSpec(
         group,
         metadata,
         queueing,
-        Tags.NONE);
+        Tags.NONE,
+        Headers.NONE);
   }
 
   /** Creates the spec of a task without a time-out and with the mesh's back-off. */
@@ -118,7 +124,8 @@ public record TaskSpec(
         group,
         metadata,
         queueing,
-        tags);
+        tags,
+        headers);
   }
 
   public TaskSpec with(Queueing other) {
@@ -133,7 +140,8 @@ public record TaskSpec(
         group,
         metadata,
         other,
-        tags);
+        tags,
+        headers);
   }
 
   public TaskSpec with(Tags other) {
@@ -148,6 +156,23 @@ public record TaskSpec(
         group,
         metadata,
         queueing,
+        other,
+        headers);
+  }
+
+  public TaskSpec with(Headers other) {
+    return new TaskSpec(
+        requirement,
+        priority,
+        attempts,
+        notBefore,
+        deadline,
+        after,
+        limit,
+        group,
+        metadata,
+        queueing,
+        tags,
         other);
   }
 
@@ -163,7 +188,8 @@ public record TaskSpec(
         group,
         metadata,
         queueing,
-        tags);
+        tags,
+        headers);
   }
 
   public TaskSpec withoutGroup() {
@@ -178,7 +204,8 @@ public record TaskSpec(
         Optional.empty(),
         metadata,
         queueing,
-        tags);
+        tags,
+        headers);
   }
 
   public Optional<Serial> serial() {
@@ -202,7 +229,8 @@ public record TaskSpec(
         Optional.empty(),
         metadata,
         queueing.forCleanup(),
-        tags);
+        tags,
+        headers);
   }
 
   /**
@@ -221,7 +249,8 @@ public record TaskSpec(
             | (queueing.isEmpty() && tags.isEmpty() ? 0 : QUEUEING_OR_TAGS)
             | (trace.isPresent() ? TRACE : 0)
             | (tracestate.isPresent() ? TRACE_STATE : 0));
-    out.u8(priority).u8(retries()).i64(notBefore).i64(deadline).bytes(requirement);
+    out.u8(priority).u8(retries() | (headers.isEmpty() ? 0 : HEADERS));
+    out.i64(notBefore).i64(deadline).bytes(requirement);
     if (!after.isEmpty()) {
       after.writeTo(out);
     }
@@ -235,6 +264,9 @@ public record TaskSpec(
     }
     if (!queueing.isEmpty() || !tags.isEmpty()) {
       out.bytes(queueing.toBytes()).append(tags.toBytes());
+    }
+    if (!headers.isEmpty()) {
+      headers.writeTo(out);
     }
     trace.ifPresent(it -> out.text(it.traceparent()).i64(it.submittedAtMillis()));
     tracestate.ifPresent(out::text);
@@ -257,6 +289,10 @@ public record TaskSpec(
 
   static boolean hasMetadata(Bytes spec) {
     return (spec.at(0) & METADATA) != 0;
+  }
+
+  static boolean hasHeaders(Bytes spec) {
+    return (spec.at(2) & HEADERS) != 0;
   }
 
   static Optional<Trace> readTrace(Bytes spec) {
@@ -293,7 +329,8 @@ public record TaskSpec(
   static TaskSpec readFrom(BinaryReader in) {
     int flags = in.u8();
     int priority = (byte) in.u8();
-    int retries = in.u8();
+    int retriesAndFlag = in.u8();
+    int retries = retriesAndFlag & ~HEADERS;
     long notBefore = in.i64();
     long deadline = in.i64();
     Bytes requirement = in.bytes();
@@ -308,6 +345,7 @@ public record TaskSpec(
     Queueing queueing =
         (flags & QUEUEING_OR_TAGS) == 0 ? Queueing.NONE : Queueing.fromBytes(in.bytes());
     Tags tags = (flags & QUEUEING_OR_TAGS) == 0 ? Tags.NONE : Tags.readFrom(in);
+    Headers headers = (retriesAndFlag & HEADERS) == 0 ? Headers.NONE : Headers.readFrom(in);
     return new TaskSpec(
         requirement,
         priority,
@@ -319,6 +357,7 @@ public record TaskSpec(
         group,
         metadata,
         queueing,
-        tags);
+        tags,
+        headers);
   }
 }

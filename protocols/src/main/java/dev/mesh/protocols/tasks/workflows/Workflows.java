@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.workflows;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.Continuation;
@@ -155,7 +156,8 @@ public final class Workflows {
           child,
           "its id is too long; give its parent or itself a shorter name");
     }
-    TaskContent content = withTagsOf(parent, withTenantOf(parent, command.content()));
+    TaskContent content =
+        withHeadersOf(parent, withTagsOf(parent, withTenantOf(parent, command.content())));
     boolean hasKey = content.readQueueing().serial().isPresent();
     List<String> heldKeys =
         hasKey && (!command.isDetached() || entry.has(Behaviour.DEADLOCK_PROBES))
@@ -163,12 +165,7 @@ public final class Workflows {
             : List.of();
     Optional<String> why =
         hasKey ? rules.proxies.refusal(content.readSpec(), heldKeys) : Optional.empty();
-    why =
-        why.or(
-            () ->
-                Optional.of(
-                        "with those of its parent, it would have more than " + Tags.MAX + " tags")
-                    .filter(any -> content.readTags().all().size() > Tags.MAX));
+    why = why.or(() -> excessOf(content));
     if (why.isPresent()) {
       return refused(history, command.name(), child, why.get());
     }
@@ -207,6 +204,20 @@ public final class Workflows {
     return tags.isEmpty()
         ? child
         : child.with(child.readSpec().with(child.readTags().inheriting(tags)));
+  }
+
+  private static TaskContent withHeadersOf(TaskRow parent, TaskContent child) {
+    Headers headers = parent.spec().headers();
+    return headers.isEmpty()
+        ? child
+        : child.with(child.readSpec().with(child.readHeaders().inheriting(headers)));
+  }
+
+  /** Returns why a child cannot have what it inherits. */
+  private static Optional<String> excessOf(TaskContent child) {
+    return child.readTags().all().size() > Tags.MAX
+        ? Optional.of("with those of its parent, it would have more than " + Tags.MAX + " tags")
+        : child.readHeaders().refusal().map("with those of its parent, %s"::formatted);
   }
 
   History started(History history, String name, Started.Child child) {

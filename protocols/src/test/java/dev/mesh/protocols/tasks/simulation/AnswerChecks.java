@@ -132,6 +132,7 @@ final class AnswerChecks {
     }
     if (!found.isOpen() && !found.hasFailed() && !task.isOpen()) {
       assertEquals(task.tags, found.content().readTags().all(), task::toString);
+      assertEquals(task.spec.headers(), found.content().readHeaders(), task::toString);
       checkPreviews(task, found.history().entries());
       checkUntaken(task, found);
     }

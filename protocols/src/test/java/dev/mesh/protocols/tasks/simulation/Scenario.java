@@ -212,7 +212,8 @@ record Scenario(
     FULL_LOG(20),
     CLOCK_JUMPS(20),
     /** A {@link ColdReplica} measures every entry, and the invariants are checked after each. */
-    MEASUREMENT(25);
+    MEASUREMENT(25),
+    HEADERS(30, 3);
 
     /** The share of the seeds that have this feature. */
     final int percent;

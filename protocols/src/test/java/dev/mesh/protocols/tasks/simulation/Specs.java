@@ -5,6 +5,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
 import dev.mesh.protocols.simulation.SeededRandom;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import dev.mesh.protocols.tasks.spec.Attempts;
@@ -91,7 +92,8 @@ final class Specs {
         Optional.of(draws.pick(GROUPS)).filter(any -> world.chance(Feature.GROUPS, 50)),
         Bytes.EMPTY,
         queueing(plan.key.map(this::serial), limits),
-        Tags.of(tags()));
+        Tags.of(tags()),
+        new Headers(headers()));
   }
 
   private Requirement requirement() {
@@ -145,6 +147,22 @@ final class Specs {
       tags.put("more" + tags.size(), "x");
     }
     return tags;
+  }
+
+  /** Draws a few headers, and now and then more than half of the names or bytes that fit. */
+  private Map<String, String> headers() {
+    Map<String, String> headers = new TreeMap<>();
+    if (world.chance(Feature.HEADERS, 60)) {
+      headers.put(draws.pick(TAG_NAMES), draws.pick(TAG_VALUES));
+      String prefix = draws.pick(TAG_NAMES);
+      if (draws.chance(15)) {
+        headers.put(prefix + ".large", "ë".repeat(2_100));
+      }
+      for (int more = draws.chance(15) ? 9 : 0; more > 0; more--) {
+        headers.put(prefix + more, "");
+      }
+    }
+    return headers;
   }
 
   Map<String, String> someTags(int percent) {

@@ -18,6 +18,7 @@ import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -150,6 +151,7 @@ final class WorkflowChecks {
     ModelTask cleanup = tasks.accept(found.id(), found.content());
     cleanup.cleansUpAfter = stopped;
     assertEquals(stopped.tags, cleanup.tags, "the tags of a clean-up");
+    assertEquals(stopped.spec.headers(), cleanup.spec.headers(), "the headers of a clean-up");
     assertEquals(stopped.generation.payload, cleanup.generation.payload);
     world.keys.handOver(stopped, cleanup);
     // The late report of a first step may come before the cancel, or lead to an empty history.
@@ -261,7 +263,13 @@ final class WorkflowChecks {
     TaskSpec asked = command.content().readSpec();
     Map<String, String> tags = new TreeMap<>(parent.tags);
     tags.putAll(asked.tags().all());
-    boolean isImpossible = tags.size() > MAX_TAGS || proxies.isImpossible(parent, command);
+    Map<String, String> headers = new TreeMap<>(parent.spec.headers().all());
+    headers.putAll(asked.headers().all());
+    String text = String.join("", headers.keySet()) + String.join("", headers.values());
+    boolean hasExcess = headers.size() > 16 || text.getBytes(StandardCharsets.UTF_8).length > 8_192;
+    world.coverage.addIf(hasExcess, Situation.CHILD_WITH_TOO_MANY_HEADERS);
+    boolean isImpossible =
+        tags.size() > MAX_TAGS || hasExcess || proxies.isImpossible(parent, command);
     world.coverage.addIf(tags.size() > MAX_TAGS, Situation.CHILD_WITH_TOO_MANY_TAGS);
     if (found.isEmpty()) {
       world.coverage.add(Coverage.Situation.CHILD_REFUSED_BY_LEDGER);
@@ -279,6 +287,7 @@ final class WorkflowChecks {
     TaskSpec spec = child.spec.queueing().called().orElse(child.spec);
     assertEquals(asked.serial().isPresent(), child.isProxy(), child::toString);
     assertEquals(tags, spec.tags().all(), "the tags of a child");
+    assertEquals(headers, spec.headers().all(), "the headers of a child");
     assertEquals(asked.tenant().or(parent.spec::tenant), spec.tenant(), "the tenant of a child");
     child.askedFor = asked.after().tasks();
     checkSiblings(parent, child);

@@ -14,15 +14,15 @@ import dev.mesh.client.MeshClient;
 import dev.mesh.client.TaskCalls;
 import dev.mesh.client.operator.RemoteOperator;
 import dev.mesh.protocols.Plural;
-import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.json.ForeignFields;
 import dev.mesh.task.json.ForeignFields.TagUse;
+import dev.mesh.task.json.NewTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -62,7 +62,7 @@ public final class RunCommand implements Callable<Integer> {
   @Mixin private FlowOptions flow;
   @Mixin private TagOptions tags;
 
-  private TagUse tagUse; // null until a task has tags or a tenant of its own
+  private TagUse tagUse; // null until a task has tags, headers or a tenant of its own
 
   @Option(
       names = {"-k", "--keep-order"},
@@ -115,7 +115,7 @@ public final class RunCommand implements Callable<Integer> {
 
   private int runInputs() {
     Optional<Halt> halt = flow.halt();
-    Map<String, String> unused = tags.all(); // refuses a wrong tag before anything runs
+    TaskMetadata unused = tags.toMetadata(); // refuses a wrong tag or header before anything runs
 
     try (JobLog log = flow.joblog().orElse(null);
         Inputs inputs = inputOptions.open()) {
@@ -145,10 +145,12 @@ public final class RunCommand implements Callable<Integer> {
   }
 
   private int runFailed() {
-    if (inputOptions.areGiven() || flow.needsInputs() || !tags.all().isEmpty()) {
+    if (inputOptions.areGiven()
+        || flow.needsInputs()
+        || !tags.toMetadata().equals(TaskMetadata.NONE)) {
       throw new ParameterException(
           spec.commandLine(),
-          "--failed runs the tasks as they were; give no inputs, command, --tag, --timeout or --joblog");
+          "--failed runs the tasks as they were; give no inputs, command, --tag, --header, --timeout or --joblog");
     } else if (placement != null || retries != null) {
       mesh.console().report("mesh: with --failed, tasks keep their --placement and --retries");
     }
@@ -220,7 +222,8 @@ public final class RunCommand implements Callable<Integer> {
     return inputs.tasks(
         input -> {
           ObjectNode task = input.task();
-          boolean needsLevel = task.path("tags").isObject() || task.has("fairTenant");
+          boolean needsLevel =
+              task.path("tags").isObject() || task.has("fairTenant") || task.has(NewTask.HEADERS);
           ForeignFields.removeOwn(task, needsLevel ? tagUse() : TagUse.IF_VALID, Instant.now())
               .filter(warning -> !hasWarned.getAndSet(true))
               .ifPresent(
@@ -243,7 +246,7 @@ public final class RunCommand implements Callable<Integer> {
   private TagUse tagUse() {
     if (tagUse == null) {
       int level = new RemoteOperator(mesh.client(patience)).upgrade().value().level();
-      tagUse = Behaviour.TAGS.isAt(level) ? TagUse.IF_VALID : TagUse.UNSUPPORTED;
+      tagUse = TagUse.at(level);
     }
     return tagUse;
   }

@@ -13,7 +13,6 @@ import dev.mesh.client.WorkflowCalls;
 import dev.mesh.protocols.DurationText;
 import dev.mesh.task.Agreement;
 import dev.mesh.task.Task;
-import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -260,7 +259,7 @@ public final class SubmitCommand implements Callable<Integer> {
             Optional.ofNullable(group),
             Optional.ofNullable(agree).map(SubmitCommand::agreement),
             Optional.ofNullable(notify).map(it -> JsonFields.url("notify", it)),
-            TaskMetadata.NONE.with(turns.toTurns()).withTags(tags.all())));
+            tags.toMetadata().with(turns.toTurns())));
   }
 
   /** A peer of 0.3 refuses such an id, and so does not run a keyed task out of its order. */

@@ -19,6 +19,7 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Refusal;
 import dev.mesh.workflow.Door;
 import dev.mesh.workflow.KindHandler;
@@ -148,14 +149,21 @@ record RemoteDoor(
   }
 
   @Override
+  public Interceptors interceptors() {
+    return mesh.client().interceptors();
+  }
+
+  @Override
   public CompletionStage<?> enqueue(Task task) {
-    return inOrder(task.metadata().turns().key().map(any -> task.id()), () -> mesh.submit(task));
+    return inOrder(
+        task.metadata().turns().key().map(any -> task.id()), () -> mesh.submitIntercepted(task));
   }
 
   @Override
   public CompletionStage<?> offer(Task task) {
     RemoteMesh once = new RemoteMesh(mesh.client().withoutRetries());
-    return inOrder(task.metadata().turns().key().map(any -> task.id()), () -> once.submit(task));
+    return inOrder(
+        task.metadata().turns().key().map(any -> task.id()), () -> once.submitIntercepted(task));
   }
 
   @Override
@@ -190,7 +198,8 @@ record RemoteDoor(
 
   @Override
   public CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
-    return inOrder(Optional.of(task.id()), () -> mesh.signalOrStart(task, name, signalId, value));
+    return inOrder(
+        Optional.of(task.id()), () -> mesh.signalOrStartIntercepted(task, name, signalId, value));
   }
 
   @Override

@@ -27,6 +27,7 @@ import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.transfer.RunRoom;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
@@ -421,6 +422,11 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     }
     stop();
     return new CancellationException(failure.getMessage());
+  }
+
+  @Override
+  public Interceptors interceptors() {
+    return client.interceptors();
   }
 
   @Override

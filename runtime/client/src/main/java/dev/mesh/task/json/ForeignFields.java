@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Spelling;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Turns;
@@ -37,7 +39,7 @@ public final class ForeignFields {
    * for a field of its own, so another shape and a near miss get only the warning.
    */
   private static final Set<String> LATER =
-      Stream.concat(Wire.fields(Turns.class).stream(), Stream.of("tags"))
+      Stream.concat(Wire.fields(Turns.class).stream(), Stream.of("tags", NewTask.HEADERS))
           .collect(Collectors.toUnmodifiableSet());
 
   private static final Set<String> RELEASED =
@@ -84,13 +86,24 @@ public final class ForeignFields {
 
   private static final String UPGRADE = "finish the upgrade first, so that all peers have 0.4";
 
-  /** The outcome for tags and a tenant, which a client of 0.3 may send as its own fields. */
+  /**
+   * The outcome for tags, a tenant and headers, which an older client may send as its own fields.
+   */
   public enum TagUse {
     /** The task is refused if it cannot have them. */
     REQUIRED,
     IF_VALID,
+    /** The mesh is at feature level 2. */
+    WITHOUT_HEADERS,
     /** The mesh is below feature level 2. */
-    UNSUPPORTED
+    UNSUPPORTED;
+
+    /** Returns the outcome at a feature level, for a sender that does not insist. */
+    public static TagUse at(int level) {
+      return !Behaviour.TAGS.isAt(level)
+          ? UNSUPPORTED
+          : Behaviour.HEADERS.isAt(level) ? IF_VALID : WITHOUT_HEADERS;
+    }
   }
 
   private ForeignFields() {}
@@ -101,7 +114,8 @@ public final class ForeignFields {
     List<String> unknown = new ArrayList<>();
     for (Map.Entry<String, JsonNode> field : List.copyOf(task.properties())) {
       String name = field.getKey();
-      if (!isOwn(field, now) || (use == TagUse.REQUIRED && name.equals("tags"))) {
+      if (!isOwn(field, now)
+          || (use == TagUse.REQUIRED && Set.of("tags", NewTask.HEADERS).contains(name))) {
         continue;
       } else if (LATER.contains(name)) {
         warnings.add(
@@ -113,7 +127,7 @@ public final class ForeignFields {
       task.remove(name);
     }
     if (use != TagUse.REQUIRED) {
-      for (String name : List.of("tags", "fairTenant", "fairWeight")) {
+      for (String name : List.of("tags", "fairTenant", "fairWeight", NewTask.HEADERS)) {
         Optional<String> why =
             task.hasNonNull(name) ? whyIgnored(task, name, use) : Optional.empty();
         why.ifPresent(it -> warnings.add("'%s' is ignored: %s".formatted(name, it)));
@@ -125,17 +139,19 @@ public final class ForeignFields {
   }
 
   /**
-   * Returns why the task cannot have its tags, its tenant or its weight, which have their shape.
+   * Returns why the task cannot have its tags, headers, tenant or weight, which have their shape.
    */
   private static Optional<String> whyIgnored(ObjectNode task, String name, TagUse use) {
     JsonNode value = task.get(name);
     if (name.equals("tags")) {
       return use == TagUse.UNSUPPORTED && !value.isEmpty()
           ? Optional.of("peers of 0.3 know no tags; " + UPGRADE)
-          : Tags.refusal(
-              value
-                  .propertyStream()
-                  .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().asText())));
+          : Tags.refusal(textsOf(value));
+    } else if (name.equals(NewTask.HEADERS)) {
+      return use != TagUse.IF_VALID && !value.isEmpty()
+          ? Optional.of(
+              "peers of 0.4 know no headers; finish the upgrade first, so that all peers have 0.5")
+          : new Headers(textsOf(value)).refusal();
     } else if (use == TagUse.UNSUPPORTED) {
       return Optional.of("peers of 0.3 know no tenants; " + UPGRADE);
     }
@@ -145,6 +161,12 @@ public final class ForeignFields {
     } catch (InvalidTaskException | WireException invalid) {
       return Optional.of(invalid.getMessage());
     }
+  }
+
+  private static Map<String, String> textsOf(JsonNode object) {
+    return object
+        .propertyStream()
+        .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().asText()));
   }
 
   /** Returns a field of the tenant, together with the tenant's name. */
@@ -175,7 +197,7 @@ public final class ForeignFields {
         .or(
             () ->
                 LATER.stream()
-                    .filter(it -> it.replaceFirst("^(serial|fair)", "").equalsIgnoreCase(name))
+                    .filter(it -> it.replaceFirst("^(serial|fair|task)", "").equalsIgnoreCase(name))
                     .findAny());
   }
 
@@ -222,7 +244,8 @@ public final class ForeignFields {
     return switch (field) {
       case "limits" ->
           value.isArray() && value.valueStream().allMatch(it -> it.has("key") && it.has("max"));
-      case "tags" -> value.isObject() && value.valueStream().allMatch(JsonNode::isTextual);
+      case "tags", NewTask.HEADERS ->
+          value.isObject() && value.valueStream().allMatch(JsonNode::isTextual);
       case "fairWeight" -> value.isIntegralNumber();
       default -> value.isTextual();
     };
@@ -231,7 +254,7 @@ public final class ForeignFields {
   private static String shapeOf(String field) {
     return switch (field) {
       case "limits" -> "an array of objects with 'key' and 'max'";
-      case "tags" -> "an object of strings";
+      case "tags", NewTask.HEADERS -> "an object of strings";
       case "fairWeight" -> "a whole number";
       default -> "a string";
     };

@@ -52,6 +52,14 @@ public record NewTask(
    */
   public static final String TAGGED = "tagged";
 
+  public static final String HEADERS = "taskHeaders";
+
+  /**
+   * A query parameter that says that tasks have headers. Peers of 0.4 would ignore these, and
+   * refuse the parameter.
+   */
+  public static final String WITH_HEADERS = "withHeaders";
+
   /** Writes a task with its id. Leaves out the fields that have their default. */
   public static ObjectNode write(Task task) {
     Task.PeerChoice peer = task.peer();

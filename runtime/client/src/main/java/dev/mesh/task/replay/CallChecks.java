@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.task.Task;
 import dev.mesh.task.transfer.ValueTransfers;
 
 /** Fails a task whose handler asks for more than the mesh can take. Thread-safe. */
@@ -40,6 +41,15 @@ final class CallChecks {
       throw end.refuse(
           "the handler waits for the winner '%s', for which all peers need release 0.5; finish the upgrade, and retry this task"
               .formatted(id));
+    }
+  }
+
+  /** Refuses a child with headers that some peers cannot store. */
+  void requireHeaders(String entry, Task child) {
+    if (!child.metadata().headers().isEmpty() && !Behaviour.HEADERS.isAt(host.level())) {
+      throw end.refuse(
+          "the child '%s' has headers, for which all peers need release 0.5; finish the upgrade, and retry this task"
+              .formatted(entry));
     }
   }
 

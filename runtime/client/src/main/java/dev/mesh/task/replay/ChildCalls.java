@@ -12,6 +12,7 @@ import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.Fingerprint;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Wire;
 import java.util.Optional;
 
@@ -22,13 +23,16 @@ final class ChildCalls {
   private final Cancellation cancels;
   private final ValueTransfers values;
   private final ChildChecks checks;
+  private final Interceptors interceptors;
 
   ChildCalls(
       Calls calls,
       RunHistory history,
       Cancellation cancels,
       ValueTransfers values,
-      ChildChecks checks) {
+      ChildChecks checks,
+      Interceptors interceptors) {
+    this.interceptors = interceptors;
     this.calls = calls;
     this.history = history;
     this.cancels = cancels;
@@ -100,13 +104,27 @@ final class ChildCalls {
               : calls.accept(
                   "the payload of child '%s'".formatted(entry),
                   WrittenValue.withoutTrailer(child.payload()));
-      Task packed = child.payload(values.pack(payload));
+      Task passed = intercepted(child);
+      calls.checks().requireHeaders(entry, passed);
+      Task packed = passed.payload(values.pack(payload));
       if (cancels.isShielded()) {
         history.markUncancellable(entry);
       }
       history.startChild(new StepRequest.Child(entry, check, request.isDetached(), packed));
     }
     return new Awaitable.Event(entry);
+  }
+
+  /**
+   * The history has no trace of an interceptor's refusal, so the handler must not go on after it.
+   */
+  private Task intercepted(Task child) {
+    try {
+      boolean isOfMesh = child.kind().equals(Vote.KIND) || child.kind().equals(BuiltInKinds.WINNER);
+      return isOfMesh ? child : interceptors.start(child);
+    } catch (RuntimeException refusal) {
+      throw calls.end().fail(refusal);
+    }
   }
 
   String childId(String name) {

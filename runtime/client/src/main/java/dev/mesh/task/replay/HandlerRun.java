@@ -15,6 +15,7 @@ import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.task.usercode.LogFields;
 import dev.mesh.task.usercode.ThreadContext;
 import dev.mesh.task.usercode.ThreadGuard;
@@ -87,6 +88,8 @@ public final class HandlerRun implements KindHandler.Run {
   private final RunThreads threads;
   private final Repeats repeats;
   private final ReturnedWork returned;
+  private final Interceptors interceptors;
+  private final InterceptedRun intercepted;
 
   private volatile HandlerRules rules = HandlerRules.UNTYPED;
 
@@ -108,6 +111,8 @@ public final class HandlerRun implements KindHandler.Run {
     failures = new StoredFailures(end, host, present, warnings);
     FailureLog log = new FailureLog(host, history, unsent);
     context = new ThreadContext(task.id(), task.kind());
+    interceptors = host.interceptors();
+    intercepted = new InterceptedRun(task, () -> id, context);
     threads = new RunThreads(end, warnings, context);
     steps = new StepRunner(history, unsent, host, failures, end, values, log, threads);
     cancels = new Cancellation(history, steps, end, present);
@@ -134,12 +139,13 @@ public final class HandlerRun implements KindHandler.Run {
             new Checkpoints(history, unsent, host, calls),
             cancels,
             present,
-            context,
+            (step, work) -> context.wrap(step, intercepted(step, work)),
             returned,
             repeats);
     waitCalls = new WaitCalls(calls, history);
     childCalls =
-        new ChildCalls(calls, history, cancels, values, new ChildChecks(history, host, end));
+        new ChildCalls(
+            calls, history, cancels, values, new ChildChecks(history, host, end), interceptors);
     outputCalls = new OutputCalls(calls, history, unsent, steps.sources, this::isOnHandlerThread);
     report =
         new RunReport(
@@ -185,7 +191,10 @@ public final class HandlerRun implements KindHandler.Run {
     awaitRoom();
     byte[] value;
     try {
-      value = threads.guarded("the handler", () -> await(handler.handle(this)));
+      value =
+          threads.guarded(
+              "the handler",
+              () -> interceptors.run(intercepted, () -> await(handler.handle(this))));
     } finally {
       threads.lingerUntil(() -> !threads.hasGuests() && !unsent.shielded.isWorking());
       end.throwFailure();
@@ -200,6 +209,12 @@ public final class HandlerRun implements KindHandler.Run {
     return end.decision().isPresent()
         ? Bytes.EMPTY
         : values.pack(gate.call(() -> flow.complete(Bytes.wrap(value))));
+  }
+
+  private Callable<byte[]> intercepted(String step, Callable<byte[]> work) {
+    return interceptors.isEmpty() || StepCalls.isDrawn(step)
+        ? work
+        : () -> interceptors.step(intercepted, step, work::call);
   }
 
   private void awaitRoom() {

@@ -4,6 +4,7 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.Delays;
+import dev.mesh.task.usercode.Interceptors;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -51,6 +52,11 @@ public interface RunHost extends ValueTransfers.Store {
   /** Returns the time for {@link dev.mesh.task.DurableSteps#now}. */
   default Instant now() {
     return Instant.now();
+  }
+
+  /** Returns the application's interceptors, if they apply to this run. */
+  default Interceptors interceptors() {
+    return new Interceptors();
   }
 
   /** Calls the work of a step, on whichever thread it runs. */

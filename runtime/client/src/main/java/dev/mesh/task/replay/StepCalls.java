@@ -10,7 +10,6 @@ import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.usercode.Fingerprint;
-import dev.mesh.task.usercode.ThreadContext;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.Optional;
@@ -30,12 +29,17 @@ final class StepCalls {
     byte[] run(String entry, Checkpoint checkpoint) throws Exception;
   }
 
+  /** Puts the work of a step into the context that the calling thread has now. */
+  interface Surroundings {
+    Callable<byte[]> wrap(String entry, Callable<byte[]> work);
+  }
+
   private final Calls calls;
   private final StepRunner steps;
   private final Checkpoints checkpoints;
   private final Cancellation cancels;
   private final Supplier<HandlerRules> rules;
-  private final ThreadContext context;
+  private final Surroundings surroundings;
   private final ReturnedWork returned;
   private final Repeats repeats;
 
@@ -45,10 +49,10 @@ final class StepCalls {
       Checkpoints checkpoints,
       Cancellation cancels,
       Supplier<HandlerRules> rules,
-      ThreadContext context,
+      Surroundings surroundings,
       ReturnedWork returned,
       Repeats repeats) {
-    this.context = context;
+    this.surroundings = surroundings;
     this.returned = returned;
     this.repeats = repeats;
     this.calls = calls;
@@ -137,7 +141,7 @@ final class StepCalls {
     Callable<byte[]> work =
         () -> body.run(entry, checkpoints.of(entry, steps.sources.ofThisStep()));
     StepWork step =
-        new StepWork(entry, steps.hasResult(entry) ? work : context.wrap(entry, work), given);
+        new StepWork(entry, steps.hasResult(entry) ? work : surroundings.wrap(entry, work), given);
     step.isShielded = cancels.isShielded();
     steps.add(step);
     repeats.note(given, step);

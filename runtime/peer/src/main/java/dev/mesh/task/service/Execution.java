@@ -20,6 +20,7 @@ import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.transfer.RunRoom;
+import dev.mesh.task.usercode.Interceptors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -364,6 +365,11 @@ final class Execution implements RunHost, Runnable {
   @Override
   public void warn(String message, Throwable failure) {
     LOG.warn("Task '{}': {}", id(), message, failure);
+  }
+
+  @Override
+  public Interceptors interceptors() {
+    return executions.handlers.interceptorsOf(run.kind());
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.mesh.task.service;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import java.util.Map;
@@ -17,13 +18,15 @@ public final class Handlers {
   private final Map<String, TaskHandler> byKind = new ConcurrentHashMap<>();
   private final Set<String> builtIn = ConcurrentHashMap.newKeySet();
   private final Runnable changed;
+  private final Interceptors interceptors;
   private volatile Set<String> kinds = Set.of();
   private volatile Map<String, Integer> ownSlots = Map.of();
 
   /**
    * @param changed a callback that runs after each registration
    */
-  public Handlers(Runnable changed) {
+  public Handlers(Runnable changed, Interceptors interceptors) {
+    this.interceptors = interceptors;
     this.changed = changed;
   }
 
@@ -52,6 +55,11 @@ public final class Handlers {
 
   boolean isBuiltIn(String kind) {
     return builtIn.contains(kind);
+  }
+
+  /** Returns the interceptors for the runs of a kind. Those of the mesh's own kinds have none. */
+  Interceptors interceptorsOf(String kind) {
+    return isBuiltIn(kind) ? new Interceptors() : interceptors;
   }
 
   public Optional<TaskHandler> of(String kind) {

@@ -6,6 +6,7 @@ import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
+import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
@@ -44,7 +45,7 @@ public final class TaskContents {
 
   /** Converts a task whose trace was taken earlier. */
   public static TaskContent of(Task task, Optional<Trace> trace) {
-    Bytes metadata = store(task.metadata().withTags(Map.of()));
+    Bytes metadata = store(task.metadata().withTags(Map.of()).withHeaders(Map.of()));
     if (task.peer().agreement().isEmpty()) {
       return of(task, metadata, trace);
     }
@@ -80,7 +81,8 @@ public final class TaskContents {
             relations.group(),
             metadata,
             queueing(task.metadata().turns(), limits.subList(0, firstLimits)),
-            Tags.of(task.metadata().tags()));
+            Tags.of(task.metadata().tags()),
+            new Headers(task.metadata().headers()));
     return TaskContent.of(spec, task.payload(), trace);
   }
 
@@ -134,7 +136,10 @@ public final class TaskContents {
   /** Returns the metadata of a stored task. */
   public static TaskMetadata metadataOf(TaskContent task) {
     Optional<Trace> trace = task.readTrace();
-    TaskMetadata own = restore(task.readMetadata()).withTags(task.readTags().all());
+    TaskMetadata own =
+        restore(task.readMetadata())
+            .withTags(task.readTags().all())
+            .withHeaders(task.readHeaders().all());
     // A child may have the tenant of its parent.
     return task.readQueueing()
         .tenant()

@@ -86,6 +86,11 @@ public record TaskSettings(
         sizeRefusal("the payload of task", task.id(), task.payload(), level);
     if (tooLarge.isPresent()) {
       return tooLarge;
+    } else if (!Behaviour.HEADERS.isAt(level) && !task.metadata().headers().isEmpty()) {
+      return Optional.of(
+          new InvalidTaskException(
+              "task '%s' has headers, which peers of 0.4 cannot store; finish the upgrade first, so that all peers have 0.5"
+                  .formatted(task.id())));
     } else if (!Behaviour.TASK_METADATA.isAt(level)
         && !TaskContents.store(task.metadata()).isEmpty()) {
       return Optional.of(

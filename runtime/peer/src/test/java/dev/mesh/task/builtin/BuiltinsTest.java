@@ -13,6 +13,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.TaskSettings;
+import dev.mesh.task.usercode.Interceptors;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BuiltinsTest {
-  private final Handlers handlers = new Handlers(() -> {});
+  private final Handlers handlers = new Handlers(() -> {}, new Interceptors());
   private final FakeMemory memory = new FakeMemory("files");
   @TempDir private Path folder;
 
@@ -196,7 +197,7 @@ class BuiltinsTest {
 
   @Test
   void offersExecOnlyIfItIsAllowed() {
-    Handlers others = new Handlers(() -> {});
+    Handlers others = new Handlers(() -> {}, new Interceptors());
     Builtins.register(others, settings(""), name -> memory, run -> {});
     assertFalse(others.kinds().contains("exec"));
     assertTrue(handlers.kinds().contains("exec"));

@@ -33,6 +33,7 @@ import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.TaskActors;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.TaskSettings;
+import dev.mesh.task.usercode.Interceptors;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -463,7 +464,7 @@ class MeshTasksTest {
                 .createClient(OpenCalls.get(app.system()), SealGate.get(app.system())),
             (ledger, query) -> log.query(directory.ledgers().get(ledger), 0, query),
             Peer.get(app.system()).locks(),
-            new Handlers(() -> {}),
+            new Handlers(() -> {}, new Interceptors()),
             settings);
     assertEquals(Code.READ_ONLY, refusal(there.enqueue(Task.of("echo"))).code());
     assertEquals(Code.READ_ONLY, refusal(there.cancel("seen")).code());

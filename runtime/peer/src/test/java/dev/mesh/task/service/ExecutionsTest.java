@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.spec.Predecessors;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.task.HandlerThreads;
+import dev.mesh.task.usercode.Interceptors;
 import io.opentelemetry.api.OpenTelemetry;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs handlers on one slot. Each handler ends when the test completes its stage. */
 class ExecutionsTest {
-  private final Handlers handlers = new Handlers(() -> {});
+  private final Handlers handlers = new Handlers(() -> {}, new Interceptors());
   private final Executions executions =
       new Executions(
           handlers,

@@ -126,7 +126,8 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
       return CompletableFuture.failedStage(refusal);
     }
     TaskMetadata own = task.metadata();
-    TaskMetadata old = TaskMetadata.NONE.withTrace(own.traceparent(), own.tracestate());
+    TaskMetadata old =
+        TaskMetadata.NONE.withTrace(own.traceparent(), own.tracestate()).withHeaders(own.headers());
     if (!own.equals(old) && own.turns().key().isEmpty() && mayHaveTasksOf03(tasks)) {
       String both = warning.map(it -> it + "; ").orElse("") + STORED_WITHOUT;
       return new Submission(task.metadata(old), isPayloadJson, Optional.of(both)).enqueue(tasks);

@@ -28,7 +28,8 @@ public record SignalRoutes(ServedPeer mesh, Duration maxWait, Inliner inliner) {
   public List<Route> routes() {
     return List.of(
         Route.post("/v1/tasks/{id}/signals/{name}", this::signal).taking("id", "wait"),
-        Route.post("/v1/tasks/{id}/signals/{name}/start", this::signalOrStart).taking("id"));
+        Route.post("/v1/tasks/{id}/signals/{name}/start", this::signalOrStart)
+            .taking("id", NewTask.WITH_HEADERS));
   }
 
   private CompletionStage<Response> signal(Call call) {

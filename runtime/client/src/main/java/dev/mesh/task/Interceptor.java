@@ -1,0 +1,87 @@
+package dev.mesh.task;
+
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Code around each start of a task, each run of a handler and each try of a step.
+ *
+ * <pre>{@code
+ * class Users implements Interceptor {
+ *   static final ThreadLocal<String> USER = ThreadLocal.withInitial(() -> "nobody");
+ *
+ *   public void start(Task task, java.util.function.Consumer<Task> next) {
+ *     next.accept(task.header("user", USER.get()));
+ *   }
+ *
+ *   public void run(Run run, Next next) throws Exception {
+ *     USER.set(run.headers().getOrDefault("user", "nobody"));
+ *     run.carry(USER);
+ *     next.run();
+ *   }
+ * }
+ * }</pre>
+ *
+ * <p>Each method calls {@code next} once and on its own thread, or throws. It may throw another
+ * exception than {@code next} has thrown, but it cannot hide one: if it returns, the exception is
+ * thrown again. The first interceptor is the outermost. Implementations must be thread-safe.
+ */
+public interface Interceptor {
+  /** The further interceptors, and then the handler or the step. */
+  @FunctionalInterface
+  interface Next {
+    void run() throws Exception;
+  }
+
+  /** One run of a task's handler. */
+  interface Run {
+    /** Returns the id of the task, see {@link TaskContext#id}. */
+    String id();
+
+    String kind();
+
+    /** Returns the number of this run, see {@link TaskContext#attempt}. */
+    int attempt();
+
+    /** Returns the task's headers, tags, tenant and trace. */
+    TaskMetadata metadata();
+
+    default Map<String, String> headers() {
+      return metadata().headers();
+    }
+
+    /**
+     * Lets steps on other threads see a variable of the handler's thread, and removes its value
+     * when the run ends.
+     */
+    void carry(ThreadLocal<?> variable);
+  }
+
+  /**
+   * Wraps the start of a task, on the thread that starts it. A child comes here once, and not in a
+   * replay. An exception refuses the task; for a child, it fails the parent's attempt.
+   *
+   * @param next takes the task with any change but one of its id, key, kind or payload. For a
+   *     blocking call of one task, it returns with that call; otherwise it returns at once
+   */
+  default void start(Task task, Consumer<Task> next) {
+    next.accept(task);
+  }
+
+  /**
+   * Wraps a run of a handler, on the handler's thread. A workflow runs again after each wait.
+   *
+   * @param next throws an {@link Exception} if the handler fails, and an {@link Error} if the run
+   *     ends to wait
+   */
+  default void run(Run run, Next next) throws Exception {
+    next.run();
+  }
+
+  /**
+   * Wraps a try of a step, on the thread that does its work. A replayed step does not come here.
+   */
+  default void step(Run run, String name, Next next) throws Exception {
+    next.run();
+  }
+}
