@@ -100,7 +100,7 @@ class HttpAtLevel1Test {
 
     assertHas(
         "'taskHeaders' is ignored: peers of 0.4", client.post("/v1/tasks", task).path("warning"));
-    assertHas("peers of 0.4 cannot store", run(1, "submit --kind same --header user=ada"));
+    assertHas("peers of 0.4 cannot store", run(2, "submit --kind same --header user=ada"));
   }
 
   @Test

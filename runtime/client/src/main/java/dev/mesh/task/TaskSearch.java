@@ -142,7 +142,7 @@ public record TaskSearch(
 
   /** Selects only tasks that have this tag, and those of earlier calls. */
   public TaskSearch tag(String name, String value) {
-    Map<String, String> all = TaskChecks.checkTags(TaskChecks.withTag(tags, name, value));
+    Map<String, String> all = TaskChecks.checkTags(TaskChecks.plus(tags, name, value));
     if (!tags.getOrDefault(name, value).equals(value)) {
       throw new InvalidTaskException(
           "no task has both '%s' and '%s' as its tag '%s'; search for one after the other"

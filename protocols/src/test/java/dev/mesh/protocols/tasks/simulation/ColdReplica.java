@@ -45,9 +45,9 @@ final class ColdReplica implements Rows {
     int size = entry.bytes().length();
     world.coverage.addIf(size > full, Coverage.Situation.FULL_ENTRY);
     int piece = world.values.hasSeveralPieces() ? LargeValue.PIECE_BYTES : 0;
+    int task = TaskChecks.MAX_TASK_BYTES + (world.scenario.has(Feature.HEADERS) ? 8_192 : 0);
     assertTrue(
-        size <= full + Math.max(full, 2 * TaskChecks.MAX_TASK_BYTES) + piece,
-        () -> "an entry has " + size + " bytes");
+        size <= full + Math.max(full, 2 * task) + piece, () -> "an entry has " + size + " bytes");
   }
 
   NavigableMap<Key, Bytes> rows() {
