@@ -1,6 +1,7 @@
 package dev.mesh.remote;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.Mesh;
@@ -9,11 +10,16 @@ import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.client.worker.WorkerOptions;
 import dev.mesh.task.HandlerThreads;
+import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -50,12 +56,15 @@ final class VirtualThreadsRun {
           RemoteWorkflows.of(remote, WorkerOptions.DEFAULT, HandlerThreads.VIRTUAL)) {
         new VirtualThreadsRun("outside", outside).checkAll();
       }
-      mesh.workflows().close();
+      new VirtualThreadsRun("peer", mesh.workflows()).aCleanUpWaitsForACallWhoseSocketWasClosed();
+      new VirtualThreadsRun(
+              "outside", RemoteWorkflows.of(remote, WorkerOptions.DEFAULT, HandlerThreads.VIRTUAL))
+          .aCleanUpWaitsForACallWhoseSocketWasClosed();
     } catch (Throwable failure) {
       failure.printStackTrace();
       System.exit(1);
     }
-    System.exit(0);
+    Runtime.getRuntime().halt(0); // an orderly stop would wait for the cancelled runs
   }
 
   private void checkAll() throws Exception {
@@ -128,6 +137,38 @@ final class VirtualThreadsRun {
     assertTrue(begun.await(30, TimeUnit.SECONDS), "the handler goes on");
     run.cancel();
     assertTrue(isCancelled.await(30, TimeUnit.SECONDS), "the cancel interrupts");
+  }
+
+  private void aCleanUpWaitsForACallWhoseSocketWasClosed()
+      throws IOException, InterruptedException {
+    Kind<Integer, Void> kind = Kind.of("pay-" + door, Integer.class, Void.class);
+    CountDownLatch isRefunded = new CountDownLatch(1);
+    workflows.handle(
+        kind,
+        (port, steps) -> {
+          try {
+            steps.step("pay", Integer.class, () -> call(port));
+          } catch (Cancelled cancel) {
+            isRefunded.countDown();
+          }
+          return null;
+        });
+    try (ServerSocket bank = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      TaskHandle<Void> run = workflows.start(kind.task(bank.getLocalPort()));
+      try (Socket payment = bank.accept()) {
+        assertEquals(1, payment.getInputStream().read());
+        run.cancel();
+        assertEquals(-1, payment.getInputStream().read(), "the interrupt closes the socket");
+        assertFalse(isRefunded.await(3, TimeUnit.SECONDS), "the refund overtakes the payment");
+      }
+    }
+  }
+
+  private static int call(int port) throws IOException {
+    try (Socket bank = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      bank.getOutputStream().write(1);
+      return bank.getInputStream().read();
+    }
   }
 
   private static boolean awaitInterrupt(CountDownLatch interrupted) throws InterruptedException {

@@ -33,9 +33,15 @@ public record Headers(Map<String, String> all) {
     return all.isEmpty();
   }
 
+  /** Returns the size of all names and values in UTF-8. */
+  public long bytes() {
+    return all.entrySet().stream()
+        .mapToLong(it -> Bytes.utf8(it.getKey() + it.getValue()).length())
+        .sum();
+  }
+
   /** Returns why a task cannot have these headers. Names no value, because it may be private. */
   public Optional<String> refusal() {
-    long bytes = 0;
     for (Map.Entry<String, String> header : all.entrySet()) {
       String name = header.getKey();
       Bytes value = Bytes.utf8(header.getValue());
@@ -48,16 +54,15 @@ public record Headers(Map<String, String> all) {
             "the value of header '%s' has half of a surrogate pair; give it whole characters"
                 .formatted(name));
       }
-      bytes += name.length() + value.length();
     }
     if (all.size() > MAX) {
       return Optional.of(
           "%s headers are more than the %s that a task can have; leave some out"
               .formatted(all.size(), MAX));
-    } else if (bytes > MAX_BYTES) {
+    } else if (bytes() > MAX_BYTES) {
       return Optional.of(
           "the headers have %s bytes, more than %s; put large values into the payload"
-              .formatted(bytes, MAX_BYTES));
+              .formatted(bytes(), MAX_BYTES));
     }
     return Optional.empty();
   }

@@ -357,7 +357,9 @@ final class Results {
     Optional<TaskRow> marked =
         state.children().judgedBy(task.record().history(), command).flatMap(state::findBrief);
     return command instanceof StepCommand.StartChild it
-        ? Submissions.workOf(it.content()) + it.notification().map(Submissions::workOf).orElse(0L)
+        ? Submissions.workOf(it.content())
+            + task.spec().headers().bytes()
+            + it.notification().map(Submissions::workOf).orElse(0L)
         : (long) command.encodedBytes() + marked.map(TaskRow::weight).orElse(0);
   }
 

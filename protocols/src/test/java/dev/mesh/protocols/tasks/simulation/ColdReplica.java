@@ -90,9 +90,11 @@ final class ColdReplica implements Rows {
     long ofTask = world.scenario.has(Feature.TAGS) ? 25 + 2 * MAX_TAGS : 25;
     int own = world.scenario.has(Feature.REPAIRS) ? 2 : 1; // a rerun also keeps the earlier run
     long mostRows = 15 + ofTask * (own + bounds.lot()) + 2L * (longestHistory + longestStream);
+    // A repair reads a task's row many times. That row has the headers, but not the history.
+    long copies = world.scenario.has(Feature.HEADERS) ? 20 : 4;
     long mostBytes =
         2 * bounds.lotBytes()
-            + 4L * largestTask
+            + copies * largestTask
             + 3L * bounds.pageWeight()
             + (world.values.hasSeveralPieces() ? 4 * LargeValue.PIECE_BYTES : 0);
     assertTrue(rows <= mostRows, () -> "an entry touches %d rows of %d".formatted(rows, mostRows));

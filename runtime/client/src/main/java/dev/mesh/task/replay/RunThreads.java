@@ -4,10 +4,13 @@ import dev.mesh.task.usercode.Interrupter;
 import dev.mesh.task.usercode.LogFields;
 import dev.mesh.task.usercode.ThreadContext;
 import dev.mesh.task.usercode.ThreadGuard;
+import java.net.SocketException;
+import java.nio.channels.ClosedByInterruptException;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -25,11 +28,13 @@ final class RunThreads {
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private static final long POLL_MILLIS = 10;
+  private static final long CUT_CALL_POLL_MILLIS = 1_000;
 
   private final RunEnd end;
   private final RunWarnings warnings;
   private final ThreadContext context;
   private final Set<Interrupter> guests = new HashSet<>();
+  private final AtomicBoolean hasLingeredForCall = new AtomicBoolean();
   private Optional<Interrupter> own = Optional.empty();
 
   RunThreads(RunEnd end, RunWarnings warnings, ThreadContext context) {
@@ -110,22 +115,46 @@ final class RunThreads {
   /** Does work, and then lets the framework clear what that work has left on this thread. */
   <T, E extends Throwable> T guarded(String who, HandlerRun.Work<T, E> work) throws E {
     ThreadGuard.Scope scope = guard.enter();
+    boolean isCallCut = false;
     try {
       return work.call();
+    } catch (Throwable failure) {
+      isCallCut = isCutByStop(failure);
+      throw failure;
     } finally {
       scope.leave().ifPresent(it -> warnings.add(who + " " + it));
+      if (isCallCut && hasLingeredForCall.compareAndSet(false, true)) {
+        linger(() -> false, CUT_CALL_POLL_MILLIS);
+      }
     }
+  }
+
+  /**
+   * Returns whether the stop has closed a socket. An interrupt does that to a virtual thread, while
+   * the server goes on with the call. Nobody learns its end, so the thread stays for as long as a
+   * platform thread in that call could keep the clean-up waiting.
+   */
+  private boolean isCutByStop(Throwable failure) {
+    return end.isStopped()
+        && Interrupter.ofThisThread().closesSockets()
+        && StoredFailures.withCauses(failure)
+            .anyMatch(
+                it -> it instanceof SocketException || it instanceof ClosedByInterruptException);
   }
 
   /** Keeps this thread in a stopped run until some work has ended, in spite of interrupts. */
   void lingerUntil(BooleanSupplier hasEnded) {
+    linger(hasEnded, POLL_MILLIS);
+  }
+
+  private void linger(BooleanSupplier hasEnded, long pollMillis) {
     long startNanos = System.nanoTime();
     boolean wasInterrupted = false;
     while (end.isStopped()
         && !hasEnded.getAsBoolean()
         && System.nanoTime() - startNanos < LINGER_NANOS) {
       try {
-        Thread.sleep(POLL_MILLIS);
+        Thread.sleep(pollMillis);
       } catch (InterruptedException e) {
         wasInterrupted = true;
       }

@@ -8,6 +8,7 @@ public final class Interrupter {
   private static final ThreadLocal<Interrupter> OWN = ThreadLocal.withInitial(Interrupter::new);
 
   private final Thread thread = Thread.currentThread();
+  private final boolean isVirtual = VirtualThreads.isCurrent();
   private long count;
 
   private Interrupter() {}
@@ -19,6 +20,11 @@ public final class Interrupter {
 
   public Thread thread() {
     return thread;
+  }
+
+  /** Returns whether an interrupt closes any socket on which the thread blocks. */
+  public boolean closesSockets() {
+    return isVirtual;
   }
 
   public synchronized void interrupt() {
