@@ -1,14 +1,15 @@
 /**
- * Draws concurrent programs, and runs them with random timing, crashes and cancels. SEED=N repeats one, SEEDS=N draws more.
+ * Draws concurrent programs, and runs them with random timing, crashes, cancels and interceptors. SEED=N repeats one, SEEDS=N draws more.
  *
  * The oracle is the same program on plain promises, run once. It takes only the order of the outcomes from the task.
  * All steps share one name, so an order that differs between two runs also hands out wrong values.
  */
 
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
-import { Cancelled, kind, type Task } from "../src/workflow/index.js";
+import { Cancelled, type Interceptor, kind, type Task } from "../src/workflow/index.js";
 import { Ledger } from "./ledger.js";
 
 const LEAVES = ["step", "step", "step", "step", "child", "sleep", "signal", "within", "first", "both"] as const;
@@ -89,8 +90,8 @@ async function oracle(program: Node, seen: string[]): Promise<string[]> {
   return log;
 }
 
-async function durable(task: Task, { op, id, fails }: Node, work: (id: string, fails: boolean) => Promise<string>): Promise<unknown> {
-  const step = () => task.step("work", () => work(id, fails), { retries: id.endsWith("1") ? 1 : 0 });
+async function durable(task: Task, { op, id, fails }: Node, work: (id: string, fails: boolean, signal: AbortSignal) => Promise<string>): Promise<unknown> {
+  const step = () => task.step("work", ({ signal }) => work(id, fails, signal), { retries: id.endsWith("1") ? 1 : 0 });
   if (op === "step") return step();
   if (op === "undo") return task.uncancellable(step);
   if (op === "child") return task.child("child", fails ? "fail" : "echo", id);
@@ -101,6 +102,42 @@ async function durable(task: Task, { op, id, fails }: Node, work: (id: string, f
   if (op === "sleep") await task.sleep(1);
   assert.ok(task.version(id), "a task of this code takes the new way");
   return id;
+}
+
+/** Has the user from the task's headers, and a letter for each interceptor around the present code. */
+const trail = new AsyncLocalStorage<string>();
+
+/** Interceptors that take their time, and what they have seen. */
+class Watchers {
+  readonly all: Interceptor[];
+  readonly outcomes: string[] = [];
+  tries = 0;
+  /** The parts that have begun and not ended. */
+  open = 0;
+
+  constructor(letters: string, private readonly ledger: Ledger, private readonly dawdle: (most: number) => Promise<void>) {
+    this.all = [...letters].map((it) => this.#named(it, it === letters.at(-1)));
+  }
+
+  #named(letter: string, isInnermost: boolean): Interceptor {
+    const around = async (text: string, next: () => Promise<unknown>): Promise<void> => {
+      this.open++;
+      await this.dawdle(3);
+      await trail.run(text, next).finally(() => this.dawdle(3)).finally(() => this.open--);
+    };
+    return {
+      start: (task, next) => {
+        assert.ok(!this.ledger.has(task.id.replace("t:", "start:child:")), "only a new child is intercepted");
+        return around(trail.getStore()!, () => next({ headers: { path: (task.headers["path"] ?? trail.getStore()!) + letter } }));
+      },
+      run: (task, next) =>
+        around((trail.getStore() ?? task.headers["user"]!) + letter, async () => {
+          const outcome = await next().catch(() => "failed");
+          if (isInnermost) this.outcomes.push(outcome);
+        }),
+      step: (_, step, next) => around(trail.getStore()! + letter, () => next().finally(() => step.signal.aborted || (this.tries += Number(isInnermost)))),
+    };
+  }
 }
 
 async function check(seed: number): Promise<void> {
@@ -120,14 +157,25 @@ async function check(seed: number): Promise<void> {
     if (random(10) === 0 && crashes-- > 0) throw new Error("the worker has crashed");
   };
 
+  const letters = "abc".slice(0, seed % 2 && 1 + random(3));
+  const watchers = new Watchers(letters, ledger, dawdle);
+  const user = `user${seed}:`;
+  const trails = new Set<string | undefined>();
+  let tries = 0;
+
   let log: string[] = [];
   /** What the handler had seen whenever it had an effect. No later run may take that back. */
   const actedOn: string[][] = [];
+  // A step begins with its outermost interceptor.
+  const outermost: Interceptor = { step: (_, __, next) => actedOn.push([...log]) && next() };
+  if (letters) Object.assign(ledger, { interceptors: [outermost, ...watchers.all], headers: { user }, level: 3 });
   const repeated: string[] = [];
-  const work = async (id: string, fails: boolean): Promise<string> => {
-    actedOn.push([...log]);
+  const work = async (id: string, fails: boolean, signal: AbortSignal): Promise<string> => {
+    trails.add(trail.getStore());
+    if (!letters) actedOn.push([...log]);
     if (ledger.entries.some((it) => it.value === `"${id}"`)) repeated.push(id);
     await dawdle(12);
+    if (!signal.aborted) tries++;
     if (fails) throw new Error(id);
     return id;
   };
@@ -138,6 +186,11 @@ async function check(seed: number): Promise<void> {
     if (runs === cancelledRun) ledger.entries.push({ name: "cancel:", value: "t" });
     const own: string[] = (log = []);
     const report = await ledger.run(kind("program"), (_, task) => interpret(program, own, (it) => durable(task, it, work)).catch(atTop));
+    if (letters) {
+      for (let ticks = 0; watchers.open > 0; await tick()) assert.ok(++ticks < 1000, "each interceptor ends");
+      const [outcome, ...more] = watchers.outcomes.splice(0);
+      assert.deepEqual([outcome, ...more], [report ? (report.error ? "failed" : report.waitFor ? "waiting" : "completed") : (outcome ?? "an end")]);
+    }
     if (report?.error) assert.match(report.error, /^(Error: n|NotCompleted: n|AggregateError)/);
     if (report?.result || report?.permanent || (report?.error && --attempts === 0)) break;
     while (report?.waitFor?.every((it) => !ledger.has(it) && !ledger.has(`ended:${it}`))) {
@@ -146,6 +199,11 @@ async function check(seed: number): Promise<void> {
     }
   }
 
+  if (letters) {
+    assert.equal(watchers.tries, tries);
+    for (const it of trails) assert.equal(it, user + letters + letters);
+    for (const it of ledger.children.values()) assert.deepEqual(it["taskHeaders"], { path: user + letters + letters });
+  }
   const hasRace = nodesOf(program).some((it) => ["race", "any"].includes(it.op) || it.fails); // a failure ends Promise.all early
   assert.deepEqual([repeated, ledger.warnings.filter((it) => !it.includes("has 0 retries") && !(hasRace && it.includes("had lost a race")))], [[], []]);
   for (const earlier of actedOn) assert.deepEqual(log.slice(0, earlier.length), earlier);

@@ -42,6 +42,14 @@ test("the same code stops no task, and runs no step", async () => {
   assert.deepEqual(effects, []);
 });
 
+test("a replay has the kit's interceptors and the task's headers", async () => {
+  const { claim, ...rest } = woken as { claim: Claimed };
+  const seen: unknown[] = [];
+  const kit = new WorkflowKit({ interceptors: [{ run: (it, next) => next().then(() => seen.push(it.headers)), step: () => seen.push("a step") }] });
+  assert.equal(await kit.use(kitWith("pay", "go").worker).replay(write({ claim: { ...claim, taskHeaders: { user: "ada" } }, ...rest })), 1);
+  assert.deepEqual([seen, effects], [[{ user: "ada" }], []]);
+});
+
 test("each task that would stop is named", async () => {
   write(waiting, woken);
   await assert.rejects(kitWith("charge", "go").replay(file), /2 of 2.*'waiting'.*left out 'pay'.*'woken'/s);

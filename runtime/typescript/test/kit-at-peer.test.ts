@@ -38,7 +38,7 @@ function draw(seed: string, depth = 0): Statement[] {
 }
 
 /** Returns the handler of all programs. What they do does not depend on the speed of the mesh. */
-function interpreter(effects: string[]): mesh.Handler<Payload, unknown[]> {
+function interpreter(effects: string[]): mesh.ContextHandler<Payload, unknown[]> {
   return async (payload, task) => {
     const { program, seen = [] } = payload;
     for (const [at, statement] of program.entries()) {
@@ -49,13 +49,13 @@ function interpreter(effects: string[]): mesh.Handler<Payload, unknown[]> {
         if (["flaky", "undo", "fail", "park"].includes(statement[0])) throw error;
         seen.push(String(error));
       }
-      task.publish(seen);
+      task.publish([seen, task.headers]);
     }
     return seen;
   };
 }
 
-function meanings(effects: string[], { root, path }: Payload, task: mesh.Task, [, name, number, body]: Statement) {
+function meanings(effects: string[], { root, path }: Payload, task: mesh.TaskContext, [, name, number, body]: Statement) {
   const start = (step: string, failures = 0, retries = 0, Failure: new (why: string) => Error = RangeError) =>
     task.step(step, async () => {
       effects.push(`${root}/${path}/${step}`);
@@ -64,7 +64,8 @@ function meanings(effects: string[], { root, path }: Payload, task: mesh.Task, [
       if (tries <= failures) throw new Failure(step);
       return tries;
     }, { retries });
-  const child = (program: Statement[], key?: string) => task.child(name, drawn, { root, path: `${path}/${name}`, program }, { key });
+  const headers = number ? { [`h${number}`]: name } : undefined;
+  const child = (program: Statement[], key?: string) => task.child(name, drawn, { root, path: `${path}/${name}`, program }, { key, headers });
   return {
     step: () => start(name, number, 2),
     all: () => task.all([0, 1, 2].slice(0, number).map((it) => start(`${name}-${it}`, it, 1))),
@@ -111,7 +112,7 @@ async function play(seed: number, client: mesh.Client, effects: string[], vote: 
   const root = `${drawn.name}-${seed}`;
   const program = draw(String(seed));
   const ownEffects = () => effects.filter((it) => it.startsWith(`${root}/`));
-  const options = { id: root, tags: { root }, key: seed % 2 ? root : undefined, retries: 20, backoff };
+  const options = { id: root, tags: { root }, headers: { root, h1: "" }, key: seed % 2 ? root : undefined, retries: 20, backoff };
   const task = await client.start(drawn, { root, path: "", program }, options);
   const seen: unknown[] = [seed];
   for (const [verb, name] of program) if (verb === "signal") await task.signal("told", name); // early, so that they wait

@@ -1,5 +1,6 @@
 import { execute } from "../src/workflow/execution.js";
-import type { ContextHandler, Kind } from "../src/workflow/index.js";
+import type { ContextHandler, Kind, TaskHeaders } from "../src/workflow/index.js";
+import { type Interceptor, Interceptors } from "../src/workflow/interceptors.js";
 import type { Execution, Report, StepRequest, WireEntry } from "../src/workflow/run.js";
 
 /** The history of one task, in which a test decides when each event happens. */
@@ -15,6 +16,10 @@ export class Ledger {
   /** False at feature level 1. */
   takesNotes = true;
   level = 2;
+  interceptors: Interceptor[] = [];
+  headers: TaskHeaders | undefined;
+  /** The fields of the children that have started, by their entries. */
+  readonly children = new Map<string, Readonly<Record<string, unknown>>>();
   private note = "";
 
   has(name: string): boolean {
@@ -35,7 +40,8 @@ export class Ledger {
     const noted = this.entries.length + this.notes.size > 0 ? 1 + this.notes.size : 0;
     return execute(
       {
-        claimed: { id: "t", kind: kind.name, token: 1, attempt: 1, notes: this.takesNotes, level: this.level, payload, steps: noted ? steps : [] },
+        claimed: { id: "t", kind: kind.name, token: 1, attempt: 1, notes: this.takesNotes, level: this.level, payload, taskHeaders: this.headers, steps: noted ? steps : [] },
+        interceptors: Interceptors.of(this.interceptors),
         store: (requests) => overWire(() => this.apply(requests)),
         read: (from) => overWire(() => ({ steps: this.entries.slice(from - noted) })),
         upload: unused,
@@ -66,6 +72,7 @@ export class Ledger {
       if (/^note:(calls|checkpoints|stack|warnings)$/.test(name)) this.notes.set(name, value);
       if (name.startsWith("note:") || this.has(entry)) continue;
       this.entries.push({ name: entry, value: task ? `t:${name} ${check} attached` : value });
+      if (task) this.children.set(name, task);
       if (check === "fail") this.coming.push({ name: `ended:${name}`, value: JSON.parse(task?.["payload"] as string) as string });
       else if (entry !== name) this.coming.push({ name, value: task?.["payload"] as string | undefined });
       if (/^(start:(?!retry:)|(taken|first|version|reply|cancelled):)/.test(entry)) {

@@ -10,7 +10,7 @@ import { bytes, type Schema } from "../values/schema.js";
 import { withoutTags } from "../values/tags.js";
 import { ignore } from "../workflow/host.js";
 import { checkName, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "../workflow/kinds.js";
-import { taskFields, type TaskOptions } from "../workflow/options.js";
+import { guardsOf, taskFields, type TaskOptions } from "../workflow/options.js";
 import { checkPolicy } from "../workflow/policies.js";
 import { type Abortable, checked } from "./arguments.js";
 import { blocking } from "./blocking.js";
@@ -47,7 +47,8 @@ export interface KeyFilter extends Abortable {
   readonly pageSize?: number;
 }
 
-type NewTask = [task: { id: string; kind: string }, payload: Data];
+/** The fields of a submission, without its payload. */
+type NewTask = Record<string, unknown> & { readonly id: string; readonly kind: string };
 
 /** Returns a task's whole id, so that a repeated request adds no second task, and a peer of 0.3 cannot ignore the key. */
 function idOf({ id = randomUUID(), key }: TaskOptions): string {
@@ -114,17 +115,17 @@ export class Client {
     if (!taskOptions.id) throw new InvalidValue("signalOrStart() has no id of a task; name the task that gets the signal, like { id: 'cart-ada' }");
     const declared = signalOf(name);
     const taskId = idOf(taskOptions);
-    const prepare = async (): Promise<Submission> => {
-      const data = await encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(kindOf(kind).strict));
-      const [task, own] = await this.#newTask(this.#kindToSubmit(kind), payload, taskId, taskOptions);
-      const send = async (): Promise<unknown> => {
+    const its = this.#kindToSubmit(kind);
+    const encoded = encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(its.strict));
+    const values = Promise.all([this.#encodePayload(its, payload), encoded]);
+    await this.#begin(its, taskId, taskOptions, values, signal, (task, [own, data]) => ({
+      send: async () => {
         const packed = field("payload", await this.#api.pack(task.id, task.kind, own, signal));
         const body = JSON.stringify({ task: { ...task, ...packed }, ...field("value", await this.#api.pack(task.id, task.kind, data, signal)) });
-        return this.#api.json({ method: "POST", path: route`/v1/tasks/${task.id}/signals/${declared.name}/start` + query({ id }), body, signal });
-      };
-      return { send };
-    };
-    await (taskOptions.key === undefined ? (await prepare()).send() : this.#order.add(taskOptions.key, prepare, signal));
+        const path = route`/v1/tasks/${task.id}/signals/${declared.name}/start` + query({ id, withHeaders: guardsOf(task).withHeaders });
+        return this.#api.json({ method: "POST", path, body, signal });
+      },
+    }));
     return this.task(taskId, kind);
   }
 
@@ -138,19 +139,49 @@ export class Client {
   async #submit(kind: Kind, payload: unknown, { signal, ...options }: StartOptions, poll?: typeof POLL): Promise<Pick<TaskView, "id">> {
     checked("a task", { signal });
     const id = idOf(options);
-    if (options.key === undefined) return this.#post(kind, await this.#newTask(kind, payload, id, options), signal, poll);
-    const prepare = async (): Promise<Submission> => {
-      const [task, data] = await this.#newTask(kind, payload, id, options);
-      const line = needsReference(data) ? undefined : JSON.stringify({ ...task, ...field("payload", data) });
-      return { line, hasTags: "tags" in task, send: () => this.#post(kind, [task, data], signal) };
-    };
-    await this.#order.add(options.key, prepare, signal);
-    return { id };
+    const isAlone = options.key === undefined;
+    const answer = await this.#begin(kind, id, options, this.#encodePayload(kind, payload), signal, (task, data) => {
+      const line = isAlone || needsReference(data) ? undefined : JSON.stringify({ ...task, ...field("payload", data) });
+      return { line, task, send: () => this.#post(kind, task, data, signal, isAlone ? poll : undefined) };
+    });
+    return (answer as TaskView | undefined) ?? { id };
   }
 
-  async #post(kind: Kind, [task, data]: NewTask, signal: AbortSignal | undefined, poll?: typeof POLL): Promise<TaskView> {
+  /**
+   * Sends a new task through the interceptors. Returns the mesh's answer if the task has no key.
+   * A task with a key takes its place at once, so that an interceptor that waits cannot change the order.
+   */
+  async #begin<V>(
+    kind: Kind,
+    id: string,
+    options: TaskOptions,
+    values: Promise<V>,
+    signal: AbortSignal | undefined,
+    submissionOf: (task: NewTask, values: V) => Submission,
+  ): Promise<unknown> {
+    values.catch(ignore); // an interceptor may refuse the task before anything awaits them
+    const own = { ...taskFields(options), id, kind: kind.name };
+    const send = async (task: NewTask | Promise<NewTask>): Promise<unknown> => {
+      const prepare = async (): Promise<Submission> => submissionOf(await task, await values);
+      return options.key === undefined ? (await prepare()).send() : this.#order.add(options.key, prepare, signal);
+    };
+    const { interceptors } = this.#api;
+    if (!interceptors?.has("start")) return send(own);
+    let [admit, refuse]: [(task: NewTask) => void, (reason: unknown) => void] = [ignore, ignore];
+    const admitted = new Promise<NewTask>((...ends) => ([admit, refuse] = ends));
+    const sent = send(admitted);
+    for (const it of [admitted, sent]) it.catch(ignore); // the caller gets the failure through the interceptors
+    const started = interceptors.start(id, kind.name, options, (changes) => {
+      admit({ ...own, tracestate: undefined, ...taskFields(changes) });
+      return sent;
+    });
+    started.catch(refuse);
+    return started;
+  }
+
+  async #post(kind: Kind, task: NewTask, data: Data, signal: AbortSignal | undefined, poll?: typeof POLL): Promise<TaskView> {
     const api = this.#api;
-    const path = "/v1/tasks" + query({ wait: poll?.wait, tagged: "tags" in task || undefined });
+    const path = "/v1/tasks" + query({ wait: poll?.wait, ...guardsOf(task) });
     const post = (packed: Data): Promise<TaskView> =>
       api.json({ method: "POST", path, body: JSON.stringify({ ...task, ...field("payload", packed) }), signal, timeoutMillis: poll?.timeoutMillis });
     try {
@@ -172,9 +203,8 @@ export class Client {
     return withoutTags(textOf(data)) === data || needsReference(data) ? undefined : withoutTags(textOf(data));
   }
 
-  async #newTask(kind: Kind, payload: unknown, id: string, options: TaskOptions): Promise<NewTask> {
-    const fields = taskFields(options);
-    return [{ ...fields, id, kind: kind.name }, await encode(`the payload of '${kind.name}'`, payload, kind.payload, this.#api.rules(kind.strict))];
+  async #encodePayload(kind: Kind, payload: unknown): Promise<Data> {
+    return encode(`the payload of '${kind.name}'`, payload, kind.payload, this.#api.rules(kind.strict));
   }
 
   /** Returns the handle of a task, without a request. The kind gives the result its type. */

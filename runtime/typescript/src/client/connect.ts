@@ -4,6 +4,7 @@ import { Peers } from "../http/peers.js";
 import type { Transport } from "../http/transport.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue, messageOf } from "../values/errors.js";
+import { type Interceptor, Interceptors } from "../workflow/interceptors.js";
 import { checkOptions } from "../workflow/kinds.js";
 
 const CERTIFICATE = "-----BEGIN CERTIFICATE-----";
@@ -19,6 +20,8 @@ export interface ClientOptions {
   readonly patience?: Duration;
   /** Gets the warnings of peers, of the client and of its workers; `console.warn` by default. */
   readonly log?: Log;
+  /** Wrap the starts of this client, and the runs and steps of its workers. The first is the outermost. */
+  readonly interceptors?: readonly Interceptor[];
   /** Internal: takes the place of HTTP in the test kit. */
   readonly transport?: Transport;
 }
@@ -26,10 +29,10 @@ export interface ClientOptions {
 export function connect(given: ClientOptions | URL | string | readonly string[]): Api {
   const isAddress = typeof given === "string" || given instanceof URL || Array.isArray(given);
   const options = isAddress ? { urls: [given as string].flat().join() } : (given as ClientOptions);
-  checkOptions("a client", options, ["urls", "token", "ca", "patience", "log", "transport"]);
+  checkOptions("a client", options, ["urls", "token", "ca", "patience", "log", "interceptors", "transport"]);
   const { log = toConsole } = options;
   if (typeof log !== "function") throw new InvalidValue("the option log is no function; pass one like (message) => logger.warn(message)");
-  return new Api(options.transport ?? peersOf(options), log);
+  return new Api(options.transport ?? peersOf(options), log, Interceptors.of(options.interceptors));
 }
 
 function peersOf({ urls, token = process.env.MESH_HTTP_TOKEN, ca = process.env.MESH_KEYS, patience = "60s" }: ClientOptions): Peers {

@@ -7,6 +7,7 @@ import { decode, encode } from "../values/encoding.js";
 import type { Schema } from "../values/schema.js";
 import { stringifyJson } from "../values/writer.js";
 import { NoReply, NotCompleted } from "../workflow/errors.js";
+import type { TaskHeaders } from "../workflow/headers.js";
 import { checkOptions, checkSchemas, type Kind, type Signal, signalOf } from "../workflow/kinds.js";
 import { type Abortable, checked } from "./arguments.js";
 import { blocking } from "./blocking.js";
@@ -49,9 +50,9 @@ export class TaskHandle<R = unknown> {
   /** Returns the task as it is now, with its payload and its result as far as the mesh has them. */
   async describe(options: Abortable = {}): Promise<TaskView & { readonly payload?: unknown; readonly result?: R }> {
     const { signal } = checked("describe()", options);
-    const task = await this.#api.get<TaskView>(this.#path, signal);
+    const { taskHeaders: headers, ...task } = await this.#api.get<TaskView & { taskHeaders?: TaskHeaders }>(this.#path, signal);
     const result = task.status === "completed" ? await this.#api.unpack(task, "result", this.#schema, signal) : undefined;
-    return { ...task, payload: await this.#api.unpack(task, "payload", undefined, signal), result };
+    return { ...task, ...(headers && { headers }), payload: await this.#api.unpack(task, "payload", undefined, signal), result };
   }
 
   /** Returns what the handler has published, if anything. */

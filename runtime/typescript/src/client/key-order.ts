@@ -1,6 +1,7 @@
 import type { Api } from "../http/api.js";
 import { query } from "../http/routes.js";
 import { MeshError } from "../workflow/errors.js";
+import { guardsOf } from "../workflow/options.js";
 
 const MAX_WAITING = 100_000;
 const MAX_BATCH_TASKS = 500;
@@ -10,7 +11,8 @@ const MAX_BATCH_LENGTH = 1 << 20;
 export interface Submission {
   /** The task's JSON, if it needs no upload and so can share a request. */
   readonly line?: string;
-  readonly hasTags?: boolean;
+  /** The fields of that task. */
+  readonly task?: object;
   /** Makes the call by itself. */
   readonly send: () => Promise<unknown>;
 }
@@ -81,7 +83,7 @@ export class KeyOrder {
   /** Returns which tasks the mesh has accepted. The others are sent again alone, which repeats or explains their refusals. */
   async #sendLines(batch: Map<Turn, Submission>): Promise<boolean[]> {
     const all = [...batch.values()];
-    const path = "/v1/tasks" + query({ tagged: all.some((it) => it.hasTags) || undefined });
+    const path = "/v1/tasks" + query(guardsOf(...all.map((it) => it.task ?? {})));
     const body = all.map((it) => `${it.line}\n`).join("");
     try {
       const answer = await this.api.send({ method: "POST", path, body, headers: { "content-type": "application/x-ndjson" } });

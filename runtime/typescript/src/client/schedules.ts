@@ -4,7 +4,7 @@ import { refusalOf, unless } from "../http/transport.js";
 import { field } from "../values/data.js";
 import { encode } from "../values/encoding.js";
 import { type Kind, kindOf } from "../workflow/kinds.js";
-import { taskFields, type TaskOptions } from "../workflow/options.js";
+import { guardsOf, taskFields, type TaskOptions } from "../workflow/options.js";
 import { checkPolicy } from "../workflow/policies.js";
 import { type Abortable, checked } from "./arguments.js";
 import { TaskHandle } from "./handle.js";
@@ -28,8 +28,9 @@ export class Schedules {
     const declared = kindOf(kind);
     checkPolicy(kind, this.#api.warn);
     const data = await encode(`the payload of schedule '${name}'`, payload, declared.payload, this.#api.rules(declared.strict));
-    const body = JSON.stringify({ ...rules, when, task: { ...taskFields(task), kind: declared.name, ...field("payload", data) } });
-    const path = route`/v1/schedules/${name}` + query({ tagged: task.tags && true });
+    const fields = taskFields(task);
+    const body = JSON.stringify({ ...rules, when, task: { ...fields, kind: declared.name, ...field("payload", data) } });
+    const path = route`/v1/schedules/${name}` + query(guardsOf(fields));
     return new Date((await this.#api.json<{ next: string }>({ method: "PUT", path, body, signal })).next);
   }
 

@@ -23,6 +23,8 @@ export interface TaskView {
   /** What the handler has published. */
   readonly state?: unknown;
   readonly tags?: Readonly<Record<string, string>>;
+  /** Only `describe` returns them. */
+  readonly headers?: Readonly<Record<string, string>>;
   readonly group?: string;
   readonly serialKey?: string;
   readonly fairTenant?: string;

@@ -5,6 +5,7 @@ import { parseJson } from "../values/json.js";
 import { isNewToLog } from "../values/losses.js";
 import type { Schema } from "../values/schema.js";
 import { MeshError } from "../workflow/errors.js";
+import type { Interceptors } from "../workflow/interceptors.js";
 import { query, route } from "./routes.js";
 import { type Answer, type Call, refusalOf, type Transport, unless } from "./transport.js";
 
@@ -25,7 +26,7 @@ export type Log = (message: string, error?: unknown, fields?: LogFields) => void
 
 /** What all routes share: refusals, JSON, warnings, pages and large values. */
 export class Api {
-  constructor(readonly transport: Transport, readonly warn: Log) {}
+  constructor(readonly transport: Transport, readonly warn: Log, readonly interceptors?: Interceptors) {}
 
   async send(call: Call): Promise<Answer> {
     return accepted(await this.transport.send(call));

@@ -56,6 +56,9 @@ export function refusalOf(answer: Answer): MeshError {
   const { error, outcomeKnown = status < 500, message = `the answer ${status} is not that of a peer; check the address and any proxy` } = problemOf(answer);
   const lacksRoute = String(message).startsWith("there is no route "); // peers of 0.3 say so only in words
   if (lacksRoute) return new MeshError(`${message}; check the address, and that all peers have release 0.4`, status, "no-route");
+  if (String(message).includes("no query parameter 'withHeaders'")) { // peers of 0.4 have no code for that
+    return new MeshError("a task has headers, for which all peers need release 0.5; finish the upgrade first", status, error);
+  }
   return new (outcomeKnown ? MeshError : OutcomeUnknown)(message, status, error);
 }
 

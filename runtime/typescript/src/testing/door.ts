@@ -26,14 +26,14 @@ interface Asked {
 export class Door implements Transport {
   /** Each with the parameters that are modelled. */
   readonly #routes: Record<string, [route: (asked: Asked) => unknown, parameters?: string]> = {
-    "POST /v1/tasks": [(it) => this.#submit(it), "wait tagged"],
+    "POST /v1/tasks": [(it) => this.#submit(it), "wait tagged withHeaders"],
     "GET /v1/tasks": [(it) => this.#list(it), "kind status tag idPrefix withState newestFirst"],
     "GET /v1/tasks/*": [(it) => this.#get(it), "wait"],
     "DELETE /v1/tasks/*": [(it) => this.#change(it, (task) => this.#cancel(task, it.query)), "ifOpen"],
     "POST /v1/tasks/*/retry": [(it) => this.#change(it, (task) => this.ledger.retry(task))],
     "POST /v1/tasks/*/skip": [(it) => this.#change(it, (task) => this.#skip(task))],
     "POST /v1/tasks/*/signals/*": [(it) => this.#signal(it), "id wait"],
-    "POST /v1/tasks/*/signals/*/start": [(it) => this.#signalOrStart(it), "id"],
+    "POST /v1/tasks/*/signals/*/start": [(it) => this.#signalOrStart(it), "id withHeaders"],
     "GET /v1/tasks/*/stream": [(it) => this.#stream(it), "after wait"],
     "POST /v1/tasks/*/values": [(it) => ({ "mesh.value": this.ledger.upload(bytesOf(it.body)) }), "kind"],
     "GET /v1/tasks/*/values/*": [(it) => this.ledger.download(it.name)],
@@ -83,8 +83,8 @@ export class Door implements Transport {
   #submit(asked: Asked): Promise<object> {
     const task = new TaskRecord(JSON.parse(textOf(asked.body)) as Fields, this.ledger.now);
     const known = this.ledger.tasks.get(task.id) ?? this.ledger.accept(task);
-    const times = { notBefore: "", deadline: "" };
-    if (!isDeepStrictEqual({ ...known.fields, ...times }, { ...task.fields, ...times })) {
+    const ignored = { notBefore: "", deadline: "", taskHeaders: "", traceparent: "", tracestate: "" };
+    if (!isDeepStrictEqual({ ...known.fields, ...ignored }, { ...task.fields, ...ignored })) {
       throw new Refusal(`task '${task.id}' exists with other content; choose another id`);
     }
     return this.#get({ ...asked, id: task.id });
@@ -93,7 +93,7 @@ export class Door implements Transport {
   async #get(asked: Asked): Promise<object> {
     const task = this.ledger.find(asked.id);
     await this.#wait(asked, task);
-    return { ...view(task), ...field("payload", task.payload), ...(task.end === "completed" && field("result", task.result)) };
+    return { ...view(task), ...task.context(), ...field("payload", task.payload), ...(task.end === "completed" && field("result", task.result)) };
   }
 
   #list({ query }: Asked): object[] {

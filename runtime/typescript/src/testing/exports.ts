@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import { InvalidValue } from "../values/errors.js";
 import type { Registered } from "../worker/remote-run.js";
 import { execute } from "../workflow/execution.js";
+import type { Interceptors } from "../workflow/interceptors.js";
 import type { Claimed, Run } from "../workflow/run.js";
 
 const FORMAT = 1;
@@ -21,7 +22,7 @@ interface Exported {
 type Line = Exported | { readonly large: string; readonly base64: string };
 
 /** Returns the number of tasks, or rejects if any would stop. */
-export async function replayExport(file: string | URL, handlers: ReadonlyMap<string, Registered>): Promise<number> {
+export async function replayExport(file: string | URL, handlers: ReadonlyMap<string, Registered>, interceptors?: Interceptors): Promise<number> {
   const values = new Map<string, Uint8Array>();
   const named: string[] = [];
   let tasks = 0;
@@ -33,7 +34,7 @@ export async function replayExport(file: string | URL, handlers: ReadonlyMap<str
     }
     const { id, kind } = line.claim;
     const registered = handlers.get(kind);
-    const why = registered ? await whyStops(line, values, registered) : "its kind has no handler; register one, or export only other kinds";
+    const why = registered ? await whyStops(line, values, registered, interceptors) : "its kind has no handler; register one, or export only other kinds";
     values.clear();
     tasks++;
     if (why !== undefined && ++stopped <= MAX_NAMED) named.push(`\n  task '${id}' of kind '${kind}': ${why}`);
@@ -70,11 +71,17 @@ function objectIn(text: string): object {
 }
 
 /** Runs a handler once. The run stores nothing, and ends before the work of any step. */
-async function whyStops({ claim, begun, signals }: Exported, values: ReadonlyMap<string, Uint8Array>, { kind, handler }: Registered): Promise<string | undefined> {
+async function whyStops(
+  { claim, begun, signals }: Exported,
+  values: ReadonlyMap<string, Uint8Array>,
+  { kind, handler }: Registered,
+  interceptors: Interceptors | undefined,
+): Promise<string | undefined> {
   let noted: readonly string[] = [];
   const halt = (): void => execution.abort();
   const run: Run = {
     claimed: claim,
+    interceptors,
     isSerial: true,
     work: halt,
     store: async (steps) => {

@@ -5,7 +5,9 @@
  * TaskRecord have the rules of a mesh, and Replays looks for code that would not survive a crash.
  */
 
-import { Client, Worker } from "../index.js";
+import { AsyncResource } from "node:async_hooks";
+import { apiOf } from "../client/client.js";
+import { Client, type Interceptor, Worker } from "../index.js";
 import { type Duration, millis } from "../values/durations.js";
 import { execute } from "../workflow/execution.js";
 import { checkOptions } from "../workflow/kinds.js";
@@ -21,6 +23,8 @@ export { NotModelled };
 export interface KitOptions {
   /** Runs each handler again from its top after every step, and fails if it goes another way. */
   readonly replayEveryStep?: boolean;
+  /** Those of the kit's client, which also wrap all handlers of the kit. `use` takes no interceptors from a worker. */
+  readonly interceptors?: readonly Interceptor[];
 }
 
 class KitWorker extends Worker {
@@ -50,13 +54,15 @@ export class WorkflowKit {
   readonly #scheduler: Scheduler;
 
   constructor(options: KitOptions = {}) {
-    checkOptions("the test kit", options, ["replayEveryStep"]);
+    checkOptions("the test kit", options, ["replayEveryStep", "interceptors"]);
     const handlerOf = (kind: string) => {
       const found = this.worker.handlers.get(kind);
-      return found && ((run: Run) => execute(run, found.kind, found.handler));
+      return found && ((run: Run) => execute({ ...run, interceptors: apiOf(this.client).interceptors }, found.kind, found.handler));
     };
-    this.#scheduler = new Scheduler(this.#ledger, handlerOf, options.replayEveryStep ?? false);
-    this.client = new Client({ transport: new Door(this.#ledger, this.#scheduler) });
+    // A real worker does not see the context of a caller, so a test must not pass because the kit does.
+    const context = options.interceptors?.length ? new AsyncResource("mesh.kit") : undefined;
+    this.#scheduler = new Scheduler(this.#ledger, handlerOf, options.replayEveryStep ?? false, context);
+    this.client = new Client({ transport: new Door(this.#ledger, this.#scheduler), interceptors: options.interceptors });
     this.worker = new KitWorker(this.client);
   }
 
@@ -71,7 +77,7 @@ export class WorkflowKit {
    * Rejects with an AssertionError that names each task that would stop with the kit's handlers, and why.
    */
   replay(file: string | URL): Promise<number> {
-    return replayExport(file, this.worker.handlers);
+    return replayExport(file, this.worker.handlers, apiOf(this.client).interceptors);
   }
 
   /** Returns the kit's time, which starts at the present. */

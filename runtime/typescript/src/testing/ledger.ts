@@ -288,7 +288,8 @@ export class Ledger {
     const fields = request.task as Omit<Fields, "id">;
     const id = this.#freeId(`${parent.id}:${partOf(request.name)}`);
     const tags = { ...Object.fromEntries(parent.tags), ...fields.tags };
-    const child = new TaskRecord({ fairTenant: parent.fields.fairTenant, ...fields, id, tags }, this.now);
+    const taskHeaders = { ...parent.fields.taskHeaders, ...fields.taskHeaders };
+    const child = new TaskRecord({ fairTenant: parent.fields.fairTenant, ...fields, id, tags, taskHeaders }, this.now);
     [child.parent, child.entry, child.isAttached] = [parent, request.name, !request.detached];
     parent.store(`start:${child.entry}`, `${id} ${request.check} ${child.isAttached ? "attached" : "detached"}`);
     if (child.kind === VOTE_KIND) this.#openVote(child);

@@ -2,13 +2,15 @@
 
 import { type Data, dataOf, field, textOf } from "../values/data.js";
 import { type Duration, millis } from "../values/durations.js";
+import { messageOf } from "../values/errors.js";
+import { checkHeaders, type TaskHeaders } from "../workflow/headers.js";
 import type { Claimed, WireEntry } from "../workflow/run.js";
-import { check, checkModelled, checkName } from "./refusals.js";
+import { check, checkModelled, checkName, Refusal } from "./refusals.js";
 
 export const MONTH_MILLIS = millis("30d");
 export const BY_HANDLER = /^[^:]+$|^(failed|unseen|taken|first|version|reply|cancelled|start):/;
 const OF_A_CALL = /^(taken|first|version|reply|cancelled):|^start:(?!retry:)/;
-const FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait fairTenant tags";
+const FIELDS = "id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait fairTenant tags taskHeaders traceparent tracestate";
 
 export interface Fields {
   readonly id: string;
@@ -23,6 +25,9 @@ export interface Fields {
   readonly serialWait?: Duration;
   readonly fairTenant?: string;
   readonly tags?: Readonly<Record<string, string>>;
+  readonly taskHeaders?: TaskHeaders;
+  readonly traceparent?: string;
+  readonly tracestate?: string;
 }
 
 /** Returns a part of an entry's name, such as NAME in `retry:NAME:N`. */
@@ -32,6 +37,16 @@ export function partOf(entry: string, index = 1): string {
 
 function checkDuration(what: string, span: Duration | undefined, least: number): void {
   check(span === undefined || (millis(span) >= least && millis(span) <= MONTH_MILLIS), what, span, `${least} ms to 30 days`);
+}
+
+function checkContext({ taskHeaders = {}, traceparent, tracestate }: Fields): void {
+  if (traceparent !== undefined) checkName("traceparent", traceparent, /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/);
+  check(traceparent !== undefined || !tracestate, "traceparent", traceparent, "one to a task with a tracestate");
+  try {
+    checkHeaders(taskHeaders);
+  } catch (error) {
+    throw new Refusal(messageOf(error), 400, "invalid");
+  }
 }
 
 function timeOf(text: string, now: number): number {
@@ -156,6 +171,7 @@ export class TaskRecord {
     const { serialKey, serialMode, serialWait } = fields;
     check([undefined, "debounce", "singleton"].includes(serialMode), "keyMode", serialMode, "debounce or singleton");
     check(serialKey !== undefined || (serialMode ?? serialWait) === undefined, "the key", serialKey, "one to a task with keyMode or keyWait");
+    checkContext(fields);
     checkDuration("keyWait", serialWait, 1);
     checkDuration("timeout", fields.timeout, 100);
     checkDuration("backoff.first", backoff?.first, 1);
@@ -179,6 +195,12 @@ export class TaskRecord {
     const { id, kind, serialKey, fairTenant } = this.fields;
     const tags = this.tags.size > 0 ? Object.fromEntries(this.tags) : undefined;
     return { id, kind, serialKey, fairTenant, tags, token: this.token, attempt: this.attempt };
+  }
+
+  /** Returns the headers and the trace, which a claim and the details of a task have. */
+  context(): Pick<Claimed, "taskHeaders" | "traceparent" | "tracestate"> {
+    const { taskHeaders = {}, traceparent, tracestate } = this.fields;
+    return { taskHeaders: Object.keys(taskHeaders).length > 0 ? taskHeaders : undefined, traceparent, tracestate };
   }
 
   /** Returns the policy of the kind, but the task's own values come first. */

@@ -1,7 +1,7 @@
 /** Runs the tasks that are due, one at a time, and skips the time between them. */
 
 import { fail } from "node:assert";
-import { AsyncLocalStorage } from "node:async_hooks";
+import { AsyncLocalStorage, type AsyncResource } from "node:async_hooks";
 import { field } from "../values/data.js";
 import type { End, Execution, Run, StepRequest } from "../workflow/run.js";
 import { nextLoop } from "../workflow/turns.js";
@@ -38,10 +38,12 @@ export class Scheduler {
   /** Calls that wait side by side take turns. */
   #lastTurn: Promise<unknown> = Promise.resolve();
 
+  /** @param context of all runs; by default that of the call which waits */
   constructor(
     private readonly ledger: Ledger,
     private readonly handlerOf: (kind: string) => ((run: Run) => Execution) | undefined,
     private readonly replaysEveryStep: boolean,
+    private readonly context?: AsyncResource,
   ) {}
 
   /** The run whose code makes this call. */
@@ -108,7 +110,8 @@ export class Scheduler {
     while (task.token) {
       const running: Running = (this.#running = { task, replays, beganAt: this.ledger.now });
       replays?.begin();
-      running.execution = caller.run(running, () => this.handlerOf(task.kind)?.(this.#routesOf(running)));
+      const execute = (): Execution | undefined => caller.run(running, () => this.handlerOf(task.kind)?.(this.#routesOf(running)));
+      running.execution = this.context ? this.context.runInAsyncScope(execute) : execute();
       const report = await running.execution?.report;
       if (report && this.#takes(running, report.steps, report)) this.ledger.endRun(task, report);
       if (task.end === "failed") console.warn(`mesh: task '${task.id}' has failed:`, running.execution?.thrown ?? task.error);
@@ -124,7 +127,7 @@ export class Scheduler {
   #routesOf(running: Running): Run {
     const { task } = running;
     return {
-      claimed: { ...task.summary(), ...field("payload", task.payload), notes: true, level: 3, steps: task.page() },
+      claimed: { ...task.summary(), ...task.context(), ...field("payload", task.payload), notes: true, level: 3, steps: task.page() },
       store: async (steps) => {
         if (!this.#takes(running, steps)) throw new Refusal("the run is over");
       },

@@ -8,6 +8,7 @@ import type { Session } from "../session/session.js";
 import { messageOf } from "../values/errors.js";
 import { describe, MeshError } from "../workflow/errors.js";
 import { execute } from "../workflow/execution.js";
+import type { Interceptors } from "../workflow/interceptors.js";
 import type { Kind } from "../workflow/kinds.js";
 import type { Claimed, Execution, HistoryPage, Report, Run, StepRequest } from "../workflow/run.js";
 import type { Handler } from "../workflow/task.js";
@@ -46,6 +47,10 @@ export class RemoteRun implements Run {
 
   constructor(readonly claimed: Claimed, readonly session: Session, private readonly host: Host, { kind, handler }: Registered) {
     this.execution = locksOfRun.run(this.#locks, () => blockOfRun.run((awaited) => host.block(this, awaited), execute, this, kind, handler));
+  }
+
+  get interceptors(): Interceptors | undefined {
+    return this.host.api.interceptors;
   }
 
   async store(steps: readonly StepRequest[]): Promise<void> {

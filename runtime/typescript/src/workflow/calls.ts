@@ -5,11 +5,11 @@ import { encode, type Soon } from "../values/encoding.js";
 import { InvalidValue } from "../values/errors.js";
 import type { Schema } from "../values/schema.js";
 import { PermanentFailure, TimedOut } from "./errors.js";
-import type { Flow } from "./flow.js";
+import { type Flow, VOTE, WINNER } from "./flow.js";
+import type { TaskHeaders } from "./headers.js";
 import { ignore } from "./host.js";
 import { checkName, checkOptions, checkRange, checkSchemas, type Kind, kindOf, type Signal, signalOf } from "./kinds.js";
 import { RunEnded } from "./leftovers.js";
-import { taskFields } from "./options.js";
 import { type Door, Started } from "./pending.js";
 import { planOf } from "./plan.js";
 import { checkPolicy } from "./policies.js";
@@ -19,8 +19,6 @@ import type { Child, ChildOptions, Pending, Request, ResumableStep, StepOptions,
 import { AllWait, FirstWait, MAX_AWAITED } from "./waits.js";
 
 const MAX_STATE_BYTES = 32 * 1024;
-/** The built-in kind that waits for another task, and ends as that task does. */
-const WINNER = "mesh.winner";
 
 /** Reads the result of `now`, which is plain JSON at every feature level. */
 const INSTANT: Schema<Date> = {
@@ -40,6 +38,7 @@ export class Calls implements TaskContext {
   readonly tenant: string | undefined;
   readonly traceparent: string | undefined;
   readonly tags: Readonly<Record<string, string>>;
+  readonly headers: TaskHeaders;
   readonly #door: Door;
   readonly #flow: Flow;
   readonly #loss: AbortController;
@@ -56,6 +55,7 @@ export class Calls implements TaskContext {
     this.tenant = claimed.fairTenant;
     this.traceparent = claimed.traceparent;
     this.tags = claimed.tags ?? {};
+    this.headers = door.flow.host.headers;
   }
 
   get attempt(): number {
@@ -69,6 +69,12 @@ export class Calls implements TaskContext {
   }
 
   step<T>(name: string, work: (step: ResumableStep) => T | PromiseLike<T>, options: StepOptions<T> = {}): Pending<T> {
+    const { interception } = this.#flow;
+    return this.#step(name, interception && typeof work === "function" ? interception.step(work) : work, options);
+  }
+
+  /** Starts a step that no interceptor sees. */
+  #step<T>(name: string, work: (step: ResumableStep) => unknown, options: StepOptions<T> = {}): Pending<T> {
     return this.#door.start(() => {
       const { cancels, names, steps } = this.#flow;
       const plan = planOf(this.#flow, `step '${checkName(name)}'`, work, options);
@@ -80,15 +86,15 @@ export class Calls implements TaskContext {
   }
 
   now(): Pending<Date> {
-    return this.step(this.#unnamed("mesh.now."), () => this.#flow.host.run.now?.() ?? new Date(), { result: INSTANT });
+    return this.#step(this.#unnamed("mesh.now."), () => this.#flow.host.run.now?.() ?? new Date(), { result: INSTANT });
   }
 
   uuid(): Pending<string> {
-    return this.step<string>(this.#unnamed("mesh.uuid."), () => randomUUID());
+    return this.#step(this.#unnamed("mesh.uuid."), () => randomUUID());
   }
 
   random(): Pending<number> {
-    return this.step(this.#unnamed("mesh.random."), () => Math.random());
+    return this.#step(this.#unnamed("mesh.random."), () => Math.random());
   }
 
   #unnamed(prefix: string): string {
@@ -105,7 +111,7 @@ export class Calls implements TaskContext {
       checkPolicy(kind, (it) => host.run.warn(it));
       const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true };
       const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
-      this.#flow.startChild(entry, its.name, taskFields(fields), data, detached);
+      this.#flow.startChild(entry, its.name, fields, data, detached);
       return new Source(entry, its.result);
     });
     const id = (): Promise<string> => door.promise(() => door.turns.chore(() => this.#flow.childId(door.sourceOf(child).entry)));
@@ -124,7 +130,7 @@ export class Calls implements TaskContext {
       checkRange(`the needed approvals of ${what}`, needed, 1, voters.length);
       return { question, voters, needed, withinMillis: checkRange(`the time of ${what} in ms`, millis(within), 1, Infinity) };
     });
-    return this.child<unknown, Verdict>(name, "mesh.vote", payload);
+    return this.child<unknown, Verdict>(name, VOTE, payload);
   }
 
   winner<P, R>(kind: Kind<P, R> | string, id: string): Child<R> {

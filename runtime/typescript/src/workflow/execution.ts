@@ -2,7 +2,8 @@
  * The start and the end of a run, by the rules of docs/histories.md.
  *
  * A handler's calls are in calls.ts, the border of the replay in flow.ts, the order of concurrent waits in turns.ts,
- * the names of calls in names.ts, the work of steps in steps.ts, and the reports in outbox.ts.
+ * the names of calls in names.ts, the work of steps in steps.ts, the interceptors in interception.ts,
+ * and the reports in outbox.ts.
  */
 
 import { type Data, dataOf, field, sizeOf } from "../values/data.js";
@@ -90,12 +91,13 @@ class HandlerRun implements Execution {
   async idle(): Promise<void> {
     await this.report;
     await this.flow.steps.idle();
+    await this.flow.interception?.ended;
     if (!this.wasAwaited) await this.resting;
   }
 
   private async execute(): Promise<Report | undefined> {
     const { host } = this;
-    const { history, steps } = this.flow;
+    const { history, interception, steps } = this.flow;
     const stopWatching = Branches.watch();
     let own: End | undefined;
     try {
@@ -105,12 +107,14 @@ class HandlerRun implements Execution {
       const isNews = history.has("note:policy") ? history.text("note:policy") !== policyOf(this.kind) : this.kind.timeout !== undefined;
       if (isNews && host.takesNotes) history.outbox.addAhead(storing("note:policy", policyOf(this.kind)), POLICY_LINGER_MILLIS);
       if (!host.takesNotes) this.warnOfLevel1();
-      own = await this.complete().catch((error: unknown) => this.fail(error));
+      const completed = interception ? interception.run(() => this.complete(), this.loss.signal) : this.complete();
+      own = await completed.catch((error: unknown) => this.fail(error));
       host.leave(own);
     } catch (error) {
       if (error !== LEFT) host.leave({ error: describe(error) });
     }
     stopWatching();
+    if (interception?.failure && interception.failure.end === host.end) ({ end: own, thrown: this.thrown } = interception.failure);
     steps.abort(() => new Cancelled("the run has ended without this step"), host.loss !== undefined);
     if (host.end) this.addLastRequests(host.end, host.end === own);
     const rest = await history.outbox.close(host.end);

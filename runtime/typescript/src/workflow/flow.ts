@@ -1,17 +1,24 @@
 import { type Data, field, sizeOf } from "../values/data.js";
 import type { Soon } from "../values/encoding.js";
 import { Cancellation } from "./cancellation.js";
-import { NotCompleted, WrongVersion } from "./errors.js";
+import { NotCompleted, PermanentFailure, WrongVersion } from "./errors.js";
 import { thaw } from "./failures.js";
 import { HandlerValues } from "./handler-values.js";
 import { History, OLD_WAY } from "./history.js";
 import type { Host } from "./host.js";
+import { Interception } from "./interception.js";
 import type { Kind } from "./kinds.js";
 import { Names } from "./names.js";
+import { taskFields, type TaskOptions } from "./options.js";
 import { unsent } from "./outbox.js";
 import type { StepRequest } from "./run.js";
+import { scopes } from "./scope.js";
 import { type Failure, NextSignal, Source, Step } from "./sources.js";
 import { Steps } from "./steps.js";
+
+export const VOTE = "mesh.vote";
+/** The built-in kind that waits for another task, and ends as that task does. */
+export const WINNER = "mesh.winner";
 
 /**
  * The law of a history: a handler sees what it has seen before, and does something new only when it has come across
@@ -23,6 +30,7 @@ export class Flow {
   readonly names: Names;
   readonly steps: Steps;
   readonly cancels: Cancellation;
+  readonly interception: Interception | undefined;
   readonly signalsTaken = new Map<string, number>();
   /** The entries of taken signals and of turns, which are stored as soon as the handler goes on. */
   readonly marks = new Map<string, string>();
@@ -44,6 +52,7 @@ export class Flow {
     this.names = new Names(host, this.history, this.values.warnings);
     this.steps = new Steps(host, this.history, kind, this.values);
     this.cancels = new Cancellation(host, this.history, this.steps);
+    this.interception = host.run.interceptors && new Interception(host.run.interceptors, host, this.history);
   }
 
   startTimer(name: string, timerMillis: number): Source {
@@ -68,7 +77,8 @@ export class Flow {
     );
   }
 
-  startChild(name: string, kind: string, fields: Record<string, unknown>, payload: () => Soon<Data>, isDetached: boolean): void {
+  startChild(name: string, kind: string, options: TaskOptions, payload: () => Soon<Data>, isDetached: boolean): void {
+    const fields = taskFields(options);
     if (!this.isNew(name)) {
       const [id, check] = this.history.text(`start:${name}`).split(" ");
       if (check === kind) return;
@@ -78,12 +88,23 @@ export class Flow {
       );
     }
     if (Object.keys(fields["tags"] ?? {}).length > 0) this.host.requireNotes(`'${name}' has tags`);
+    this.checkHeaders(name, fields);
     const detached = isDetached || this.cancels.isShielded;
-    const request = (it: Data): StepRequest => ({ name, task: { ...fields, kind, ...field("payload", it) }, check: kind, detached });
+    const request = (it: Data, all = fields): StepRequest => ({ name, task: { ...all, kind, ...field("payload", it) }, check: kind, detached });
     const data = this.host.upload(`the payload of '${name}'`, payload());
     const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
     if (this.cancels.isShielded) this.history.markUncancellable(name);
-    this.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
+    const interception = kind === VOTE || kind === WINNER ? undefined : this.interception;
+    const changed = interception?.child(name, kind, options, (it) => this.checkHeaders(name, { ...fields, tracestate: undefined, ...taskFields(it) }));
+    if (!changed) return this.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
+    // The request keeps its place while the interceptors work.
+    this.history.add(scopes.run(undefined, () => unsent(`start:${name}`, Promise.all([data, changed]).then((it) => request(...it)), size)));
+  }
+
+  /** Returns the fields of a child, unless the mesh would drop its headers. */
+  private checkHeaders(name: string, fields: Record<string, unknown>): Record<string, unknown> {
+    if (this.host.isAtLevel3 || !("taskHeaders" in fields)) return fields;
+    throw new PermanentFailure(`'${name}' has headers, for which all peers need release 0.5; finish the upgrade, and retry this task`);
   }
 
   async childId(name: string): Promise<string> {

@@ -3,6 +3,7 @@ import type { Soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { Branches } from "./branches.js";
 import { Cancelled, MeshError, withCauses } from "./errors.js";
+import type { TaskHeaders } from "./headers.js";
 import { RunEnded } from "./leftovers.js";
 import type { End, Run } from "./run.js";
 import { type Owner, type Scope, scopes } from "./scope.js";
@@ -17,6 +18,7 @@ export class Host implements Owner {
   readonly takesNotes: boolean;
   /** Whether a history may get what release 0.4 has not stored: tags, warnings and generated defaults. */
   readonly isAtLevel3: boolean;
+  readonly headers: TaskHeaders;
   readonly branches = new Branches();
   readonly unhandled = new Map<object, unknown>();
   end: End | undefined;
@@ -34,6 +36,7 @@ export class Host implements Owner {
   constructor(readonly run: Run) {
     this.takesNotes = run.claimed.notes === true;
     this.isAtLevel3 = (run.claimed.level ?? 0) >= 3;
+    this.headers = Object.freeze({ ...run.claimed.taskHeaders });
   }
 
   get isOver(): boolean {

@@ -5,6 +5,8 @@ export { InvalidValue } from "../values/errors.js";
 export { ExactNumber } from "../values/json.js";
 export { bytes, type Schema } from "../values/schema.js";
 export { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, TimedOut, WrongVersion } from "./errors.js";
+export type { TaskHeaders } from "./headers.js";
+export type { Interceptor, RunningTask, RunOutcome, StartChanges, StartingTask } from "./interceptors.js";
 export { type Backoff, kind, type Kind, type KindOptions, signal, type Signal } from "./kinds.js";
 export type { Limit, TaskOptions } from "./options.js";
 export type * from "./task.js";

@@ -2,6 +2,7 @@
 
 import { type Duration, durationText, timeText } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
+import { checkHeaders, type TaskHeaders } from "./headers.js";
 import { type Backoff, checkOptions } from "./kinds.js";
 
 export interface Limit {
@@ -33,6 +34,8 @@ export interface TaskOptions {
   readonly weight?: number;
   readonly group?: string;
   readonly tags?: Readonly<Record<string, string>>;
+  /** Travel with the task and on to its children. They need feature level 3. */
+  readonly headers?: TaskHeaders;
   readonly agree?: { readonly of: number; readonly matching: number };
   readonly traceparent?: string;
   readonly tracestate?: string;
@@ -68,6 +71,7 @@ const FIELDS: Record<keyof TaskOptions, { name?: string; write?: (value: never) 
   weight: { name: "fairWeight" },
   group: {},
   tags: { write: (it: object) => Object.fromEntries(Object.entries(it).map(([name, tag]) => [name, text(tag)])) },
+  headers: { name: "taskHeaders", write: checkHeaders },
   agree: {},
   traceparent: {},
   tracestate: {},
@@ -82,7 +86,13 @@ export function taskFields(options: TaskOptions): Record<string, unknown> {
     const { name = option, write } = FIELDS[option as keyof TaskOptions];
     if (value !== undefined) fields[name] = write ? write(value as never) : value;
   }
+  if (options.headers && Object.keys(options.headers).length === 0) delete fields["taskHeaders"];
   // Without a back-off, the mesh takes 0 retries for "as the kind says".
   if (options.retries === 0) fields["backoff"] ??= { first: "200ms", longest: "30s" };
   return fields;
+}
+
+/** Returns the query parameters that keep an older peer from dropping the tags or the headers of these tasks. */
+export function guardsOf(...tasks: readonly object[]): { tagged?: true; withHeaders?: true } {
+  return { tagged: tasks.some((it) => "tags" in it) || undefined, withHeaders: tasks.some((it) => "taskHeaders" in it) || undefined };
 }

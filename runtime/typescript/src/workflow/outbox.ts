@@ -126,6 +126,12 @@ export class Outbox {
     return index >= 0;
   }
 
+  /** Takes a request back with all later ones, unless it has left already. */
+  withdrawFrom(entry: string): void {
+    const index = this.others.findIndex((it) => it.entry === entry);
+    if (index >= 0) this.others.length = index;
+  }
+
   /** Resolves when the mesh has all requests. */
   flush(): Promise<void> | undefined {
     return this.ahead.length + this.others.length > 0 ? this.send(true) : this.sending;

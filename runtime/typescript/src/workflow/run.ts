@@ -1,5 +1,8 @@
 /** What a run of a handler needs from the mesh. The data has the form of the HTTP routes. */
 
+import type { TaskHeaders } from "./headers.js";
+import type { Interceptors } from "./interceptors.js";
+
 /** An entry of a history. */
 export interface WireEntry {
   readonly name: string;
@@ -35,6 +38,8 @@ export interface Claimed extends HistoryPage {
   readonly serialKey?: string;
   readonly fairTenant?: string;
   readonly traceparent?: string;
+  readonly tracestate?: string;
+  readonly taskHeaders?: TaskHeaders;
   readonly tags?: Readonly<Record<string, string>>;
 }
 
@@ -65,6 +70,7 @@ export interface Report extends End {
  */
 export interface Run {
   readonly claimed: Claimed;
+  readonly interceptors?: Interceptors;
   store(steps: readonly StepRequest[]): Promise<void>;
   read(from: number): Promise<HistoryPage>;
   /** Stores a large value, and returns its name: SHA256-LENGTH. */

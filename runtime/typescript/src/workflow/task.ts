@@ -2,6 +2,7 @@
 
 import type { Duration } from "../values/durations.js";
 import type { Schema } from "../values/schema.js";
+import type { TaskHeaders } from "./headers.js";
 import type { Backoff, Kind, Signal } from "./kinds.js";
 import type { TaskOptions } from "./options.js";
 
@@ -156,8 +157,10 @@ export interface Task {
   progress(note: string): void;
 }
 
-/** A handler's task, with time and chance as steps, checkpoints, `giveUp` and `winner`. `Task` lacks these, so that a test's own `Task` stays valid. */
+/** A handler's task, with its headers, time and chance as steps, checkpoints, `giveUp` and `winner`. `Task` lacks these, so that a test's own `Task` stays valid. */
 export interface TaskContext extends Task {
+  /** The headers from the start of the task, and for a child also those of its parent. */
+  readonly headers: TaskHeaders;
   /** Starts a step as `Task.step` does. Its work also gets a `checkpoint`. */
   step<T>(name: string, work: (step: ResumableStep) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
   step<T>(name: string, work: (step: StepContext) => T | PromiseLike<T>, options?: StepOptions<T>): Pending<T>;
