@@ -7,7 +7,7 @@
           _errors.py _values.py _hints.py _classes.py _json_forms.py _additions.py _losses.py _defaults.py _simple.py
           _typed.py _tagger.py _packing.py _state_parts.py _unknown_fields.py _kinds.py
           _entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py _failures.py
-          _routes.py _modes.py _connections.py _transport.py
+          _routes.py _modes.py _interceptors.py _connections.py _transport.py _headers.py
           _large.py _streams.py _key_order.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py
             _locks.py _client.py
           _background.py _waiting.py _leases.py _reports.py _run.py
@@ -15,8 +15,9 @@
           _namesakes.py _names.py
           _pending.py _signals.py _tries.py _steps.py _checkpoints.py _caught.py _cancellation.py _key_state.py
             _branches.py
+          _votes.py _children.py
           _turns.py _flow.py _execution.py
-          _replies.py _votes.py _step_calls.py _base_task.py _task.py
+          _replies.py _step_calls.py _base_task.py _task.py
           _loop_host.py _awaiting.py _async_task.py
           _handlers.py _claims.py _slots.py _worker.py"/>
       <filterchain>

@@ -17,13 +17,14 @@ The modules stand in floors, from the ground up. A module imports only those tha
     values    _errors _values _hints _classes _json_forms _additions _losses _defaults _simple _typed
     packing   _tagger _packing _state_parts _unknown_fields _kinds
     stored    _entries _library_objects _freezer _thawer _old_releases _failures
-    http      _routes _modes _connections _transport
+    http      _routes _modes _interceptors _connections _transport _headers
     client    _large _streams _key_order _task_calls _schedules _handles _watches _memory _locks _client
     run       _background _waiting _leases _reports _run
     replay    _rules _late _unsent _history _notes _stacks _run_values _fingerprints _namesakes _names
     calls     _pending _signals _tries _steps _checkpoints _caught _cancellation _key_state _branches
+    children  _votes _children
     flow      _turns _flow _execution
-    handler   _replies _votes _step_calls _base_task _task
+    handler   _replies _step_calls _base_task _task
     async     _loop_host _awaiting _async_task
     worker    _handlers _claims _slots _worker
 
@@ -38,7 +39,8 @@ async handler, it is a task on the event loop, and each wait suspends. _Run.may_
 Each value goes through _pack, which reads it back with _Converter, and stores what the JSON lacks as _additions.
 
 Each call of the clients is one coroutine, which _call offers both plain and async. _Peers repeats a
-request at the next peer, and _Connection speaks HTTP. The test kit in mesh.testing stands on top of all floors.
+request at the next peer, and _Connection speaks HTTP. The test kit in mesh.testing stands on top of all floors,
+and so do the spans in mesh.opentelemetry.
 
 Stored failures and pickles name a class by its module, so public classes and exceptions stay in their modules.
 
@@ -54,6 +56,7 @@ from ._awaiting import AsyncPending
 from ._client import AsyncClient, Client
 from ._errors import Cancelled, MeshError, NoReply, NotCompleted, PermanentFailure, WrongVersion
 from ._handles import AsyncHandle, Handle
+from ._interceptors import Interceptor, NewTask, TaskRun
 from ._kinds import Kind, Signal
 from ._leases import _LeaseProcess as _LeaseProcess
 from ._locks import Lock, LockLost
@@ -68,6 +71,6 @@ from ._votes import Verdict
 from ._worker import Worker
 
 __all__ = ["AsyncClient", "AsyncHandle", "AsyncMemory", "AsyncPending", "AsyncRequest", "AsyncTask", "Cancelled",
-           "Change", "Client", "Entry", "Handle", "Kind", "Lock", "LockLost", "Memory", "MeshError", "NoReply",
-           "NotCompleted", "OutcomeUnknown", "Pending", "PermanentFailure", "Request", "Signal", "StreamEvent",
-           "Task", "Verdict", "VersionMismatch", "Worker", "WrongVersion"]
+           "Change", "Client", "Entry", "Handle", "Interceptor", "Kind", "Lock", "LockLost", "Memory", "MeshError",
+           "NewTask", "NoReply", "NotCompleted", "OutcomeUnknown", "Pending", "PermanentFailure", "Request", "Signal",
+           "StreamEvent", "Task", "TaskRun", "Verdict", "VersionMismatch", "Worker", "WrongVersion"]

@@ -46,6 +46,8 @@ class _BaseTask:
         self.key: str | None = claimed.get("serialKey")
         self.tenant: str | None = claimed.get("fairTenant")
         self.traceparent: str | None = claimed.get("traceparent")
+        self.tracestate: str | None = claimed.get("tracestate")
+        self.headers: dict[str, str] = dict(claimed.get("taskHeaders", ()))
         self.tags: dict[str, str] = claimed.get("tags", {})  # at the start of this run, so with those of earlier runs
         self._raw_payload: bytes | None = None
         self._payload: Any = _UNSET

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import contextlib
-from typing import Any, Awaitable, Callable
+from typing import Any, Awaitable, Callable, ContextManager
 
 from ._entries import _EntryKind, _kind_of, _starts_pause
 from ._errors import PermanentFailure, WrongVersion, _describe, _is_cancel, _Left, _members_of, _text_of, _with_causes
 from ._failures import _freeze
 from ._flow import _Flow
+from ._interceptors import TaskRun, _Around
 from ._old_releases import _Feature, _warn_of_ignored_policy
 from ._packing import _Place
 from ._run import _storing
@@ -16,6 +17,26 @@ from ._transport import OutcomeUnknown
 from ._tries import _Step
 from ._values import Json, _field
 from ._waiting import _Outcome
+
+
+class _AroundRun(_Around):
+    """Shows the interceptors the end that a call has decided, whatever the handler has raised since."""
+
+    def __init__(self, flow: _Flow, task: TaskRun, failure_of: Callable[[BaseException], Json]) -> None:
+        def note_end(error: BaseException | None) -> None:
+            task._note_end(None if run.is_lost else run.end or ({} if error is None else failure_of(error)))
+
+        super().__init__(flow.interceptors.runs, task, on_end=note_end)
+        self._run = run = flow.run
+
+    def close(self, error: BaseException | None) -> None:
+        end = {} if self._run.is_lost else self._run.end
+        if end and "error" in end:
+            kind = WrongVersion if end.get("wrongVersion") else PermanentFailure if end.get("permanent") else Exception
+            error = kind(end["error"])
+        elif end is not None:
+            error = _Left()
+        super().close(error)
 
 
 class _Execution:
@@ -84,15 +105,21 @@ class _Execution:
     async def _call_handler(self, handler: Callable[[], Awaitable[_Outcome]]) -> Json:
         place = _Place("the result", self.flow.rules.policy.result if self.flow.rules.policy else Any)
         try:
-            try:
-                result = self.flow.values.checked((await handler()).get(), place)
-            except Exception as error:
-                if not _is_cancel(error) or not self.history.is_cleanup():
+            with self._interceptors():
+                try:
+                    try:
+                        result = self.flow.values.checked((await handler()).get(), place)
+                    except Exception as error:
+                        if not _is_cancel(error) or not self.history.is_cleanup():
+                            raise
+                        result = b""
+                    (await self.flow.await_end()).get()
+                    self.flow.check_replayed("has ended")
+                    return _field("result", await self.run.upload_aside("the result", result))
+                except Exception:
+                    if self.flow.interceptors.runs and not (self.run.end or self.run.is_lost or self.run.is_forked()):
+                        await self.flow.drain()  # the steps may use what an interceptor has opened
                     raise
-                result = b""
-            (await self.flow.await_end()).get()
-            self.flow.check_replayed("has ended")
-            return _field("result", await self.run.upload_aside("the result", result))
         except BaseException as error:
             self.run.check_goes_on()
             chain = _with_causes(error)
@@ -101,7 +128,7 @@ class _Execution:
             if self.run.is_forked():
                 raise _Left() from error
             await self.flow.drain()
-            end, self._thrown = self._failed(error, failed), error
+            end, self._thrown = self._failed(error, failed, self._undo), error
             may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
             self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
             self.run.check_goes_on()
@@ -114,6 +141,16 @@ class _Execution:
                 else:
                     self._warn_of_repeats(failed)
             return end
+
+    def _interceptors(self) -> ContextManager[None]:
+        task = self.flow.task_run
+        return _AroundRun(self.flow, task, self._foreseen_failure) if task else contextlib.nullcontext()
+
+    def _foreseen_failure(self, error: BaseException) -> Json:
+        """Returns the report to which an exception will lead, and changes nothing."""
+        chain = _with_causes(error)
+        end = self._failed(error, self._steps_behind(chain), self._undoable)
+        return {**end, "permanent": False} if self._must_block_key(chain) else end
 
     def _steps_behind(self, chain: list[BaseException]) -> list[_Step]:
         """Returns the steps whose failures are among some exceptions."""
@@ -138,7 +175,7 @@ class _Execution:
                 self.flow.values.warn(f"step '{step.name}' has 0 retries, but each retry of its task runs it again;"
                                       " give it final_failure=True or at_most_once=True")
 
-    def _failed(self, error: BaseException, failed: list[_Step]) -> Json:
+    def _failed(self, error: BaseException, failed: list[_Step], undo: Callable[[list[str]], object]) -> Json:
         chain = _with_causes(error)
         again = [name for name, stored in self.flow.failures.stored.items() if any(it is stored for it in chain)]
         if again and not self.history.is_replayed():  # other code has caught this failure, and gone on
@@ -150,17 +187,24 @@ class _Execution:
             return {"error": _text_of(error), "permanent": True}
         if any(it.is_final for it in failed):
             return {"error": _describe(error), "permanent": True}
-        return {"error": _describe(error), "permanent": bool(again) and not self._undo(again)}
+        return {"error": _describe(error), "permanent": bool(again) and not undo(again)}
 
-    def _undo(self, names: list[str]) -> bool:
-        """Removes stored failures that end the attempt, if the handler has done nothing since but pause."""
+    def _undoable(self, names: list[str]) -> tuple[str, list[str]] | None:
+        """Returns the first of some failed steps and the entries since, if the handler has done nothing but pause."""
         history = self.history
         step = min(names, key=lambda it: history.position(_EntryKind.FAILED.entry(it)))
         failed_at = history.position(_EntryKind.FAILED.entry(step))
         since = [name for name, entry in history.entries.items()
                  if entry.position >= failed_at and _kind_of(name).is_by_handler and not _starts_pause(name)]
         has_only_failed = all(_EntryKind.FAILED.wraps(it, _EntryKind.STEP) for it in since)
-        if self.run.has(_Feature.UNDO) and not self.flow.signals.marks and has_only_failed:
+        may_undo = self.run.has(_Feature.UNDO) and not self.flow.signals.marks and has_only_failed
+        return (step, since) if may_undo else None
+
+    def _undo(self, names: list[str]) -> bool:
+        """Removes stored failures that end the attempt, where that is possible."""
+        history = self.history
+        if undoable := self._undoable(names):
+            step, since = undoable
             for name in since:
                 del history.entries[name]
             history.unsent.add(_storing(_EntryKind.UNDO.entry(), step.encode()))

@@ -9,16 +9,17 @@ from typing import Any, Callable, Coroutine, Iterable, Iterator
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
 from ._checkpoints import _Checkpoints
+from ._children import _Children
 from ._entries import _EntryKind, _kind_of, _WaitNote
 from ._errors import WrongVersion, _Left, _log
 from ._history import _OLD_WAY, _History
+from ._interceptors import TaskRun, _Interceptors
 from ._key_state import _KeyState
-from ._large import _LONGEST_REFERENCE, _needs_reference, _reference_in
+from ._large import _reference_in
 from ._modes import _finish
 from ._names import _CallNames
 from ._old_releases import _Feature
 from ._pending import Pending, _entries_of
-from ._routes import _has_tags
 from ._rules import _HandlerRules
 from ._run import _Run
 from ._run_values import _RunValues
@@ -26,7 +27,7 @@ from ._signals import _Signal, _Signals
 from ._steps import _Steps
 from ._tries import _current_try, _Step, _Try
 from ._turns import _Host, _Turns, _Wait
-from ._values import Json, Seconds, T, _dump, _field, _millis
+from ._values import Json, Seconds, T, _millis
 from ._waiting import _Outcome, _outcome_of
 
 
@@ -40,13 +41,15 @@ class _Flow:
 
     The other rules are in its parts: the place of a replay in _History, waits in _Turns, retries in _Steps, marks in
     _Signals, repeated names in _CallNames and _Namesakes, stored failures in _CaughtFailures, cancels in
-    _Cancellation, and values in _RunValues.
+    _Cancellation, new children in _Children, and values in _RunValues.
     """
 
-    def __init__(self, run: _Run, rules: _HandlerRules, payload_type: Any) -> None:
+    def __init__(self, run: _Run, rules: _HandlerRules, payload_type: Any, interceptors: _Interceptors) -> None:
         self.run = run
         self.rules = rules
         self.payload_type = payload_type
+        self.interceptors = interceptors
+        self.task_run = TaskRun(run.claimed) if interceptors.all else None
         # An async handler replaces these four, and the host.
         self.is_handler: Callable[[], bool] = lambda: False  # whether the caller is a branch of that handler
         self.note_call: Callable[[], None] = lambda: None
@@ -62,6 +65,7 @@ class _Flow:
         self.names = _CallNames(self.history, rules.numbers_repeated_names, self.values.warn)
         self.failures = _CaughtFailures(run, self.history, self.steps, rules, self.values)
         self.cancels = _Cancellation(self.history, self.steps, rules.has_sticky_cancel)
+        self.children = _Children(self.history, self.cancels, self.steps.stacks, interceptors)
         self.key_state = _KeyState(self.history, self.values, self.cancels)
         self.turns = _Turns(self.steps, self.signals, self.cancels, self.begin_new)
         self.host = _Host(self.turns)
@@ -169,19 +173,7 @@ class _Flow:
     def start_child(self, entry: str, task: Json, is_detached: bool, payload: bytes) -> None:
         kind = task["kind"]
         if self._is_new(entry):
-            if _has_tags(task):
-                self.run.require(_Feature.NOTES, f"'{entry}' has tags")
-            what = f"the payload of '{entry}'"
-            is_put_off = _needs_reference(payload) and self.is_handler()
-            data = b" " * _LONGEST_REFERENCE if is_put_off else self.run.upload(what, payload)
-            task = {**task, **_field("payload", data)}
-            if is_put_off:
-                self.history.unsent.uploads.append(
-                    lambda: task.update(_field("payload", self.run.upload(what, payload))))
-            if self.cancels.shields:
-                self.history.mark_uncancellable(entry)
-            fields = {"task": task, "check": kind, "detached": is_detached or self.cancels.shields > 0}
-            self.history.start(entry, fields, len(data) + len(_dump(task.get("tags"))))
+            self.children.start(entry, task, is_detached, payload, self.is_handler())
         else:
             child, check, _ = self.history.text(_EntryKind.START.entry(entry)).split(" ")
             if check != kind:

@@ -11,6 +11,7 @@ from ._awaiting import _Driver
 from ._execution import _Execution
 from ._flow import _Flow
 from ._hints import _function_in, _hint_of
+from ._interceptors import _NO_INTERCEPTORS, _Interceptors
 from ._kinds import Kind
 from ._rules import _rules_for
 from ._run import _Run
@@ -30,7 +31,9 @@ def _positional(function: Callable[..., Any], follows_wrapped: bool) -> list[ins
 class _Handler:
     """A plain or async function that takes a task, and perhaps its payload."""
 
-    def __init__(self, function: Callable[..., Any], sticky_cancel: bool | None, kind: Kind[Any, Any] | None) -> None:
+    def __init__(self, function: Callable[..., Any], sticky_cancel: bool | None, kind: Kind[Any, Any] | None,
+                 interceptors: _Interceptors = _NO_INTERCEPTORS) -> None:
+        self.interceptors = interceptors
         self._function = function
         inner, parameters = _positional(function, True), _positional(function, False)
         self.is_async = (inspect.iscoroutinefunction(_function_in(function))
@@ -52,7 +55,7 @@ class _Handler:
 
         For a plain handler, this never suspends. For an async one, await it on the loop of run.move_to_loop().
         """
-        flow = _Flow(run, self.rules, self._payload)
+        flow = _Flow(run, self.rules, self._payload, self.interceptors)
         call = self._call_async if self.is_async else self._call_plain
         return await _Execution(flow).execute(lambda: call(flow))
 

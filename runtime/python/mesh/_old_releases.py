@@ -49,12 +49,13 @@ class _Feature(enum.Enum):
     STATES_OF_CLEANUPS = enum.auto()  # sends the latest state of a key, also after a cancel
     MARKS = enum.auto()  # lets no repair know which calls were inside uncancellable()
     WINNERS = enum.auto()  # fails a task that waits for a winner
+    HEADERS = enum.auto()  # fails a task that starts a child with headers
 
 
 _OF_LEVEL_3 = frozenset(_Feature)
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
                              _Feature.LAST_ATTEMPTS, _Feature.LATE_RESULTS, _Feature.UNKNOWN_OUTCOMES,
-                             _Feature.STATES_OF_CLEANUPS, _Feature.MARKS, _Feature.WINNERS}
+                             _Feature.STATES_OF_CLEANUPS, _Feature.MARKS, _Feature.WINNERS, _Feature.HEADERS}
 
 
 def _features_of(claimed: Json) -> frozenset[_Feature]:

@@ -92,6 +92,10 @@ def _task_fields(kind: object, fields: Json) -> Json:
         task["fairWeight"] = weight
     if isinstance(tags := task.get("tags"), Mapping):
         task["tags"] = {name: _tag_value(it) for name, it in tags.items()}
+    if isinstance(task.get("headers"), Mapping) and (headers := task.pop("headers")):
+        task["taskHeaders"] = {name: _tag_value(it) for name, it in headers.items()}
+    elif task.get("headers") is None:  # the mesh ignores any other shape, with a warning
+        task.pop("headers", None)
     for mode in ("debounce", "singleton"):
         if task.pop(mode, False) and task.setdefault("serialMode", mode) != mode:
             raise ValueError(f"the task has the modes {task['serialMode']} and {mode}; choose one")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, AsyncGenerator
 
+from ._headers import _send_task, _with_checked_headers
 from ._kinds import Kind
 from ._modes import _call, _calls
 from ._routes import _route, _task_fields
@@ -23,9 +24,9 @@ class _ScheduleCalls(_Peers):
         when: a cron expression, or an interval like "every 5m"
         """
         data = _payload_for(kind, payload)
-        task = {**_task_fields(kind, fields), "kind": _name_in(kind), **_field("payload", data)}
+        task = _with_checked_headers({**_task_fields(kind, fields), "kind": _name_in(kind), **_field("payload", data)})
         body = {"when": when, "zone": zone, "missed": missed, "overlap": overlap, "task": task}
-        await self._json(_Call("PUT", _route("schedules", name), body))
+        await _send_task(self, _Call("PUT", _route("schedules", name), body), task)
 
     @_calls
     def schedules(self) -> AsyncGenerator[Json, None]:

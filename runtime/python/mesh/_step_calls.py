@@ -13,6 +13,7 @@ from ._classes import _UNSET
 from ._entries import _EntryKind
 from ._fingerprints import _fingerprint
 from ._flow import _Flow
+from ._interceptors import _Around
 from ._old_releases import _Feature, _LooseAnnotation
 from ._tries import _result_hint, _Step
 from ._values import Json, Seconds, T, _seconds
@@ -66,5 +67,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
     if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
         step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)
+    if flow.interceptors.steps:
+        step.around = functools.partial(_Around, flow.interceptors.steps, flow.task_run, entry)
     flow.steps.add(step)
     return step

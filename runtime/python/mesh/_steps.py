@@ -22,6 +22,7 @@ from ._stacks import _copy_tracebacks, _Stacks
 from ._transport import OutcomeUnknown
 from ._tries import _current_try, _Failure, _Step, _Try
 from ._values import _millis
+from ._waiting import _outcome_of
 
 
 class _Steps:
@@ -205,7 +206,8 @@ class _Steps:
 
         def end_if_never_begun(_: object) -> None:
             if task.cancelled() and not current.has_timed_out:
-                self._end(step, asyncio.CancelledError())
+                cancel = asyncio.CancelledError()
+                self._end(step, _outcome_of(current.close_interceptors, cancel).error or cancel)
 
         step = current.step
         context = current.rest[1] if current.rest else (step.context or contextvars.copy_context()).copy()

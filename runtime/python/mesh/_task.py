@@ -160,8 +160,10 @@ class Task(_BaseTask):
         return self._start_own("mesh.random", random.SystemRandom().random, float)
 
     def _start_own(self, series: str, work: Callable[[], T], hint: type[T]) -> Pending[T]:
-        self._flow.check_call()
-        return self.start(self._flow.names.next_step(series), work, returns=hint)
+        with self._flow.call() as flow:
+            step = _start_step(flow, flow.names.next_step(series), work, (), {}, _StepOptions(returns=hint))
+        step.around = None
+        return step
 
     @overload
     def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> Pending[R]: ...

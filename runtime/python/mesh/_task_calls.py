@@ -10,6 +10,8 @@ from typing import Any, AsyncGenerator, Awaitable, Callable, Container, ContextM
 
 from ._additions import _split_additions
 from ._errors import MeshError, NoReply, NotCompleted, _log
+from ._headers import _send_task, _with_checked_headers
+from ._interceptors import NewTask, _Around
 from ._key_order import _submit_in_turn
 from ._kinds import Kind, Signal
 from ._large import _load_large, _needs_reference, _reference_in, _store_large
@@ -48,6 +50,7 @@ class _TaskCalls(_Peers):
         tenant, weight: waiting tasks are served in rounds, which take `weight` (1 to 100) tasks of each tenant
         limits: up to 4 of {"key": "api", "max": 10, "per": "1s"}; without "per", "max" tasks run at once
         tags: up to 16 names with values, by which tasks() finds the task and its children
+        headers: up to 16 names with texts, which the handler, its interceptors and its children get
 
         A duration is seconds, a timedelta or a text. not_before and deadline also take a datetime with a zone.
         After a debounce or a singleton, get() names the other task as "replaces" or "supersededBy".
@@ -56,6 +59,18 @@ class _TaskCalls(_Peers):
 
     async def _submit(self, kind: str | Kind[Any, Any], payload: Any, fields: Json, wait: float = 0) -> Json:
         data, task = _payload_for(kind, payload), _new_task(kind, fields)
+        # The interceptors wrap only the start, so its request does not wait for the result.
+        wait = 0 if self._interceptors.starts else wait
+        return await self._intercept(task, lambda it: self._send_new(kind, it, data, payload, wait))
+
+    async def _intercept(self, task: Json, start: Callable[[Json], Awaitable[T]]) -> T:
+        """Starts a task with the headers and the trace that the interceptors give it."""
+        if not self._interceptors.starts:
+            return await start(_with_checked_headers(task))
+        with _Around(self._interceptors.starts, new := NewTask(str(task["id"]), task)):
+            return await start(_with_checked_headers(new._applied_to(task)))
+
+    async def _send_new(self, kind: str | Kind[Any, Any], task: Json, data: bytes, payload: Any, wait: float) -> Json:
         if not (key := self._key_to_queue(task)):
             return await self._post(kind, task, data, payload, wait)
         # A wait for the end of this task would hold up the later ones.
@@ -71,11 +86,11 @@ class _TaskCalls(_Peers):
         task = await self._with_payload(task, data)
         call = _long_poll("POST", "/v1/tasks", wait) if wait else _Call("POST", "/v1/tasks")
         try:
-            return await self._json(call._replace(body=task))
+            return await _send_task(self, call._replace(body=task), task)
         except MeshError as error:
             if error.status != 409 or not (same := await self._as_stored(task, data, payload, kind)):
                 raise
-        return await self._json(call._replace(body=same))
+        return await _send_task(self, call._replace(body=same), same)
 
     async def _run(self, kind: str | Kind[Any, Any], payload: Any, wait: Seconds | None, fields: Json) -> Any:
         began, hint = time.monotonic(), getattr(kind, "result", Any)
@@ -216,21 +231,24 @@ class _TaskCalls(_Peers):
             raise ValueError(f"the id of the task is {task_id!r}; name the task that gets the signal")
         own, task = _payload_for(kind, payload), _new_task(kind, {**fields, "id": task_id})
         path = _path(task["id"], "signals", _name_in(name), "start") + _query(id=uuid.uuid4() if id is None else id)
+        packed = _signal_data(name, value, getattr(kind, "strict", False))
 
-        async def send() -> str:
+        async def send(task: Json) -> str:
             stored = await self._with_payload(task, own)
 
             async def post(data: bytes) -> str:
                 body = {"task": stored, **_field("value", await _store_large(self, task["id"], task["kind"], data))}
-                return str((await self._json(_Call("POST", path, body)))["id"])
+                return str((await _send_task(self, _Call("POST", path, body), task))["id"])
 
             return await _send_signal(post, packed)
 
-        packed = _signal_data(name, value, getattr(kind, "strict", False))
-        if not (key := self._key_to_queue(task)):
-            return await send()
-        await _submit_in_turn(self, key, None, send)
-        return str(task["id"])
+        async def send_in_turn(task: Json) -> str:
+            if not (key := self._key_to_queue(task)):
+                return await send(task)
+            await _submit_in_turn(self, key, None, lambda: send(task))
+            return str(task["id"])
+
+        return await self._intercept(task, send_in_turn)
 
     @_call
     async def ask(self, task_id: str, name: str | Signal[Any], value: Any = None, *, id: str | None = None,

@@ -18,6 +18,7 @@ from typing import Any, Callable, Coroutine, Iterable, Literal, Mapping, NamedTu
 
 from ._connections import _AsyncConnection, _Connection
 from ._errors import _LIBRARY, MeshError, _describe, _log
+from ._interceptors import Interceptor, _Interceptors
 from ._modes import _Async, _call, _finish, _Plain
 from ._old_releases import _is_answer_of_0_3, _is_missing_route_of_0_3
 from ._routes import _asked_id, _safe_form
@@ -100,7 +101,8 @@ class _Peers:
     _connection_class: type[_Connection]
 
     def __init__(self, urls: str | Iterable[str] | None = None, *, token: str | None = None,
-                 ca: str | None = None, patience: Seconds = 60) -> None:
+                 ca: str | None = None, patience: Seconds = 60, interceptors: Iterable[Interceptor] = ()) -> None:
+        self._interceptors = _Interceptors(interceptors)
         ca = ca or os.environ.get("MESH_KEYS")
         urls = urls or os.environ.get("MESH_URL") or f"{'https' if ca else 'http'}://127.0.0.1:7070"
         listed = urls.split(",") if isinstance(urls, str) else urls

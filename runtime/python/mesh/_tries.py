@@ -14,6 +14,7 @@ from typing import Any, Awaitable, Callable, NamedTuple
 from ._entries import _EntryKind
 from ._errors import Cancelled, PermanentFailure, WrongVersion
 from ._hints import _function_in, _hint_of
+from ._interceptors import _Around
 from ._json_forms import _write_json
 from ._old_releases import _LooseAnnotation
 from ._packing import _Place
@@ -41,6 +42,7 @@ class _Step(Pending[Any]):
         self.has_async_handler = False
         self.name = name
         self.work = work
+        self.around: Callable[[], _Around] | None = None  # makes the interceptors of one try
         self.retries = retries
         self.backoff = backoff
         self.timeout: float | None = None  # for each try, in seconds
@@ -130,6 +132,8 @@ class _Try:
         self.has_timed_out = False  # whether async work was cancelled for that reason
         self.rest: tuple[Awaitable[Any], contextvars.Context] | None = None  # that plain work has left to the loop
         self._deadline = 0.0
+        self._around: _Around | None = None  # while the interceptors are open
+        self._context: contextvars.Context | None = None  # of plain work, and so of its interceptors
 
     def call(self) -> Any:
         step = self.step
@@ -145,24 +149,40 @@ class _Try:
         """Ends the try, and returns its failure."""
         with self.lock:
             self.is_over = self.has_timed_out = True
+        return self._timeout_error()
+
+    def _timeout_error(self) -> Exception:
         why = f"step '{self.step.name}' has not ended within {self.step.timeout:g} s"
         if self.step.is_at_most_once:
             return OutcomeUnknown(f"{why}; check whether it has had its effect")
         return TimeoutError(why)
 
     def _call_in_context(self) -> Any:
-        return self._call() if self.step.context is None else self.step.context.copy().run(self._call)
+        if self.step.context is None:
+            return self._call()
+        self._context = self.step.context.copy()
+        try:
+            return self._context.run(self._call)
+        finally:
+            if not self.rest:
+                self._context = None
 
     def _call(self) -> Any:
         step, before = self.step, _current_try.set(self)
         try:
+            self._open_interceptors()
             returned = step.loose.call(step.work) if step.loose else step.work()
             if step.timeout is not None and inspect.isawaitable(returned):
                 returned = self._until_deadline(returned)
             elif step.may_use_loop and inspect.isawaitable(returned):
                 self.rest = returned, contextvars.copy_context()
                 return None
-            return _value_of(returned, step._flow.run, not step.is_shielded)
+            result = _value_of(returned, step._flow.run, not step.is_shielded)
+            self.close_interceptors(None)
+            return result
+        except BaseException as error:
+            self.close_interceptors(error)
+            raise
         finally:
             _current_try.reset(before)
             with self.lock:
@@ -170,10 +190,32 @@ class _Try:
 
     async def call_on_loop(self) -> Any:
         try:
-            return await _awaited_value_of(self.rest[0] if self.rest else self.step.work())
+            if not self.rest:
+                self._open_interceptors()
+            result = await _awaited_value_of(self.rest[0] if self.rest else self.step.work())
+            self.close_interceptors(None)
+            return result
+        except BaseException as error:
+            self.close_interceptors(error)
+            raise
         finally:
             with self.lock:
                 self.is_over = True
+
+    def _open_interceptors(self) -> None:
+        if self.step.around:
+            self._around = self.step.around()
+            self._around.__enter__()
+
+    def close_interceptors(self, error: BaseException | None) -> None:
+        """Ends the interceptors in the context of their start, also if the work has moved to the event loop."""
+        around, self._around = self._around, None
+        if around:
+            error = self._timeout_error() if self.has_timed_out else error
+            if self.rest and self._context is not None:
+                self._context.run(around.close, error)
+            else:
+                around.close(error)
 
     async def _until_deadline(self, work: Awaitable[Any]) -> Any:
         """Cancels async work when the time is over."""

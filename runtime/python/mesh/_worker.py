@@ -22,6 +22,7 @@ from ._client import AsyncClient, Client
 from ._entries import _EntryKind
 from ._errors import MeshError, _log
 from ._handlers import _Handler
+from ._interceptors import _interceptors_of
 from ._kinds import _BUILT_IN_KINDS, Kind, _handled_kinds
 from ._leases import _LeaseKeeper
 from ._old_releases import _Feature
@@ -109,7 +110,7 @@ class Worker:
         def register(handler: _Function) -> _Function:
             if (self._slots and not self._stopped.is_set()) or name in self._handlers:
                 raise ValueError(f"register one handler for kind '{name}', before the worker starts")
-            self._handlers[name] = _Handler(handler, sticky_cancel, typed)
+            self._handlers[name] = _Handler(handler, sticky_cancel, typed, _interceptors_of(self.client))
             _handled_kinds[name] = typed
             if name in _BUILT_IN_KINDS:
                 _log.warning("'%s' is a built-in kind, so peers may run its tasks without your handler; choose"

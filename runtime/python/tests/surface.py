@@ -5,9 +5,12 @@ A change that breaks a program makes a line disappear. Other changes only add li
 
 from __future__ import annotations
 
+import importlib
 import inspect
 import re
+import sys
 from typing import Any, Callable, Iterator
+from unittest import mock
 
 import internals
 import mesh
@@ -75,6 +78,13 @@ def lines() -> Iterator[str]:
             if name in module.__all__:
                 yield whole + " | is in __all__"
                 yield from lines_of_class(whole, value) if inspect.isclass(value) else ()
+    for name in ("opentelemetry", "opentelemetry.trace.propagation.tracecontext"):  # which need not be installed
+        sys.modules[name] = mock.Mock()
+    spans = importlib.import_module("mesh.opentelemetry")
+    for name in spans.__all__:
+        yield f"{spans.__name__}.{name}"
+        yield from lines_of_class(f"{spans.__name__}.{name}", getattr(spans, name))
+    yield f"**fields | headers= sets {', '.join(internals._task_fields('kind', {'headers': {'name': 'text'}}))}"
     for option in TASK_OPTIONS:
         yield f"**fields | {option}= sets {', '.join(internals._task_fields('kind', {option: 1}))}"
 

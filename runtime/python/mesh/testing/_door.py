@@ -28,14 +28,14 @@ class _Door:
         self._scheduler = scheduler
         self._values: dict[str, bytes] = {}
         self._routes: dict[str, tuple[Callable[..., Any], str]] = {  # with the parameters that are modelled
-            "POST /v1/tasks": (self._submit, "wait tagged"),
+            "POST /v1/tasks": (self._submit, "wait tagged withHeaders"),
             "GET /v1/tasks": (self._list, "kind status tag idPrefix withState newestFirst"),
             "GET /v1/tasks/*": (self._get, "wait"),
             "DELETE /v1/tasks/*": (self._cancel, "ifOpen"),
             "POST /v1/tasks/*/retry": (self._retry, ""),
             "POST /v1/tasks/*/skip": (self._skip, ""),
             "POST /v1/tasks/*/signals/*": (self._signal, "id wait"),
-            "POST /v1/tasks/*/signals/*/start": (self._signal_or_start, "id"),
+            "POST /v1/tasks/*/signals/*/start": (self._signal_or_start, "id withHeaders"),
             "GET /v1/tasks/*/stream": (self._stream, "after wait"),
             "POST /v1/tasks/*/values": (self._upload, "kind"),
             "GET /v1/tasks/*/values/*": (lambda query, body, task_id, name: self._values[name], ""),
@@ -89,8 +89,8 @@ class _Door:
     def _submit(self, query: Json, body: Json) -> Json:
         task = _Record(body, self._ledger.now)
         known = self._ledger.tasks.get(task.id) or self._ledger.accept(task)
-        times = {"notBefore": None, "deadline": None}
-        if {**known.fields, **times} != {**task.fields, **times}:
+        ignored = dict.fromkeys(("notBefore", "deadline", "taskHeaders", "traceparent", "tracestate"))
+        if {**known.fields, **ignored} != {**task.fields, **ignored}:
             raise _conflict(f"task '{task.id}' exists with other content; choose another id")
         return self._get(query, None, task.id)
 

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import copy
 import math
 import os
 import queue
 from datetime import datetime, timezone
-from typing import Any, Callable
+from typing import Any, Callable, Iterable
 
-from .. import AsyncClient, Client, Worker
+from .. import AsyncClient, Client, Interceptor, Worker
 from .._errors import _describe
 from .._handlers import _Handler
+from .._interceptors import _Interceptors, _interceptors_of
 from .._modes import _finish
 from .._run import _Run
 from .._transport import _Answer, _Call
@@ -41,19 +43,31 @@ class WorkflowKit:
     `worker` takes handlers, and needs no start. Async handlers run on an event loop in the background.
 
     replay_every_step: runs each handler again from its top after every step, and fails if it goes another way
+    interceptors: those of the kit's clients and of all its handlers; without any, use() takes those of its worker
     """
 
-    def __init__(self, *, replay_every_step: bool = False) -> None:
+    def __init__(self, *, replay_every_step: bool = False, interceptors: Iterable[Interceptor] = ()) -> None:
         self._ledger = _Ledger()
         self._scheduler = _Scheduler(self._ledger, lambda: self.worker._handlers, self._execute, replay_every_step)
         door = _Door(self._ledger, self._scheduler)
         self.client: Client = _KitClient(door)
         self.async_client: AsyncClient = _AsyncKitClient(door)
         self.worker: Worker = _KitWorker(self.client, lease_process=False)
+        self._interceptors = _Interceptors(interceptors)
+        self._intercept_clients(self._interceptors)
 
     def use(self, worker: Worker) -> None:
         """Takes the handlers that a worker has now. They replace those of the same kinds, like a deploy."""
-        self.worker._handlers.update(worker._handlers)
+        interceptors = self._interceptors if self._interceptors.all else _interceptors_of(worker.client)
+        for kind, handler in worker._handlers.items():
+            own = self.worker._handlers[kind] = copy.copy(handler)
+            own.interceptors = interceptors
+        if interceptors.all:
+            self._intercept_clients(interceptors)
+
+    def _intercept_clients(self, interceptors: _Interceptors) -> None:
+        for client in (self.client, self.async_client, self.async_client._plain):
+            client._interceptors = interceptors
 
     def replay(self, export: str | os.PathLike[str]) -> int:
         """Replays the tasks in a file of `mesh export` without running a step, and returns their number.

@@ -291,6 +291,7 @@ class _Ledger:
         entry, fields = request["name"], request["task"]
         child = _Record({"fairTenant": parent.fields.get("fairTenant"), **fields,
                          "id": self._free_id(f"{parent.id}:{_EntryKind.CHILD.subject(entry)}"),
+                         "taskHeaders": {**parent.headers, **(fields.get("taskHeaders") or {})},
                          "tags": {**parent.tags, **(fields.get("tags") or {})}}, self.now)
         child.parent, child.entry, child.is_attached = parent, entry, not request.get("detached")
         tie = "attached" if child.is_attached else "detached"

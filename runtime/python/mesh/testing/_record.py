@@ -11,10 +11,11 @@ from typing import Any, Iterable
 
 from .._entries import _EntryKind, _is_of_call, _kind_of, _signal_entry, _signal_in, _starts_pause, _WaitNote
 from .._errors import MeshError
+from .._headers import _checked_headers
 from .._values import Json, _bytes_of, _field, _millis
 
 _FIELDS = ("id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait"
-           " fairTenant tags")
+           " fairTenant tags taskHeaders traceparent tracestate")
 _MONTH = _millis("30d")
 _NAME = r"[A-Za-z0-9._-]{1,100}"
 
@@ -133,6 +134,12 @@ class _Record:
         _require(isinstance(tags := fields.get("tags", {}), dict), "tags", tags, "names with values")
         for name, value in tags.items():
             self.tag(name, value)
+        try:
+            self.headers = _checked_headers(fields.get("taskHeaders", {}))
+        except ValueError as error:
+            raise MeshError(f"task '{self.id}' is invalid: {error}", 400, "invalid") from None
+        if fields.keys() & {"traceparent", "tracestate"}:
+            _check_name("traceparent", fields.get("traceparent"), "00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}")
 
         self.end = ""  # the status, once the task has ended
         self.result = b""
@@ -172,7 +179,8 @@ class _Record:
 
     def summary(self) -> Json:
         """Returns what both a worker and a client see."""
-        named: Json = {it: self.fields[it] for it in ("id", "kind", "serialKey", "fairTenant") if it in self.fields}
+        shown = ("id", "kind", "serialKey", "fairTenant", "taskHeaders", "traceparent", "tracestate")
+        named: Json = {it: self.fields[it] for it in shown if self.fields.get(it)}
         tags = {"tags": dict(self.tags)} if self.tags else {}
         return {**named, **tags, "attempt": self.attempt, **_field("payload", self.payload)}
 
