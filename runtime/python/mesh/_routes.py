@@ -41,7 +41,8 @@ def _with_time_fields(fields: Any, *names: str) -> Any:
 
 def _in_camel_case(fields: Json) -> Json:
     """Gives fields and filters that are spelt like Python's other options the names of the HTTP API."""
-    names = {"not_before": "notBefore", "after_any": "afterAny", "id_prefix": "idPrefix", "newest_first": "newestFirst"}
+    names = {"not_before": "notBefore", "after_any": "afterAny", "id_prefix": "idPrefix", "newest_first": "newestFirst",
+             "task_headers": "taskHeaders"}
     return {names.get(name, name): it for name, it in fields.items()}
 
 
@@ -92,10 +93,9 @@ def _task_fields(kind: object, fields: Json) -> Json:
         task["fairWeight"] = weight
     if isinstance(tags := task.get("tags"), Mapping):
         task["tags"] = {name: _tag_value(it) for name, it in tags.items()}
-    if isinstance(task.get("headers"), Mapping) and (headers := task.pop("headers")):
-        task["taskHeaders"] = {name: _tag_value(it) for name, it in headers.items()}
-    elif task.get("headers") is None:  # the mesh ignores any other shape, with a warning
-        task.pop("headers", None)
+    if headers := task.pop("taskHeaders", None):
+        is_dict = isinstance(headers, Mapping)
+        task["taskHeaders"] = {name: _tag_value(it) for name, it in headers.items()} if is_dict else headers
     for mode in ("debounce", "singleton"):
         if task.pop(mode, False) and task.setdefault("serialMode", mode) != mode:
             raise ValueError(f"the task has the modes {task['serialMode']} and {mode}; choose one")

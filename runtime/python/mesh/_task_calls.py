@@ -50,7 +50,7 @@ class _TaskCalls(_Peers):
         tenant, weight: waiting tasks are served in rounds, which take `weight` (1 to 100) tasks of each tenant
         limits: up to 4 of {"key": "api", "max": 10, "per": "1s"}; without "per", "max" tasks run at once
         tags: up to 16 names with values, by which tasks() finds the task and its children
-        headers: up to 16 names with texts, which the handler, its interceptors and its children get
+        task_headers: up to 16 names with texts, which the handler, its interceptors and its children get
 
         A duration is seconds, a timedelta or a text. not_before and deadline also take a datetime with a zone.
         After a debounce or a singleton, get() names the other task as "replaces" or "supersededBy".

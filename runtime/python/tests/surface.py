@@ -84,7 +84,7 @@ def lines() -> Iterator[str]:
     for name in spans.__all__:
         yield f"{spans.__name__}.{name}"
         yield from lines_of_class(f"{spans.__name__}.{name}", getattr(spans, name))
-    yield f"**fields | headers= sets {', '.join(internals._task_fields('kind', {'headers': {'name': 'text'}}))}"
+    yield f"**fields | task_headers= sets {', '.join(internals._task_fields('kind', {'task_headers': {'name': 'text'}}))}"
     for option in TASK_OPTIONS:
         yield f"**fields | {option}= sets {', '.join(internals._task_fields('kind', {option: 1}))}"
 

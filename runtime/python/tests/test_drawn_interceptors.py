@@ -85,7 +85,7 @@ class Workflow:
     def submit(self, client: mesh.Client) -> str:
         key = {"key": self.id} if self.program["keyed"] else {}
         return client.submit(self.kinds[self.program["mode"]], self.program, id=self.id,
-                             headers=self.program["headers"], **key)
+                             task_headers=self.program["headers"], **key)
 
     def plain(self, task: mesh.Task) -> None:
         for call in self.calls(task):
@@ -119,7 +119,7 @@ class Workflow:
                 yield task.continue_as_new({"calls": calls[at + 1:]})
             elif verb == "child":
                 payload = {**child, "padding": " " * child["padding"]}
-                yield task.child(name, self.kinds[child["mode"]], payload, headers=child["headers"])
+                yield task.child(name, self.kinds[child["mode"]], payload, task_headers=child["headers"])
             elif verb in ("now", "sleep"):
                 yield task.now() if verb == "now" else task.sleep(0.001)
             elif verb == "both":

@@ -86,31 +86,31 @@ class InKit(unittest.TestCase):
 class Headers(InKit):
     def test_a_repeated_submission_keeps_the_first_headers(self) -> None:
         kit, user = self.kit(lambda task: task.headers), uuid.uuid4()
-        kit.client.submit(ONCE, id="t", headers={"user": user, "empty": ""})
-        self.assertEqual({"user": str(user), "empty": ""}, kit.client.run(ONCE, id="t", headers={"user": "Bob"}))
+        kit.client.submit(ONCE, id="t", task_headers={"user": user, "empty": ""})
+        self.assertEqual({"user": str(user), "empty": ""}, kit.client.run(ONCE, id="t", task_headers={"user": "Bob"}))
         self.assertEqual({"user": str(user), "empty": ""}, kit.client.get("t")["taskHeaders"])
 
     def test_each_bound_holds_exactly(self) -> None:
         kit = self.kit(lambda task: task.headers)
         for valid in ({f"h{it}": "" for it in range(16)}, {"n" * 100: "\n"}, {"ab": "ä" * 4095}):
-            self.assertEqual(valid, kit.client.run(ONCE, headers=valid))
+            self.assertEqual(valid, kit.client.run(ONCE, task_headers=valid))
         for invalid, why in (({f"h{it}": "" for it in range(17)}, "17 headers"), ({"n" * 101: ""}, "the name"),
                              ({"a b": ""}, "the name 'a b'"), ({"abc": "ä" * 4095}, "8193 bytes"),
                              ({"a": None}, "the value None"), ({"a": "\ud800"}, "whole characters")):
-            self.assertRaisesRegex(ValueError, why, kit.client.submit, ONCE, headers=invalid)
-            self.assertRaisesRegex(ValueError, why, kit.client.signal_or_start, "t", "go", kind=ONCE, headers=invalid)
-            self.assertRaisesRegex(ValueError, why, kit.client.schedule, "s", "@daily", ONCE, headers=invalid)
+            self.assertRaisesRegex(ValueError, why, kit.client.submit, ONCE, task_headers=invalid)
+            self.assertRaisesRegex(ValueError, why, kit.client.signal_or_start, "t", "go", kind=ONCE, task_headers=invalid)
+            self.assertRaisesRegex(ValueError, why, kit.client.schedule, "s", "@daily", ONCE, task_headers=invalid)
 
     def test_a_child_with_invalid_or_too_many_headers_fails_its_parent(self) -> None:
-        kit = self.kit(lambda task: task.child("c", "other", headers=task.payload).get())
+        kit = self.kit(lambda task: task.child("c", "other", task_headers=task.payload).get())
         full = {f"h{it}": "" for it in range(16)}
-        self.assertRaisesRegex(mesh.NotCompleted, "17 headers", kit.client.run, ONCE, {"more": ""}, headers=full)
+        self.assertRaisesRegex(mesh.NotCompleted, "17 headers", kit.client.run, ONCE, {"more": ""}, task_headers=full)
         self.assertRaisesRegex(mesh.NotCompleted, "'child:c' is invalid", kit.client.run, ONCE, {"a b": ""})
 
     def test_a_child_with_headers_needs_level_3(self) -> None:
-        end = Mesh().finish(lambda task: task.child("c", "k", headers={"a": "b"}).get())
+        end = Mesh().finish(lambda task: task.child("c", "k", task_headers={"a": "b"}).get())
         self.assertRegex(end["error"], "'child:c' has headers.*finish the upgrade")
-        self.assertIn("result", Mesh().finish(lambda task: task.child("c", "k", headers={}).get()))
+        self.assertIn("result", Mesh().finish(lambda task: task.child("c", "k", task_headers={}).get()))
 
     def test_a_cleanup_has_the_headers_of_its_task(self) -> None:
         def handler(task: mesh.Task) -> None:
@@ -123,7 +123,7 @@ class Headers(InKit):
 
         undone: list[str] = []
         kit = self.kit(handler, Tenancy())
-        handle = kit.client.start(ONCE, headers={"tenant": "acme"})
+        handle = kit.client.start(ONCE, task_headers={"tenant": "acme"})
         kit.run_until_idle()
         handle.cancel()
         kit.run_until_idle()
@@ -149,15 +149,15 @@ class OldPeer(mesh.AsyncClient):
 class AtOldPeer(unittest.IsolatedAsyncioTestCase):
     async def test_each_request_with_headers_says_to_finish_the_upgrade(self) -> None:
         client, headers = OldPeer(), {"a": "b"}
-        for call in (client.submit("k", headers=headers), client.run("k", headers=headers),
-                     client.signal_or_start("t", "go", kind="k", headers=headers),
-                     client.schedule("s", "@daily", "k", headers=headers)):
+        for call in (client.submit("k", task_headers=headers), client.run("k", task_headers=headers),
+                     client.signal_or_start("t", "go", kind="k", task_headers=headers),
+                     client.schedule("s", "@daily", "k", task_headers=headers)):
             with self.assertRaisesRegex(mesh.MeshError, "finish the upgrade"):
                 await call
 
     async def test_only_the_task_with_headers_of_a_batch_is_refused(self) -> None:
         client = OldPeer()
-        ends = await asyncio.gather(*(client.submit("k", key="a", id=str(at), headers=it)
+        ends = await asyncio.gather(*(client.submit("k", key="a", id=str(at), task_headers=it)
                                       for at, it in enumerate([{}, None, {"a": "b"}])), return_exceptions=True)
         self.assertEqual(["a~0", "a~1"], ends[:2])
         self.assertIn("finish the upgrade", str(ends[2]))
@@ -171,13 +171,13 @@ class Starts(InKit):
 
         async def start_all() -> None:
             tenant.set("acme")
-            plain.submit(ONCE, id="0", headers=given)
-            plain.start(ONCE, id="1", headers=given)
-            plain.run(ONCE, id="2", headers=given)
-            plain.signal_or_start("3", "go", kind=ONCE, headers=given)
-            await awaited.start(ONCE, id="4", headers=given)
-            await awaited.run(ONCE, id="5", key="k", headers=given)
-            await awaited.signal_or_start("6", "go", kind=ONCE, key="k", headers=given)
+            plain.submit(ONCE, id="0", task_headers=given)
+            plain.start(ONCE, id="1", task_headers=given)
+            plain.run(ONCE, id="2", task_headers=given)
+            plain.signal_or_start("3", "go", kind=ONCE, task_headers=given)
+            await awaited.start(ONCE, id="4", task_headers=given)
+            await awaited.run(ONCE, id="5", key="k", task_headers=given)
+            await awaited.signal_or_start("6", "go", kind=ONCE, key="k", task_headers=given)
 
         asyncio.run(start_all())
         self.assertEqual([*"01234", "k~5", "k~6"], self.watcher.starts)

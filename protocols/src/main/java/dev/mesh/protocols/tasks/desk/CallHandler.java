@@ -165,19 +165,25 @@ final class CallHandler {
    */
   void ended(TaskRecord task, End end, boolean hasSteps) {
     if (waiters.has(task.id())) {
-      Optional<TaskRecord> stored = hasSteps ? stored(task) : Optional.empty();
+      Optional<TaskRecord> stored = hasSteps ? stored(task, end) : Optional.empty();
       waiters.ended(stored.orElseGet(() -> task.ended(end)));
     }
     groupWaiters.ended(task.content());
   }
 
-  private Optional<TaskRecord> stored(TaskRecord task) {
+  /** A run that a repair has discarded has the same order, so the end must match, too. */
+  private Optional<TaskRecord> stored(TaskRecord task, End end) {
     return state
         .find(task.id())
         .map(TaskRow::record)
         .or(() -> state.ended().find(task.id()))
         .filter(it -> !it.isOpen())
-        .or(() -> state.kept().findReplaced(task.id(), task.order()));
+        .or(() -> state.kept().findReplaced(task.id(), task.order()))
+        .filter(
+            it ->
+                it.end()
+                    .filter(own -> own.status() == end.status() && own.at() == end.at())
+                    .isPresent());
   }
 
   void receive(PeerId caller, Call call) {

@@ -263,6 +263,7 @@ final class WorkflowCalls {
     order
         .filter(it -> state.findBrief(id).filter(next -> next.record().order() != it).isPresent())
         .flatMap(it -> state.kept().findReplaced(id, it))
+        .filter(it -> it.award().filter(run -> run.token() == call.result().token()).isPresent())
         .ifPresentOrElse(
             it -> replies.answer(caller, Lookup.found(call, Answer.TaskView.of(it))),
             () -> replies.find(caller, call, id));

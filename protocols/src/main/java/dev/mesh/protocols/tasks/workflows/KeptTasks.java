@@ -255,7 +255,10 @@ public final class KeptTasks {
         .or(() -> endedTasks.find(id));
   }
 
-  /** Returns an ended task that a later one has replaced, as it was under its own id. */
+  /**
+   * Returns an ended task that a later one has replaced, as it was under its own id. After a rerun
+   * of the open task, this is the discarded run.
+   */
   public Optional<TaskRecord> findReplaced(String id, long order) {
     return archive
         .find(EarlierTasks.idFor(id, order))

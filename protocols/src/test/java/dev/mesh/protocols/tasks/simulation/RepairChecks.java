@@ -179,13 +179,22 @@ final class RepairChecks {
     task.isDeleted = false;
     task.hasCleanup = false;
     forgetHiddenChildren(task);
+    // The end of the task has let go of the children of its earlier generations.
+    task.children.stream()
+        .filter(it -> !task.generation.children.containsValue(it) && !it.isAbandoned)
+        .toList()
+        .forEach(RepairChecks::letGo);
     task.hasStartedAfresh =
         task.generation.stored.keySet().stream().anyMatch(it -> !it.equals("begun:"));
     task.hasOwnRetention = false;
     if (task.parent != null) {
-      task.parent.children.remove(task);
-      task.parent = null;
+      letGo(task);
     }
+  }
+
+  private static void letGo(ModelTask child) {
+    child.parent.children.remove(child);
+    child.parent = null;
   }
 
   /** Previews do not show the start of an unnamed child that has no outcome. */

@@ -18,10 +18,10 @@ class TaskSimulationTest {
     Seeds.run(USUAL_SEEDS, seed -> run(seed, new Coverage()));
   }
 
-  /** A child asks for the key that the clean-up of its grandparent holds. */
+  /** A caller waits for a task that is run again, and that is not kept after its end. */
   @Test
   void aRareSeedPasses() {
-    assertEquals(run(2_292, new Coverage()), run(2_292, new Coverage()));
+    assertEquals(run(565, new Coverage()), run(565, new Coverage()));
   }
 
   @Test
