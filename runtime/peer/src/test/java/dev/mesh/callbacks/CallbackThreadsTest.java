@@ -52,12 +52,7 @@ class CallbackThreadsTest {
 
   /** Handlers run in the slots for tasks, and a state machine runs on the replicas' thread. */
   private static final Set<String> ELSEWHERE =
-      Set.of(
-          "Decisions.onApproved",
-          "Tasks.handle",
-          "HandlerRegistry.handle",
-          "Mesh.replicate",
-          "Mesh.intercept");
+      Set.of("Decisions.onApproved", "Tasks.handle", "HandlerRegistry.handle", "Mesh.replicate");
 
   @TempDir static Path folder;
   private static MeshOfOne app;
