@@ -39,18 +39,18 @@ final class LocalEntities<M> {
     return type;
   }
 
-  /** Starts the shard region, unless it runs. Blocks. */
-  void startRegion(String ownAddress, Supplier<Hosts> hosts) {
+  /** Starts the shard region, unless it runs. Blocks. Returns false if the system stops first. */
+  boolean startRegion(String ownAddress, Supplier<Hosts> hosts) {
     if (region.isEmpty()) {
       ActorRef<ShardKeeper.Command> keeper = context.getSelf();
       region =
-          Optional.of(
-              new Region<>(
-                  context.getSystem(),
-                  type,
-                  number -> announcing(number, keeper),
-                  new HomeAllocation(type, ownAddress, hosts)));
+          Region.start(
+              context.getSystem(),
+              type,
+              number -> announcing(number, keeper),
+              new HomeAllocation(type, ownAddress, hosts));
     }
+    return region.isPresent();
   }
 
   /** Returns an entity that tells the keeper of its start. Called by the thread of a shard. */

@@ -5,11 +5,15 @@ import static org.apache.pekko.actor.ActorRef.noSender;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -43,8 +47,20 @@ final class Region<M> {
   private final ActorSystem<?> system;
   private final ActorRef actor;
 
-  /** Starts the region. Blocks until Pekko has created its actors. */
-  Region(
+  private Region(ActorSystem<?> system, ActorRef actor) {
+    this.system = system;
+    this.actor = actor;
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseClusterExiting(),
+            "mesh-limits-hand-over",
+            this::limitHandOver);
+  }
+
+  /**
+   * Starts the region. Blocks until Pekko has created its actors; empty if the system stops first.
+   */
+  static <M> Optional<Region<M>> start(
       ActorSystem<?> system,
       EntityType<M> type,
       IntFunction<Behavior<M>> behavior,
@@ -56,13 +72,44 @@ final class Region<M> {
             .withMessageExtractor(new ShardForEachEntity<M>())
             .withSettings(settings(system))
             .withAllocationStrategy(allocation);
-    this.system = system;
-    this.actor = Adapter.toClassic(ClusterSharding.get(system).init(entity));
-    CoordinatedShutdown.get(system)
-        .addTask(
-            CoordinatedShutdown.PhaseClusterExiting(),
-            "mesh-limits-hand-over",
-            this::limitHandOver);
+    return unlessStopping(system, () -> Adapter.toClassic(ClusterSharding.get(system).init(entity)))
+        .map(actor -> new Region<>(system, actor));
+  }
+
+  /**
+   * Waits for a call on another thread. Once the cluster has shut down, Pekko's {@code init} blocks
+   * until its creation time-out, and an actor that waits for it keeps the system from ending.
+   */
+  static <T> Optional<T> unlessStopping(ActorSystem<?> system, Supplier<T> call) {
+    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+    if (shutdown.getShutdownReason().isPresent()) {
+      return Optional.empty();
+    }
+    CompletableFuture<T> result = CompletableFuture.supplyAsync(call, Region::runAsDaemon);
+    Cancellable watch =
+        shutdown.addCancellableTask(
+            CoordinatedShutdown.PhaseClusterShutdown(),
+            "mesh-leaves-start-of-region",
+            () -> {
+              result.cancel(false);
+              return CompletableFuture.completedStage(Done.done());
+            });
+    try {
+      // A stop that has begun meanwhile may be past that phase.
+      return shutdown.getShutdownReason().isPresent()
+          ? Optional.empty()
+          : Optional.of(result.join());
+    } catch (CancellationException stopped) {
+      return Optional.empty();
+    } finally {
+      watch.cancel();
+    }
+  }
+
+  private static void runAsDaemon(Runnable work) {
+    Thread thread = new Thread(work, "mesh-region-start");
+    thread.setDaemon(true);
+    thread.start();
   }
 
   /**

@@ -201,8 +201,8 @@ final class ShardKeeper extends AbstractBehavior<ShardKeeper.Command> {
     onObstacle.accept(hosts.obstacle());
     for (LocalEntities<?> local : types.values()) {
       // Behind an obstacle, a new coordinator would only log that members do not answer.
-      if (hosts.obstacle().isEmpty()) {
-        local.startRegion(peer.address(), () -> hosts);
+      if (hosts.obstacle().isEmpty() && !local.startRegion(peer.address(), () -> hosts)) {
+        return onRetire();
       }
       if (!local.review(hosts, peer.id())) {
         timers.startSingleTimer(Signal.REVIEW, WHILE_MISSING);
