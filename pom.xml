@@ -23,6 +23,7 @@
     <module>runtime/server</module>
     <module>runtime/cli</module>
     <module>runtime/spring</module>
+    <module>runtime/spring/client</module>
     <module>runtime/spring/example</module>
     <module>multi-jvm-tests</module>
   </modules>
@@ -53,6 +54,9 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <conscrypt.version>2.9.0</conscrypt.version>
     <selenium.version>4.53.0</selenium.version>
+    <spring-boot3.version>3.5.16</spring-boot3.version>
+    <spring.version>6.2.19</spring.version> <!-- as in Spring Boot 3 -->
+    <spring-boot4.version>4.2.1</spring-boot4.version>
     <jazzer.version>0.30.0</jazzer.version>
     <apiguardian.version>1.1.2</apiguardian.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -237,9 +241,12 @@
               <sourceFileExclude>dev/mesh/client/lock/HeldLocks.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/lock/RemoteSession.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/lock/SessionClock.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/worker/RemoteWorkers.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/memory/Entry.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/memory/Usage.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/memory/Write.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/spring/MeshLifecycle.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/spring/TemporaryMesh.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/BuiltInKinds.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/RunningHandler.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/schedule/ScheduleKind.java</sourceFileExclude>

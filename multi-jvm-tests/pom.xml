@@ -20,9 +20,9 @@
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-cli</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
-    <!-- Makes Maven build the starter before the package, and adds nothing to a class path. -->
+    <!-- Makes Maven build both starters before the package, and adds nothing to a class path. -->
     <dependency>
-      <groupId>dev.mesh</groupId><artifactId>mesh-spring-boot-starter</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
+      <groupId>dev.mesh</groupId><artifactId>mesh-client-spring-boot-starter</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>

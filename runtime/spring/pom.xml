@@ -10,12 +10,6 @@
   <artifactId>mesh-spring-boot-starter</artifactId>
   <name>Mesh starter: a peer in a Spring Boot application</name>
 
-  <properties>
-    <spring-boot3.version>3.5.16</spring-boot3.version>
-    <spring.version>6.2.19</spring.version> <!-- as in Spring Boot 3 -->
-    <spring-boot4.version>4.2.1</spring-boot4.version>
-  </properties>
-
   <dependencies>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>${spring-boot3.version}</version></dependency>
@@ -26,6 +20,7 @@
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
 
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version><optional>true</optional></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-jdbc</artifactId><version>${spring.version}</version><optional>true</optional></dependency>
     <dependency><groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-orm</artifactId><version>${spring.version}</version><scope>test</scope></dependency>

@@ -11,6 +11,7 @@
     <file><source>${mesh.cli}/../../pom.xml</source><outputDirectory>java</outputDirectory><destName>mesh-parent.pom</destName></file>
     <file><source>${mesh.cli}/../../multi-jvm-tests/target/mesh-testkit-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
     <file><source>${mesh.cli}/../spring/target/mesh-spring-boot-starter-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
+    <file><source>${mesh.cli}/../spring/client/target/mesh-client-spring-boot-starter-${project.version}.jar</source><outputDirectory>java</outputDirectory></file>
   </files>
   <fileSets>
     <fileSet><directory>${mesh.cli}/target</directory><outputDirectory>.</outputDirectory><includes><include>sbom.json</include></includes></fileSet>

@@ -7,7 +7,7 @@
 
   <properties>
     <mesh.version>@VERSION@</mesh.version>
-    <spring-boot.version>3.5.16</spring-boot.version>
+    <spring-boot.version>@BOOT@</spring-boot.version>
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -39,22 +39,13 @@
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>@WEB@</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-actuator</artifactId>
     </dependency>
-    <dependency>
-      <groupId>dev.mesh</groupId>
-      <artifactId>mesh-spring-boot-starter</artifactId>
-      <version>${mesh.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.mesh</groupId>
-      <artifactId>mesh-server</artifactId>
-      <version>${mesh.version}</version>
-    </dependency>
+    <!-- @STARTER@ -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>

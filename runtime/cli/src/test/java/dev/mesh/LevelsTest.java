@@ -24,6 +24,7 @@ class LevelsTest {
           "../peer",
           "../server",
           "../spring",
+          "../spring/client",
           ".");
 
   private static final Pattern NUMBERED_LEVEL =

@@ -77,6 +77,15 @@ class TutorialsIT {
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void springClientOnBoot4(MeshCluster cluster) throws Exception {
+    create("spring-client --boot 4", "java");
+    String maven = mavenWithoutTheMesh();
+    assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
+    Files.writeString(project.resolve("application.properties"), "server.port=0");
+    assertSurvivesAKill(cluster.urls(), maven + shown("mvn -q spring-boot:run"));
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void python(MeshCluster cluster) throws Exception {
     Languages.assumePython();
     create("python", "python");
@@ -124,7 +133,7 @@ class TutorialsIT {
 
   private void create(String template, String tutorial) throws Exception {
     project = folder.resolve("my 1st (shop)");
-    shell(unpacked, "bin/mesh new \"$1\" \"$2\"", template, project);
+    shell(unpacked, "bin/mesh new $1 \"$2\"", template, project);
     page = Files.readString(Path.of("../runtime/docs/tutorial-%s.md".formatted(tutorial)));
   }
 

@@ -27,6 +27,7 @@ import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.RefusedKeys;
 import dev.mesh.task.json.TransactionWarning;
+import dev.mesh.task.telemetry.TraceHeaders;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,6 +90,7 @@ public record RemoteMesh(MeshClient client) {
     TransactionWarning.check(kind);
     ObjectNode task = MeshClient.MAPPER.createObjectNode();
     String id = UUID.randomUUID().toString();
+    TraceHeaders.current().forEach(task::put);
     calls().submit(task.put("id", id).put("kind", kind).put("payloadBase64", payload));
     return id;
   }
@@ -105,7 +107,7 @@ public record RemoteMesh(MeshClient client) {
   @API(status = API.Status.INTERNAL)
   public String submitIntercepted(Task task) {
     TransactionWarning.check(task.kind());
-    calls().withReferences().submit(task, Optional.empty());
+    calls().withReferences().submit(TraceHeaders.traced(task), Optional.empty());
     return task.id();
   }
 
@@ -119,7 +121,7 @@ public record RemoteMesh(MeshClient client) {
   public Map<String, ClientException> submitAll(List<Task> given) {
     List<Task> tasks = given.stream().map(client.interceptors()::start).toList();
     tasks.forEach(it -> TransactionWarning.check(it.kind()));
-    List<ObjectNode> all = tasks.stream().map(NewTask::write).toList();
+    List<ObjectNode> all = tasks.stream().map(TraceHeaders::traced).map(NewTask::write).toList();
     Map<String, ClientException> refused = new LinkedHashMap<>();
     RefusedKeys keys = new RefusedKeys();
     for (int first = 0, end; first < all.size(); first = end) {
@@ -182,7 +184,10 @@ public record RemoteMesh(MeshClient client) {
     TaskView view =
         waitingFor(
             task.id(),
-            () -> calls().submit(task, Optional.of(TaskCalls.nextWait(timeout, 0))).value());
+            () ->
+                calls()
+                    .submit(TraceHeaders.traced(task), Optional.of(TaskCalls.nextWait(timeout, 0)))
+                    .value());
     Duration rest = timeout.minusNanos(System.nanoTime() - startNanos);
     return resultOf(
         view.status().terminal() || rest.isNegative() ? view : await(task.id(), rest), timeout);
@@ -278,7 +283,7 @@ public record RemoteMesh(MeshClient client) {
       Task task, String name, String signalId, byte[] value) {
     TransactionWarning.check(task.kind());
     return new WorkflowCalls(client)
-        .signalOrStart(NewTask.write(task), name, signalId, value)
+        .signalOrStart(NewTask.write(TraceHeaders.traced(task)), name, signalId, value)
         .value();
   }
 

@@ -56,9 +56,9 @@ final class NodeMetrics {
     put(Metric.THROUGHPUT, traffic.sentPerSecond());
     put(Metric.MESSAGES_SENT, traffic.sent());
     AttemptCounts attempts = AttemptCounts.get(mesh.system());
-    put(Metric.SUCCEEDED, attempts.succeeded());
-    put(Metric.FAILED, attempts.failed());
-    put(Metric.BUSY, attempts.busyNanos() / NANOS_PER_MILLI);
+    put(Metric.SUCCEEDED, attempts.runs().succeeded());
+    put(Metric.FAILED, attempts.runs().failed());
+    put(Metric.BUSY, attempts.runs().busyNanos() / NANOS_PER_MILLI);
     put(Metric.HUNG_THREADS, attempts.slots().hung().size());
     put(Metric.LENT_SLOTS, attempts.slots().lent());
     put(Metric.WITHHELD_SLOTS, attempts.slots().withheld());

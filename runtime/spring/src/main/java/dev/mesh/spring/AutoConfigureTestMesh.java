@@ -12,6 +12,9 @@ import org.springframework.context.annotation.Import;
  * Gives the context of a {@code SpringBootTest} a mesh of its own: one peer, on free ports, with a
  * temporary folder that is deleted when the context closes. The application's folder, seeds and
  * ports are ignored, and its other settings apply. Tests that share a context share its mesh.
+ *
+ * <p>With the client starter, the application reaches that peer over HTTP, and its URL and keys are
+ * ignored. The test then needs {@code mesh-testkit} or {@code mesh-server}.
  */
 @Documented
 @Inherited

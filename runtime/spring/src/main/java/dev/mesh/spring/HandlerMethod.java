@@ -3,6 +3,7 @@ package dev.mesh.spring;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.springframework.core.annotation.AnnotatedElementUtils.findMergedAnnotation;
 
+import dev.mesh.client.RemoteSchedule;
 import dev.mesh.json.ResultWriter;
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.HandlerRegistry;
@@ -10,7 +11,6 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.replay.HandlerRun;
-import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.usercode.Returned;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.workflow.Kind;
@@ -45,6 +45,7 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Calls a method with {@link MeshHandler} through its bean's proxy, so that advice applies. */
@@ -55,15 +56,20 @@ record HandlerMethod(
     Optional<Kind<Void, byte[]>> typed,
     RollbackGuard guard)
     implements TaskHandler {
+  /** Only the peer's library can check a cron expression. */
+  private static final boolean HAS_PEER =
+      ClassUtils.isPresent("dev.mesh.Mesh", HandlerMethod.class.getClassLoader());
+
   /** Registers the annotated methods of all beans, after checking all. Returns their schedules. */
-  static List<Schedule> register(ConfigurableListableBeanFactory beans, HandlerRegistry registry) {
+  static List<RemoteSchedule> register(
+      ConfigurableListableBeanFactory beans, HandlerRegistry registry) {
     HandlerRun.guardSteps(RollbackGuard::obstacleToStep);
     HandlerRun.guardThreads(new SpringThreads());
     if (Transactions.canBeWatched()) {
       RunTransactions.watch(beans);
     }
     Map<String, HandlerMethod> handlers = new HashMap<>();
-    List<Schedule> schedules = new ArrayList<>();
+    List<RemoteSchedule> schedules = new ArrayList<>();
     for (String name : beans.getBeanNamesForType(Object.class)) {
       Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
       if (type == null || ScopedProxyUtils.isScopedTarget(name)) {
@@ -89,9 +95,12 @@ record HandlerMethod(
         }
         if (!when.isEmpty()) {
           ZoneId zone = ZoneId.of(beans.resolveEmbeddedValue(found.getValue().zone()));
-          schedules.add(Schedule.of(kind, when, Task.of(kind)).zone(zone));
+          schedules.add(RemoteSchedule.of(kind, when, Task.of(kind)).zone(zone));
         }
       }
+    }
+    if (HAS_PEER) {
+      schedules.forEach(EmbeddedPeer::checked);
     }
     handlers.values().forEach(it -> HandlerCall.watch(it.bean));
     handlers.forEach((kind, it) -> it.registerAt(registry, kind));

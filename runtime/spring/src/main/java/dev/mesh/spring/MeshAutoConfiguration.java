@@ -1,9 +1,12 @@
 package dev.mesh.spring;
 
 import dev.mesh.Mesh;
+import dev.mesh.libraries.Libraries;
 import dev.mesh.workflow.Workflows;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -17,26 +20,45 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Starts a peer, and offers it as the bean {@link Mesh} and the health indicator {@code mesh}. */
+/**
+ * Offers {@link Workflows}, the outbox, metrics and the health indicator {@code mesh}. Unless the
+ * application has the client starter, this also starts a peer, and offers it as the bean {@link
+ * Mesh}.
+ */
 @AutoConfiguration(
     afterName = {
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
       "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
     })
 public class MeshAutoConfiguration {
-  @Bean(destroyMethod = "stop") // also if the context fails before its start
-  MeshLifecycle meshLifecycle(ConfigurableApplicationContext context) {
-    return new MeshLifecycle(context);
+  @Bean
+  Workflows meshWorkflows(MeshLifecycle mesh) {
+    return mesh.workflows();
   }
 
-  @Bean
-  Mesh mesh(MeshLifecycle peer) {
-    return peer.mesh;
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(Mesh.class)
+  @ConditionalOnMissingBean(MeshLifecycle.class) // the client starter has its own
+  static class Peer {
+    @Bean(destroyMethod = "stop") // also if the context fails before its start
+    EmbeddedPeer meshLifecycle(ConfigurableApplicationContext context) {
+      Libraries.checkPeer(); // Pekko would fail first, without naming the version
+      return new EmbeddedPeer(context);
+    }
+
+    @Bean
+    Mesh mesh(EmbeddedPeer peer) {
+      return peer.mesh;
+    }
   }
 
-  @Bean
-  Workflows meshWorkflows(MeshLifecycle peer) {
-    return peer.mesh.workflows();
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(MeterBinder.class)
+  static class Metrics {
+    @Bean
+    RunMeters meshRunMeters(ObjectProvider<MeshLifecycle> mesh) {
+      return new RunMeters(mesh);
+    }
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -47,8 +69,8 @@ public class MeshAutoConfiguration {
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(DataSource.class)
     @DependsOnDatabaseInitialization // a migration may create the table
-    MeshOutbox meshOutbox(MeshLifecycle peer, DataSource database) throws SQLException {
-      return new MeshOutbox(peer.mesh.workflows(), database);
+    MeshOutbox meshOutbox(MeshLifecycle mesh, DataSource database) throws SQLException {
+      return new MeshOutbox(mesh.workflows(), database);
     }
   }
 
@@ -56,8 +78,8 @@ public class MeshAutoConfiguration {
   @ConditionalOnClass(HealthIndicator.class)
   static class Boot3Health {
     @Bean
-    HealthIndicator meshHealthIndicator(MeshLifecycle peer) {
-      return () -> Health.status(peer.status()).withDetails(peer.details()).build();
+    HealthIndicator meshHealthIndicator(MeshLifecycle mesh) {
+      return () -> Health.status(mesh.status()).withDetails(mesh.details()).build();
     }
   }
 
@@ -66,10 +88,10 @@ public class MeshAutoConfiguration {
   static class Boot4Health {
     @Bean
     org.springframework.boot.health.contributor.HealthIndicator meshHealthIndicator(
-        MeshLifecycle peer) {
+        MeshLifecycle mesh) {
       return () ->
-          org.springframework.boot.health.contributor.Health.status(peer.status())
-              .withDetails(peer.details())
+          org.springframework.boot.health.contributor.Health.status(mesh.status())
+              .withDetails(mesh.details())
               .build();
     }
   }

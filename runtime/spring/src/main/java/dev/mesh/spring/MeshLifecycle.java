@@ -1,157 +1,103 @@
 package dev.mesh.spring;
 
-import com.typesafe.config.Config;
-import dev.mesh.Mesh;
-import dev.mesh.MeshBuilder;
-import dev.mesh.events.PeerMode;
+import dev.mesh.task.Interceptor;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import dev.mesh.client.RemoteSchedule;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
-import dev.mesh.libraries.Libraries;
-import dev.mesh.peer.TracingSetup;
-import dev.mesh.persistence.store.Store;
-import dev.mesh.persistence.store.StoreException;
+import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.json.TransactionWarning;
-import dev.mesh.task.schedule.Schedule;
+import dev.mesh.task.telemetry.RunCounts;
+import dev.mesh.task.telemetry.TraceHeaders;
+import dev.mesh.workflow.Workflows;
 import io.opentelemetry.api.OpenTelemetry;
-import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.apache.pekko.actor.BootstrapSetup;
-import org.apache.pekko.actor.setup.ActorSystemSetup;
-import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.PostStop;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.boot.availability.AvailabilityChangeEvent;
-import org.springframework.boot.availability.LivenessState;
+import java.util.Optional;
+import org.apiguardian.api.API;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.env.Environment;
 
-/** Owns the peer. The peer takes tasks once all beans exist, and stops before any is closed. */
-final class MeshLifecycle implements SmartLifecycle {
-  private static final Logger LOG = LoggerFactory.getLogger(MeshLifecycle.class);
-  private static final int SCHEDULE_ATTEMPTS = 100;
-
+/**
+ * An application's way to its mesh: a peer of its own, or the client starter's connection. Handlers
+ * take tasks once all beans exist, and stop before any bean is closed.
+ */
+@API(status = API.Status.INTERNAL)
+public abstract class MeshLifecycle implements SmartInitializingSingleton, SmartLifecycle {
   private final ConfigurableApplicationContext context;
-  private final ActorSystem<?> system;
-  private final CompletableFuture<Void> guardianStopped = new CompletableFuture<>();
-  final Mesh mesh;
   private volatile boolean isRunning;
-  private volatile String whyBroken = "";
-  private volatile boolean hasLeft;
-  private volatile OpenTelemetry telemetry = OpenTelemetry.noop();
+  private volatile Optional<OpenTelemetry> telemetry = Optional.empty();
 
-  MeshLifecycle(ConfigurableApplicationContext context) {
+  protected MeshLifecycle(ConfigurableApplicationContext context) {
     this.context = context;
-    Libraries.checkPeer(); // Pekko would fail first, without naming the version
     context.getBeanProvider(ValueMapper.class).ifAvailable(MeshJson::use);
     TransactionWarning.detectWith(Transactions::isOpen);
-    TemporaryMesh temporary = context.getBeanProvider(TemporaryMesh.class).getIfAvailable();
-    Config config =
-        temporary == null
-            ? MeshProperties.toConfig(context.getEnvironment(), context.getClassLoader())
-            : temporary.toConfig(context.getEnvironment(), context.getClassLoader());
-    ActorSystemSetup setup =
-        ActorSystemSetup.create(BootstrapSetup.create(config), new TracingSetup(() -> telemetry));
-    system = ActorSystem.create(guardian(), "mesh", setup);
-    try {
-      mesh = Mesh.get(system);
-    } catch (RuntimeException e) {
-      stop();
-      if (e instanceof StoreException
-          && Store.isInUse(Path.of(config.getString("mesh.data-dir")))) {
-        throw new StoreException(
-            e.getMessage() + ". In a test, @AutoConfigureTestMesh does that for each context", e);
-      }
-      throw e;
-    }
   }
 
-  /** The guardian stops first. After a fatal error, the actor system may never get to its end. */
-  private Behavior<Void> guardian() {
-    return Behaviors.receive(Void.class)
-        .onSignal(
-            PostStop.class,
-            stop -> {
-              guardianStopped.complete(null);
-              return Behaviors.same();
-            })
-        .build();
+  /** Reads Spring's switch for virtual threads, which Spring ignores before JDK 21. */
+  public static boolean usesVirtualThreads(Environment environment) {
+    return HandlerThreads.VIRTUAL.isAvailable()
+        && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false);
+  }
+
+  protected abstract Workflows workflows();
+
+  protected abstract HandlerRegistry handlers();
+
+  protected abstract RunCounts counts();
+
+  /** Goes on after the handlers are registered, and sees to it that their schedules get stored. */
+  protected abstract void begin(List<RemoteSchedule> schedules);
+
+  /** Lets the running handlers finish, and stops. May be called again, and without a start. */
+  protected abstract void end();
+
+  /** Returns the code of a status of Actuator's health. */
+  protected abstract String status();
+
+  protected abstract Map<String, String> details();
+
+  /** Returns the application's bean; empty before the start. */
+  protected final Optional<OpenTelemetry> telemetry() {
+    return telemetry;
+  }
+
+  /** Waits for all beans, because an interceptor may need the bean {@link Workflows}. */
+  @Override
+  public final void afterSingletonsInstantiated() {
+    context.getBeanProvider(Interceptor.class).orderedStream().forEach(it -> workflows().intercept(it));
   }
 
   @Override
-  public void start() {
+  public final void start() {
     isRunning = true;
-    context.getBeanProvider(OpenTelemetry.class).ifUnique(it -> telemetry = it);
-    HandlerMethod.register(context.getBeanFactory(), mesh.tasks())
-        .forEach(schedule -> mesh.ready().thenRun(() -> put(schedule, SCHEDULE_ATTEMPTS)));
-    mesh.left().thenRun(() -> hasLeft = true);
-    mesh.failed().thenAccept(this::onBroken);
-    mesh.mustBeReplaced().thenAccept(this::onBroken);
-    guardianStopped
-        .minimalCompletionStage()
-        .thenRun(() -> onBroken("its actor system has terminated"));
-    if (system.settings().config().getList("mesh.seeds").isEmpty()) { // others may never come
-      mesh.ready().toCompletableFuture().copy().completeOnTimeout(mesh, 1, TimeUnit.MINUTES).join();
+    if (TraceHeaders.hasOpenTelemetry()) {
+      telemetry = Optional.ofNullable(context.getBeanProvider(OpenTelemetry.class).getIfUnique());
     }
-  }
-
-  private void put(Schedule schedule, int attempts) {
-    CompletableFuture.completedStage(schedule)
-        .thenCompose(mesh.schedules()::put)
-        .whenComplete(
-            (next, failure) -> {
-              if (failure != null && isRunning && attempts > 1) {
-                LOG.warn("Storing the schedule {} again: {}", schedule.name(), failure.toString());
-                CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS)
-                    .execute(() -> put(schedule, attempts - 1));
-              } else if (failure != null) {
-                onBroken("the schedule %s cannot be stored".formatted(schedule.name()));
-              }
-            });
-  }
-
-  private void onBroken(Object reason) {
-    if (isRunning) {
-      whyBroken = reason.toString();
-      LOG.error("The peer {} cannot go on; restart the application: {}", mesh.self(), whyBroken);
-      AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);
-    }
-  }
-
-  String status() {
-    boolean isUp = isRunning && !hasLeft && mesh.mode() == PeerMode.NORMAL;
-    return !whyBroken.isEmpty() ? "DOWN" : isUp ? "UP" : "OUT_OF_SERVICE";
-  }
-
-  Map<String, String> details() {
-    return whyBroken.isEmpty()
-        ? Map.of("peer", mesh.self().value(), "mode", mesh.mode().text())
-        : Map.of("peer", mesh.self().value(), "reason", whyBroken);
+    begin(HandlerMethod.register(context.getBeanFactory(), handlers()));
   }
 
   /** Stops after the web server and message listeners, and before executors and connections. */
   @Override
-  public int getPhase() {
+  public final int getPhase() {
     return DEFAULT_PHASE - 4096;
   }
 
-  /** Keeps the tests of Spring 7 from stopping a cached context: a peer cannot start again. */
-  public boolean isPauseable() {
+  /** Keeps the tests of Spring 7 from stopping a cached context, which could not start again. */
+  public final boolean isPauseable() {
     return false;
   }
 
   @Override
-  public boolean isRunning() {
+  public final boolean isRunning() {
     return isRunning;
   }
 
   @Override
-  public void stop() {
+  public final void stop() {
     isRunning = false;
-    MeshBuilder.stop(system);
+    end();
   }
 }

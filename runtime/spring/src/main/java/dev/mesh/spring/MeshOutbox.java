@@ -1,7 +1,7 @@
 package dev.mesh.spring;
 
 import dev.mesh.task.Task;
-import dev.mesh.task.service.TraceHeaders;
+import dev.mesh.task.telemetry.TraceHeaders;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.TaskOutbox;
 import dev.mesh.workflow.TypedTask;
@@ -11,7 +11,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -72,22 +71,12 @@ public final class MeshOutbox implements AutoCloseable {
    */
   public <R> TaskHandle<R> enqueue(TypedTask<R> task) {
     return insert(
-        (outbox, connection) -> outbox.enqueue(connection, task.with(MeshOutbox::traced)));
+        (outbox, connection) -> outbox.enqueue(connection, task.with(TraceHeaders::traced)));
   }
 
   /** Adds a task of any kind, and returns its id. */
   public String enqueue(Task task) {
-    return insert((outbox, connection) -> outbox.enqueue(connection, traced(task)));
-  }
-
-  /** Names the current span in the task, because another thread submits the task. */
-  private static Task traced(Task task) {
-    return TraceHeaders.traceOf(task)
-        .map(
-            it ->
-                task.metadata(
-                    task.metadata().withTrace(Optional.of(it.traceparent()), it.tracestate())))
-        .orElse(task);
+    return insert((outbox, connection) -> outbox.enqueue(connection, TraceHeaders.traced(task)));
   }
 
   private interface Insert<T> {

@@ -3,7 +3,9 @@ package dev.mesh.spring;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.MeshBuilder;
-import dev.mesh.task.HandlerThreads;
+import dev.mesh.peer.settings.UnusedSettings;
+import dev.mesh.persistence.OldSettings;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -19,6 +21,16 @@ import org.springframework.core.env.EnumerablePropertySource;
 
 /** Turns Spring's properties below {@code mesh} and {@code pekko} into a peer's configuration. */
 final class MeshProperties {
+  private static final String ORIGIN = "@AutoConfigureTestMesh";
+  private static final String ALONE =
+      """
+      mesh { seeds = [], expect = 1, manage-cluster = on, node.leave-on-stop = off }
+      mesh.replication { link-port = 0, advertised-link-port = 0 }
+      pekko.cluster.seed-nodes = []
+      pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
+      pekko.remote.artery.bind { hostname = "", port = "" }
+      """;
+
   private MeshProperties() {}
 
   /** Ranks the properties first, then {@code application.conf}, then a launched peer's file. */
@@ -26,8 +38,22 @@ final class MeshProperties {
     return toConfig(ConfigFactory.empty(), environment, loader);
   }
 
+  /** Returns the application's configuration, without all that another peer could share. */
+  static Config toTestConfig(Path folder, ConfigurableEnvironment environment, ClassLoader loader) {
+    Config own = testSetting("mesh.data-dir", folder.toString());
+    Config config =
+        toConfig(own.withFallback(ConfigFactory.parseString(ALONE)), environment, loader);
+    return OldSettings.isSetByUser(OldSettings.translate(config), UnusedSettings.HTTP_PORT)
+        ? testSetting(UnusedSettings.HTTP_PORT, 0).withFallback(config)
+        : config;
+  }
+
+  private static Config testSetting(String key, Object value) {
+    return ConfigFactory.parseMap(Map.of(key, value), ORIGIN);
+  }
+
   /** Ranks {@code overrides} above all other sources. */
-  static Config toConfig(
+  private static Config toConfig(
       Config overrides, ConfigurableEnvironment environment, ClassLoader loader) {
     Config reference = ConfigFactory.defaultReferenceUnresolved(loader);
     Config own =
@@ -40,10 +66,8 @@ final class MeshProperties {
         overrides.withFallback(own).withFallback(threadsOf(environment)), loader);
   }
 
-  /** Follows Spring's switch for virtual threads, which Spring ignores before JDK 21. */
   private static Config threadsOf(ConfigurableEnvironment environment) {
-    return HandlerThreads.VIRTUAL.isAvailable()
-            && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false)
+    return MeshLifecycle.usesVirtualThreads(environment)
         ? ConfigFactory.parseMap(Map.of("mesh.tasks.virtual-threads", true), "Spring properties")
         : ConfigFactory.empty();
   }

@@ -1,52 +1,76 @@
 package dev.mesh.spring;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
-import dev.mesh.peer.settings.UnusedSettings;
-import dev.mesh.persistence.FileTrees;
-import dev.mesh.persistence.OldSettings;
+import dev.mesh.Mesh;
+import dev.mesh.MeshBuilder;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
+import java.util.Optional;
+import org.apiguardian.api.API;
 import org.springframework.beans.factory.DisposableBean;
-import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.FileSystemUtils;
 
-/** The bean behind {@link AutoConfigureTestMesh}. It owns the folder, and outlives the peer. */
-final class TemporaryMesh implements DisposableBean {
-  private static final String ORIGIN = "@AutoConfigureTestMesh";
-  private static final String ALONE =
-      """
-      mesh { seeds = [], expect = 1, manage-cluster = on, node.leave-on-stop = off }
-      mesh.replication { link-port = 0, advertised-link-port = 0 }
-      pekko.cluster.seed-nodes = []
-      pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
-      pekko.remote.artery.bind { hostname = "", port = "" }
-      """;
-
+/** The bean behind {@link AutoConfigureTestMesh}. It owns the folder, and outlives the handlers. */
+@API(status = API.Status.INTERNAL)
+public final class TemporaryMesh implements DisposableBean {
   private final Path folder;
+  private volatile Runnable stop = () -> {};
+  private Optional<URI> address = Optional.empty();
 
   TemporaryMesh() throws IOException {
     folder = Files.createTempDirectory("mesh-test-");
   }
 
-  /** Returns the application's configuration, without all that another peer could share. */
-  Config toConfig(ConfigurableEnvironment environment, ClassLoader loader) {
-    Config own = setting("mesh.data-dir", folder.toString());
-    Config config =
-        MeshProperties.toConfig(
-            own.withFallback(ConfigFactory.parseString(ALONE)), environment, loader);
-    return OldSettings.isSetByUser(OldSettings.translate(config), UnusedSettings.HTTP_PORT)
-        ? setting(UnusedSettings.HTTP_PORT, 0).withFallback(config)
-        : config;
+  Path folder() {
+    return folder;
   }
 
-  private static Config setting(String key, Object value) {
-    return ConfigFactory.parseMap(Map.of(key, value), ORIGIN);
+  /** Returns the address of a peer, for an application that is none. The first call starts it. */
+  public synchronized URI serve() {
+    address = address.or(() -> Optional.of(startPeer()));
+    return address.orElseThrow();
+  }
+
+  private URI startPeer() {
+    Assert.state(
+        ClassUtils.isPresent("dev.mesh.server.ServerInApplication", getClass().getClassLoader()),
+        "@AutoConfigureTestMesh starts a peer, but the client starter brings none; add dev.mesh:mesh-testkit with the scope test");
+    int port = freePort();
+    stop = Peer.start(folder, port);
+    return URI.create("http://127.0.0.1:" + port);
+  }
+
+  private static int freePort() {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return socket.getLocalPort();
+    } catch (IOException e) {
+      throw new UncheckedIOException("the mesh of the test finds no free port", e);
+    }
+  }
+
+  /** Keeps the peer's types out of the bean's class, which Spring inspects. */
+  private static final class Peer {
+    /** Returns the action that stops the peer. */
+    static Runnable start(Path folder, int httpPort) {
+      Mesh mesh =
+          Mesh.builder(folder)
+              .seeds(1)
+              .httpPort(httpPort)
+              .set("pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off") // Spring stops it
+              .start();
+      return () -> MeshBuilder.stop(mesh.system());
+    }
   }
 
   @Override
   public void destroy() throws IOException {
-    FileTrees.delete(folder);
+    stop.run();
+    FileSystemUtils.deleteRecursively(folder);
   }
 }

@@ -1,5 +1,9 @@
 package dev.mesh.spring;
 
+import dev.mesh.task.Interceptor;
+import org.springframework.core.annotation.Order;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -105,6 +109,23 @@ class StarterTest {
                   .addSpanProcessor(SimpleSpanProcessor.create(SPANS))
                   .build())
           .build();
+    }
+
+    @Bean
+    @Order(2)
+    Interceptor inner() {
+      return new Signing("b");
+    }
+
+    @Bean
+    @Order(1)
+    Interceptor outer() {
+      return new Signing("a");
+    }
+
+    @MeshHandler("signed")
+    String signed(TaskContext task) {
+      return task.metadata().tags().get("by");
     }
 
     @Bean
@@ -398,6 +419,22 @@ class StarterTest {
   static class ScheduledWithPayload {
     @MeshHandler(value = "nightly", schedule = "@daily")
     void run(Line line) {}
+  }
+
+  @Test
+  void appliesTheInterceptorsInTheirOrder() {
+    assertEquals("ab", run(Task.of("signed")).as(String.class));
+  }
+
+  @Test
+  void countsRunsForMicrometer() {
+    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    context.getBean(MeterBinder.class).bindTo(registry);
+    double before = registry.get("mesh.attempts.succeeded").functionCounter().count();
+
+    run(Task.of("advised"));
+
+    assertTrue(registry.get("mesh.attempts.succeeded").functionCounter().count() > before);
   }
 
   @Test

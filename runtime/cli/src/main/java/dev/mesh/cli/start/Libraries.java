@@ -35,7 +35,8 @@ record Libraries(Path home) {
           "server",
           "cli",
           "testkit",
-          "spring-boot-starter");
+          "spring-boot-starter",
+          "client-spring-boot-starter");
 
   Map<String, byte[]> python() throws IOException {
     return read(home.resolve("python/mesh"), ".*\\.py|py\\.typed", "mesh/");
@@ -73,6 +74,7 @@ record Libraries(Path home) {
       case "cli" -> locate(fileName("runtime", "jar"), "cli/target/" + name); // see assembly.xml
       case "testkit" -> locate("java/" + name, "../multi-jvm-tests/target/" + name);
       case "spring-boot-starter" -> locate("java/" + name, "spring/target/" + name);
+      case "client-spring-boot-starter" -> locate("java/" + name, "spring/client/target/" + name);
       default -> locate("lib/" + name, "cli/target/lib/" + name);
     };
   }

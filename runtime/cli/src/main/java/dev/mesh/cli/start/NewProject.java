@@ -13,14 +13,13 @@ import java.util.Map;
 import java.util.Set;
 
 /** A template with the folder that gets its files. No file contains the name of that folder. */
-record NewProject(Template template, Path folder) {
+record NewProject(Template template, Path folder, SpringBoot boot) {
   NewProject {
     if (folder.toString().isBlank()) {
       throw CliException.wrongUsage("the folder's name is empty; give one like orders");
     }
     folder = folder.toAbsolutePath();
-    if ((template == Template.JAVA || template == Template.SPRING)
-        && folder.toString().contains("%")) {
+    if ((template == Template.JAVA || template.isSpring()) && folder.toString().contains("%")) {
       throw CliException.wrongUsage(
           "Maven would misread '%s' as a URL; choose a path without a percent sign"
               .formatted(folder));
@@ -30,6 +29,10 @@ record NewProject(Template template, Path folder) {
       throw CliException.wrongUsage(
           "Maven and npm cannot work in '%s'; choose a path without a colon".formatted(folder));
     }
+  }
+
+  NewProject(Template template, Path folder) {
+    this(template, folder, SpringBoot.V3);
   }
 
   /** Writes the files. Writes none if a library is missing, or if one of the names is taken. */
@@ -61,7 +64,7 @@ record NewProject(Template template, Path folder) {
 
   private Map<String, byte[]> read(Libraries libraries) {
     try {
-      return template.files(libraries);
+      return template.files(libraries, boot);
     } catch (IOException e) {
       throw new CliException(
           ExitCode.FAILED,

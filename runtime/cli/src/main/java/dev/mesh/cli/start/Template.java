@@ -16,9 +16,12 @@ import java.util.stream.Stream;
 enum Template {
   JAVA,
   SPRING,
+  SPRING_CLIENT,
   PYTHON,
   TYPESCRIPT;
 
+  private static final String ROOT = "/mesh-new/";
+  private static final String STARTER = "    <!-- @STARTER@ -->\n";
   private static final String README = "README.md";
   private static final List<String> MAVEN_FILES =
       List.of(
@@ -29,25 +32,35 @@ enum Template {
 
   static Template named(String name) {
     for (Template template : values()) {
-      if (template.name().equalsIgnoreCase(name)) {
+      if (template.text().equalsIgnoreCase(name)) {
         return template;
       }
     }
     throw CliException.wrongUsage(
-        "there is no template '%s'; choose java, spring, python or typescript".formatted(name));
+        "there is no template '%s'; choose java, spring, spring-client, python or typescript"
+            .formatted(name));
+  }
+
+  /** Returns the name on the command line. */
+  String text() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  boolean isSpring() {
+    return this == SPRING || this == SPRING_CLIENT;
   }
 
   /** Returns the contents of all files, by their paths in the project. */
-  Map<String, byte[]> files(Libraries libraries) throws IOException {
+  Map<String, byte[]> files(Libraries libraries, SpringBoot boot) throws IOException {
     Map<String, byte[]> files =
         new TreeMap<>(
             switch (this) {
-              case JAVA, SPRING -> libraries.mavenRepository();
+              case JAVA, SPRING, SPRING_CLIENT -> libraries.mavenRepository();
               case PYTHON -> libraries.python();
               case TYPESCRIPT -> libraries.typeScript();
             });
     for (String path : sources()) {
-      files.put(path, text(path).getBytes(UTF_8));
+      files.put(path, boot.fillIn(read(path)).getBytes(UTF_8));
     }
     files.put(README, nextSteps().getBytes(UTF_8));
     files.put(".gitignore", resource("gitignore")); // Maven would leave out the name with the dot
@@ -58,13 +71,13 @@ enum Template {
   }
 
   String nextSteps() throws IOException {
-    return text(README);
+    return read(README);
   }
 
   private List<String> sources() {
     return switch (this) {
       case JAVA -> MAVEN_FILES;
-      case SPRING ->
+      case SPRING, SPRING_CLIENT ->
           Stream.concat(
                   MAVEN_FILES.stream(), Stream.of("src/main/resources/application.properties"))
               .toList();
@@ -79,13 +92,17 @@ enum Template {
     };
   }
 
-  private String text(String path) throws IOException {
-    byte[] content = resource(name().toLowerCase(Locale.ROOT) + "/" + path);
-    return new String(content, UTF_8).replace("@VERSION@", Release.version());
+  /** The template of the client starter has only the files that differ from those of the peer's. */
+  private String read(String path) throws IOException {
+    String own = text() + "/" + path;
+    boolean isShared = this == SPRING_CLIENT && Template.class.getResource(ROOT + own) == null;
+    String content = new String(resource(isShared ? SPRING.text() + "/" + path : own), UTF_8);
+    return (content.contains(STARTER) ? content.replace(STARTER, read("starter.xml")) : content)
+        .replace("@VERSION@", Release.version());
   }
 
   private static byte[] resource(String path) throws IOException {
-    try (InputStream in = Template.class.getResourceAsStream("/mesh-new/" + path)) {
+    try (InputStream in = Template.class.getResourceAsStream(ROOT + path)) {
       return in.readAllBytes();
     }
   }

@@ -30,6 +30,7 @@ import java.util.concurrent.Executor;
 final class Claims {
   private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
   private static final String WORK = "/v1/work";
+  private static final Set<String> DENIALS = Set.of("unauthorized", "forbidden");
   private static final Duration WAIT = Duration.ofSeconds(10);
   private static final long FIRST_PAUSE_MILLIS = 50;
   private static final long LONGEST_PAUSE_MILLIS = 2_000;
@@ -43,6 +44,7 @@ final class Claims {
   private final Reports reports;
   private final Declarations declarations;
   private final Executor pool;
+  private final Instruments instruments;
   private final Map<String, TaskHandler> handlers = new ConcurrentHashMap<>();
   private final Thread thread = new Thread(this::run, "mesh-worker-claims");
 
@@ -54,6 +56,7 @@ final class Claims {
 
   private long pauseMillis;
   private String lastProblem = "";
+  private volatile Optional<String> denial = Optional.empty();
 
   /** Whether the thread waits for a peer, and so may be interrupted. Guarded by this object. */
   private boolean isAsking;
@@ -64,7 +67,8 @@ final class Claims {
       WorkerOptions options,
       Slots slots,
       Sessions sessions,
-      Executor pool) {
+      Executor pool,
+      Instruments instruments) {
     this.client = client;
     this.waitingClient = client.withTimeouts(Duration.ZERO, WAIT.plus(RemoteWorker.ANSWER_TIMEOUT));
     this.name = Optional.of(name);
@@ -75,6 +79,7 @@ final class Claims {
     this.reports = new Reports(client, pool);
     this.declarations = new Declarations(client);
     this.pool = pool;
+    this.instruments = instruments;
     thread.setDaemon(false);
   }
 
@@ -221,7 +226,15 @@ final class Claims {
       RunInput task = input(claimed);
       RemoteRun run =
           new RemoteRun(
-              task, claimed.featureLevel(), session, client, reports, declarations, slots, pool);
+              task,
+              claimed.featureLevel(),
+              session,
+              client,
+              reports,
+              declarations,
+              slots,
+              pool,
+              instruments);
       slots.add(run);
       if (!session.isAlive()) {
         run.stop();
@@ -248,7 +261,12 @@ final class Claims {
     results.forEach(it -> pool.execute(() -> it.run().deliver(it.report())));
   }
 
+  Optional<String> denial() {
+    return denial;
+  }
+
   private void noteRecovery() {
+    denial = Optional.empty();
     if (!lastProblem.isEmpty()) {
       LOG.log(Level.INFO, "the worker can claim tasks again");
       lastProblem = "";
@@ -268,6 +286,9 @@ final class Claims {
       LOG.log(Level.WARNING, "the worker cannot claim tasks, and tries again: {0}", problem);
     }
     lastProblem = problem;
+    boolean isDenied =
+        failure instanceof ClientException it && DENIALS.contains(it.code().orElse(""));
+    denial = isDenied ? Optional.of(problem) : Optional.empty();
     pauseMillis = Math.min(Math.max(FIRST_PAUSE_MILLIS, 2 * pauseMillis), LONGEST_PAUSE_MILLIS);
     slots.awaitClose(pauseMillis);
   }

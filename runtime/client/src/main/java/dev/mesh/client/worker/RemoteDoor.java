@@ -1,5 +1,6 @@
 package dev.mesh.client.worker;
 
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.TaskWaits;
@@ -7,7 +8,6 @@ import dev.mesh.client.ValueCalls;
 import dev.mesh.client.WorkflowCalls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.spec.Serial;
-import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskPage;
@@ -19,14 +19,12 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
-import dev.mesh.task.usercode.Interceptors;
+import dev.mesh.task.telemetry.TraceHeaders;
 import dev.mesh.wire.Refusal;
 import dev.mesh.workflow.Door;
 import dev.mesh.workflow.KindHandler;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -47,7 +45,7 @@ import java.util.stream.Stream;
  */
 record RemoteDoor(
     RemoteMesh mesh,
-    Workers workers,
+    RemoteWorkers workers,
     Executor calls,
     Executor waits,
     CallOrder order,
@@ -61,63 +59,9 @@ record RemoteDoor(
   /** After this time, a wait notices a close, and gives its thread to the next one in the queue. */
   private static final Duration TURN = Duration.ofSeconds(5);
 
-  /** The worker of each kind. */
-  static final class Workers {
-    private record OfKind(RemoteWorker worker, int concurrency) {}
-
-    private final WorkerOptions options;
-    private final HandlerThreads threads;
-    private final Map<String, OfKind> byKind = new HashMap<>();
-    private volatile boolean isClosed;
-
-    Workers(WorkerOptions options, HandlerThreads threads) {
-      this.options = options;
-      this.threads = threads;
-    }
-
-    synchronized void handle(RemoteMesh mesh, KindHandler<?, ?> handler) {
-      String kind = handler.kind().name();
-      int concurrency = handler.kind().concurrency();
-      if (isClosed) {
-        throw new IllegalStateException(
-            "these workflows are closed, and cannot handle '%s'; create others".formatted(kind));
-      } else if (byKind.containsKey(kind) && byKind.get(kind).concurrency() != concurrency) {
-        byKind.remove(kind).worker().close();
-      }
-      byKind
-          .computeIfAbsent(
-              kind,
-              any ->
-                  new OfKind(
-                      RemoteWorker.of(mesh, options.concurrency(concurrency), threads),
-                      concurrency))
-          .worker()
-          .handle(kind, handler);
-    }
-
-    /** Closes all at once, so that they share one grace time. */
-    synchronized void close() {
-      isClosed = true;
-      CompletableFuture.allOf(
-              byKind.values().stream()
-                  .map(
-                      it ->
-                          CompletableFuture.runAsync(
-                              it.worker()::close,
-                              work -> new Thread(work, "mesh-worker-close").start()))
-                  .toArray(CompletableFuture<?>[]::new))
-          .join();
-    }
-  }
-
-  static RemoteDoor of(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
+  static RemoteDoor of(RemoteMesh mesh, RemoteWorkers workers) {
     return new RemoteDoor(
-        mesh,
-        new Workers(options, threads),
-        pool(CALL_THREADS),
-        pool(WAIT_THREADS),
-        new CallOrder(MAX_QUEUED),
-        false);
+        mesh, workers, pool(CALL_THREADS), pool(WAIT_THREADS), new CallOrder(MAX_QUEUED), false);
   }
 
   private static Executor pool(int size) {
@@ -145,7 +89,7 @@ record RemoteDoor(
 
   @Override
   public void handle(KindHandler<?, ?> handler) {
-    workers.handle(mesh, handler);
+    workers.handle(handler.kind().name(), handler);
   }
 
   @Override
@@ -155,15 +99,18 @@ record RemoteDoor(
 
   @Override
   public CompletionStage<?> enqueue(Task task) {
-    return inOrder(
-        task.metadata().turns().key().map(any -> task.id()), () -> mesh.submitIntercepted(task));
+    return submit(mesh, task);
   }
 
   @Override
   public CompletionStage<?> offer(Task task) {
-    RemoteMesh once = new RemoteMesh(mesh.client().withoutRetries());
+    return submit(new RemoteMesh(mesh.client().withoutRetries()), task);
+  }
+
+  private CompletionStage<?> submit(RemoteMesh through, Task task) {
+    Task traced = TraceHeaders.traced(task); // on the caller's thread
     return inOrder(
-        task.metadata().turns().key().map(any -> task.id()), () -> once.submitIntercepted(task));
+        task.metadata().turns().key().map(any -> task.id()), () -> through.submitIntercepted(traced));
   }
 
   @Override
@@ -183,7 +130,7 @@ record RemoteDoor(
   }
 
   private <T> CompletionStage<T> waitAt(String id, Duration wait, Supplier<T> request) {
-    if (workers.isClosed && !wait.isZero()) {
+    if (workers.isClosed() && !wait.isZero()) {
       return CompletableFuture.failedStage(
           new TasksException(
               Code.UNAVAILABLE, "these workflows are closed; task '%s' goes on".formatted(id)));
@@ -198,8 +145,8 @@ record RemoteDoor(
 
   @Override
   public CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
-    return inOrder(
-        Optional.of(task.id()), () -> mesh.signalOrStartIntercepted(task, name, signalId, value));
+    Task traced = TraceHeaders.traced(task); // on the caller's thread
+    return inOrder(Optional.of(task.id()), () -> mesh.signalOrStartIntercepted(traced, name, signalId, value));
   }
 
   @Override
@@ -254,7 +201,7 @@ record RemoteDoor(
           Optional<Bytes> reply;
           do {
             reply = ask.apply(TURN);
-          } while (reply.isEmpty() && isBlocking && !workers.isClosed);
+          } while (reply.isEmpty() && isBlocking && !workers.isClosed());
           return reply;
         };
     return waitAt(id, TURN, turn)

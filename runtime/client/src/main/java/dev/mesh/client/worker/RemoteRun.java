@@ -26,6 +26,8 @@ import dev.mesh.task.replay.RunInput;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepRequest;
+import dev.mesh.task.telemetry.TaskSpans;
+import dev.mesh.task.telemetry.TraceHeaders;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Refusal;
@@ -35,6 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -65,6 +68,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   private final Declarations declarations;
   private final Slots slots;
   private final Executor pool;
+  private final Instruments instruments;
   private final Optional<RunRoom> room;
   private final HandlerRun handlerRun;
   private final long startNanos = System.nanoTime();
@@ -72,6 +76,8 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   private final TaskWaits waits = new TaskWaits();
   private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
   private final AtomicReference<String> unsentProgress = new AtomicReference<>();
+
+  private volatile TaskSpans spans = TaskSpans.NONE;
 
   /** Whether a thread has taken on the report. */
   private final AtomicBoolean isEnded = new AtomicBoolean();
@@ -93,7 +99,8 @@ final class RemoteRun implements RunHost, RunRoom.Host {
       Reports reports,
       Declarations declarations,
       Slots slots,
-      Executor pool) {
+      Executor pool,
+      Instruments instruments) {
     this.task = task;
     this.level = level;
     this.session = session;
@@ -102,6 +109,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     this.declarations = declarations;
     this.slots = slots;
     this.pool = pool;
+    this.instruments = instruments;
     this.room = Optional.of(new RunRoom(slots.windowOf(task.kind()), this));
     this.handlerRun = new HandlerRun(task, this);
   }
@@ -163,7 +171,8 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   void run(TaskHandler handler) {
     AtomicReference<RunOutput> own = new AtomicReference<>();
     try {
-      inHandler(() -> own.set(handlerRun.run(handler)));
+      spans = instruments.startSpans(task);
+      inHandler(() -> own.set(spans.inAttempt(() -> traced(handlerRun.run(handler)))));
     } finally {
       Thread.interrupted();
       end(
@@ -171,6 +180,22 @@ final class RemoteRun implements RunHost, RunRoom.Host {
               .or(() -> Optional.ofNullable(own.get()))
               .orElseGet(() -> failure("the worker has failed; see its log")));
     }
+  }
+
+  private static RunOutput traced(RunOutput report) {
+    return new RunOutput(report.outcome(), report.output(), traced(report.requests()));
+  }
+
+  /** Makes the current span the parent of the children. */
+  private static List<StepRequest> traced(List<StepRequest> requests) {
+    return requests.stream()
+        .map(
+            request ->
+                request instanceof StepRequest.Child it
+                    ? new StepRequest.Child(
+                        it.name(), it.check(), it.isDetached(), TraceHeaders.traced(it.task()))
+                    : request)
+        .toList();
   }
 
   private void inHandler(Runnable work) {
@@ -193,7 +218,12 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   }
 
   private void end(RunOutput report) {
-    if (!isEnded.getAndSet(true) && !slots.release(this, carriable(report))) {
+    if (isEnded.getAndSet(true)) {
+      return;
+    }
+    spans.end(report.outcome(), report.output());
+    instruments.counts().count(report.outcome(), ageNanos());
+    if (!slots.release(this, carriable(report))) {
       deliver(report);
     }
   }
@@ -354,7 +384,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   @Override
   public void store(List<StepRequest> requests) throws InterruptedException {
     try {
-      NewSteps steps = NewSteps.of(token(), requests);
+      NewSteps steps = NewSteps.of(token(), traced(requests));
       if (!isSmall(Bytes.EMPTY, requests)
           || !reports.tryWithOthers(new Claiming.Running(id(), steps))) {
         post("steps", steps);
@@ -432,6 +462,11 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   @Override
   public void execute(Runnable work) {
     pool.execute(() -> inHandler(work));
+  }
+
+  @Override
+  public byte[] inStep(String name, Callable<byte[]> work) throws Exception {
+    return spans.inStep(name, work, this::describe);
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.mesh.task.TaskHandler;
 import dev.mesh.task.usercode.WorkerThreads;
 import dev.mesh.workflow.HandledKinds;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -37,7 +38,7 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   /** After this time without an answer, a request goes to the next peer. */
   static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final Duration DEFAULT_GRACE = Duration.ofSeconds(20);
+  static final Duration DEFAULT_GRACE = Duration.ofSeconds(20);
 
   /** How long stopped handlers get to return, and to run their {@code finally} blocks. */
   private static final Duration STOP_TIME = Duration.ofMillis(500);
@@ -53,13 +54,14 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   private final ScheduledExecutorService checks =
       Executors.newScheduledThreadPool(3, daemons("mesh-worker-checks-"));
 
-  private RemoteWorker(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
+  RemoteWorker(
+      RemoteMesh mesh, WorkerOptions options, HandlerThreads threads, Instruments instruments) {
     this.pool = numbered(threads, "mesh-worker-").newExecutor();
     String name = options.name().orElseGet(RemoteWorker::uniqueName);
     MeshClient client = mesh.client().withTimeouts(Duration.ZERO, ANSWER_TIMEOUT).withReferences();
     this.slots = new Slots(options.concurrency());
     this.sessions = new Sessions(client, name, options.sessionTimeout(), slots);
-    this.claims = new Claims(client, name, options, slots, sessions, pool);
+    this.claims = new Claims(client, name, options, slots, sessions, pool, instruments);
     Supervisor supervisor = new Supervisor(client, slots, sessions, pool);
     repeat(supervisor::askMesh);
     repeat(supervisor::abandonStuck);
@@ -82,7 +84,7 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
    * @throws IllegalArgumentException if this JVM has no such threads
    */
   public static RemoteWorker of(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
-    return new RemoteWorker(mesh, options, threads);
+    return new RemoteWorker(mesh, options, threads, new Instruments(Optional::empty));
   }
 
   private static String uniqueName() {
@@ -117,6 +119,15 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
     }
     HandledKinds.add(Task.checkKind(kind), handler);
     claims.handle(kind, handler);
+  }
+
+  boolean handles(String kind) {
+    return claims.handles(kind);
+  }
+
+  /** Returns why the mesh has denied the latest claim to this worker's token or name. */
+  Optional<String> denial() {
+    return claims.denial();
   }
 
   /** Closes the worker with a grace time of 20 s. */

@@ -2,8 +2,8 @@ package dev.mesh.client.worker;
 
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.task.HandlerThreads;
-import dev.mesh.task.usercode.WorkerThreads;
 import dev.mesh.workflow.Workflows;
+import java.util.Optional;
 
 /**
  * Gives a program outside the mesh its {@link Workflows}.
@@ -41,6 +41,6 @@ public final class RemoteWorkflows {
    * @throws IllegalArgumentException if this JVM has no such threads
    */
   public static Workflows of(RemoteMesh mesh, WorkerOptions options, HandlerThreads threads) {
-    return RemoteDoor.of(mesh, options, WorkerThreads.checkAvailable(threads)).workflows();
+    return new RemoteWorkers(mesh, options, threads, Optional::empty).workflows();
   }
 }

@@ -10,7 +10,7 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.TypedHandler;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.NotifySettings;
-import dev.mesh.task.service.TraceHeaders;
+import dev.mesh.task.telemetry.TraceHeaders;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

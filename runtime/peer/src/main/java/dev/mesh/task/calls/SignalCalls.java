@@ -15,7 +15,7 @@ import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.service.TaskSettings;
-import dev.mesh.task.service.TraceHeaders;
+import dev.mesh.task.telemetry.TraceHeaders;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -21,7 +21,7 @@ import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.service.TaskSettings;
-import dev.mesh.task.service.TraceHeaders;
+import dev.mesh.task.telemetry.TraceHeaders;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,7 @@
 package dev.mesh.task.service;
 
 import dev.mesh.persistence.Extensions;
-import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
-import java.util.concurrent.atomic.LongAdder;
+import dev.mesh.task.telemetry.RunCounts;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
@@ -15,9 +14,7 @@ public final class AttemptCounts implements Extension {
   private static final ExtensionId<AttemptCounts> ID =
       Extensions.typed(system -> new AttemptCounts());
 
-  private final LongAdder succeeded = new LongAdder();
-  private final LongAdder failed = new LongAdder();
-  private final LongAdder busyNanos = new LongAdder();
+  private final RunCounts runs = new RunCounts();
 
   private volatile SlotUse slots = SlotUse.normal(0);
 
@@ -27,13 +24,8 @@ public final class AttemptCounts implements Extension {
     return system.registerExtension(ID);
   }
 
-  void count(Outcome outcome, long nanos) {
-    busyNanos.add(nanos);
-    if (outcome == Outcome.SUCCESS) {
-      succeeded.increment();
-    } else if (outcome.isFailure()) {
-      failed.increment();
-    }
+  public RunCounts runs() {
+    return runs;
   }
 
   void update(SlotUse latest) {
@@ -42,17 +34,5 @@ public final class AttemptCounts implements Extension {
 
   public SlotUse slots() {
     return slots;
-  }
-
-  public long succeeded() {
-    return succeeded.sum();
-  }
-
-  public long failed() {
-    return failed.sum();
-  }
-
-  public long busyNanos() {
-    return busyNanos.sum();
   }
 }

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.Trace;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
@@ -19,6 +20,7 @@ import dev.mesh.task.replay.RunHost;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepRequest;
+import dev.mesh.task.telemetry.TaskSpans;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.usercode.Interceptors;
 import java.time.Duration;
@@ -169,13 +171,28 @@ final class Execution implements RunHost, Runnable {
     }
   }
 
-  private Result runHandler() throws Exception {
+  private Result runHandler() {
     // Log the start before the run allows interrupts: an interrupt would close the log file.
     executions.started(run.award());
     listener.started(run.id());
-    spans = TaskSpans.start(run, executions.telemetry);
+    spans = run.award().content().readTrace().map(this::startSpans).orElse(TaskSpans.NONE);
     // The children in the report belong to the attempt's span, too.
     return spans.inAttempt(() -> resultOf(handlerRun.run(handler)));
+  }
+
+  /** The first attempt waits from the task's submission on, and a later one from its award. */
+  private TaskSpans startSpans(Trace trace) {
+    AwardedTask award = run.award();
+    long sinceMillis = award.attempt() == 1 ? trace.submittedAtMillis() : award.at();
+    return TaskSpans.start(
+        new TaskSpans.Attempt(
+            award.id(),
+            run.kind(),
+            award.attempt(),
+            trace.traceparent(),
+            trace.tracestate(),
+            Optional.of(sinceMillis)),
+        () -> Optional.of(executions.telemetry.get()));
   }
 
   private Result resultOf(RunOutput report) {
@@ -344,7 +361,7 @@ final class Execution implements RunHost, Runnable {
 
   @Override
   public byte[] inStep(String name, Callable<byte[]> work) throws Exception {
-    return spans.inStep(name, work);
+    return spans.inStep(name, work, this::describe);
   }
 
   @Override

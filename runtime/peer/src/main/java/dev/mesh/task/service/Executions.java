@@ -205,7 +205,7 @@ public final class Executions implements AutoCloseable {
   }
 
   void ended(AwardId run, Outcome outcome, long nanos) {
-    counts.count(outcome, nanos);
+    counts.runs().count(outcome, nanos);
     open.remove(run);
   }
 

@@ -2,6 +2,7 @@ package dev.mesh.task.service;
 
 import dev.mesh.protocols.tasks.workflows.Outcomes;
 import dev.mesh.task.Task;
+import dev.mesh.task.telemetry.TraceHeaders;
 import java.net.URI;
 
 /**

@@ -25,6 +25,7 @@ import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.Turns;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunInput;
+import dev.mesh.task.telemetry.TraceHeaders;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package orders;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** An application that is a peer, and runs orders until its process is stopped. */
+/** An application that runs orders until its process is stopped. */
 @SpringBootApplication
 public class Main {
   public static void main(String[] args) {

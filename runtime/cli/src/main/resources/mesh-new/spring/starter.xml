@@ -1,0 +1,10 @@
+    <dependency>
+      <groupId>dev.mesh</groupId>
+      <artifactId>mesh-spring-boot-starter</artifactId>
+      <version>${mesh.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.mesh</groupId>
+      <artifactId>mesh-server</artifactId>
+      <version>${mesh.version}</version>
+    </dependency>

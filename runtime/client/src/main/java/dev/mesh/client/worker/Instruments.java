@@ -1,0 +1,36 @@
+package dev.mesh.client.worker;
+
+import dev.mesh.task.replay.RunInput;
+import dev.mesh.task.telemetry.RunCounts;
+import dev.mesh.task.telemetry.TaskSpans;
+import io.opentelemetry.api.OpenTelemetry;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The places where workers record their runs.
+ *
+ * @param telemetry that of the application, for a JVM that has no global one
+ */
+record Instruments(Supplier<Optional<OpenTelemetry>> telemetry, RunCounts counts) {
+  Instruments(Supplier<Optional<OpenTelemetry>> telemetry) {
+    this(telemetry, new RunCounts());
+  }
+
+  /** A claim does not tell when its task began to wait, so the wait gets no span. */
+  TaskSpans startSpans(RunInput task) {
+    return task.metadata()
+        .traceparent()
+        .map(
+            parent ->
+                new TaskSpans.Attempt(
+                    task.id(),
+                    task.kind(),
+                    task.attempt(),
+                    parent,
+                    task.metadata().tracestate(),
+                    Optional.empty()))
+        .map(attempt -> TaskSpans.start(attempt, telemetry))
+        .orElse(TaskSpans.NONE);
+  }
+}
