@@ -1,12 +1,11 @@
 package dev.mesh.spring;
 
-import dev.mesh.task.Interceptor;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import dev.mesh.client.RemoteSchedule;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.HandlerThreads;
+import dev.mesh.task.Interceptor;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.telemetry.RunCounts;
 import dev.mesh.task.telemetry.TraceHeaders;
@@ -16,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apiguardian.api.API;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.env.Environment;
@@ -67,7 +67,10 @@ public abstract class MeshLifecycle implements SmartInitializingSingleton, Smart
   /** Waits for all beans, because an interceptor may need the bean {@link Workflows}. */
   @Override
   public final void afterSingletonsInstantiated() {
-    context.getBeanProvider(Interceptor.class).orderedStream().forEach(it -> workflows().intercept(it));
+    context
+        .getBeanProvider(Interceptor.class)
+        .orderedStream()
+        .forEach(it -> workflows().intercept(it));
   }
 
   @Override

@@ -1,6 +1,5 @@
 package dev.mesh.client.worker;
 
-import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.TaskWaits;
@@ -20,6 +19,7 @@ import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.telemetry.TraceHeaders;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Refusal;
 import dev.mesh.workflow.Door;
 import dev.mesh.workflow.KindHandler;
@@ -110,7 +110,8 @@ record RemoteDoor(
   private CompletionStage<?> submit(RemoteMesh through, Task task) {
     Task traced = TraceHeaders.traced(task); // on the caller's thread
     return inOrder(
-        task.metadata().turns().key().map(any -> task.id()), () -> through.submitIntercepted(traced));
+        task.metadata().turns().key().map(any -> task.id()),
+        () -> through.submitIntercepted(traced));
   }
 
   @Override
@@ -146,7 +147,8 @@ record RemoteDoor(
   @Override
   public CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
     Task traced = TraceHeaders.traced(task); // on the caller's thread
-    return inOrder(Optional.of(task.id()), () -> mesh.signalOrStartIntercepted(traced, name, signalId, value));
+    return inOrder(
+        Optional.of(task.id()), () -> mesh.signalOrStartIntercepted(traced, name, signalId, value));
   }
 
   @Override

@@ -1,7 +1,5 @@
 package dev.mesh.spring.client;
 
-import dev.mesh.task.Interceptor;
-import java.util.concurrent.ConcurrentHashMap;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +10,7 @@ import dev.mesh.spring.AutoConfigureTestMesh;
 import dev.mesh.spring.MeshHandler;
 import dev.mesh.spring.MeshOutbox;
 import dev.mesh.spring.TemporaryMesh;
+import dev.mesh.task.Interceptor;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.workflow.Kind;
@@ -34,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
