@@ -17,6 +17,7 @@
       <groupId>dev.mesh</groupId><artifactId>mesh-spring-boot-starter</artifactId><version>${project.version}</version>
       <exclusions><exclusion><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId></exclusion></exclusions>
     </dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>2.0.17</version></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-api</artifactId><scope>provided</scope></dependency>
 
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-server</artifactId><scope>test</scope></dependency>

@@ -2,6 +2,7 @@ package dev.mesh.spring;
 
 import dev.mesh.Mesh;
 import dev.mesh.MeshBuilder;
+import dev.mesh.client.RemoteMesh;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -43,7 +44,10 @@ public final class TemporaryMesh implements DisposableBean {
         "@AutoConfigureTestMesh starts a peer, but the client starter brings none; add dev.mesh:mesh-testkit with the scope test");
     int port = freePort();
     stop = Peer.start(folder, port);
-    return URI.create("http://127.0.0.1:" + port);
+    String url = "http://127.0.0.1:" + port;
+    RemoteMesh.at(url)
+        .paused(); // waits for the routes, which open a moment after the peer is ready
+    return URI.create(url);
   }
 
   private static int freePort() {

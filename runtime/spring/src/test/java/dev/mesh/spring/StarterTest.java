@@ -310,6 +310,7 @@ class StarterTest {
             "invoice",
             "entries",
             "loose",
+            "signed",
             "sticky",
             "sum",
             "bytes",

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.DeflaterOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -70,6 +71,7 @@ class WithoutPeerTest {
   }
 
   @Test
+  @Tag("lane2")
   void startsWhileTheMeshIsDownAndBecomesReadyLater() throws Exception {
     int port = freePort();
     String url = "http://127.0.0.1:" + port;
