@@ -48,6 +48,18 @@ final class MeshProperties {
         : config;
   }
 
+  /**
+   * Returns the configuration of the peer for a test of the client starter. It leaves out {@code
+   * application.properties}, whose keys a peer would refuse.
+   */
+  static Config toServingConfig(Path folder, int httpPort) {
+    return MeshBuilder.complete(
+        testSetting("mesh.data-dir", folder.toString())
+            .withFallback(testSetting(UnusedSettings.HTTP_PORT, httpPort))
+            .withFallback(ConfigFactory.parseString(ALONE)),
+        MeshProperties.class.getClassLoader());
+  }
+
   private static Config testSetting(String key, Object value) {
     return ConfigFactory.parseMap(Map.of(key, value), ORIGIN);
   }

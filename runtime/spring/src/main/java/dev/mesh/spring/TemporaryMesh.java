@@ -11,6 +11,9 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apiguardian.api.API;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.util.Assert;
@@ -62,13 +65,16 @@ public final class TemporaryMesh implements DisposableBean {
   private static final class Peer {
     /** Returns the action that stops the peer. */
     static Runnable start(Path folder, int httpPort) {
-      Mesh mesh =
-          Mesh.builder(folder)
-              .seeds(1)
-              .httpPort(httpPort)
-              .set("pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off") // Spring stops it
-              .start();
-      return () -> MeshBuilder.stop(mesh.system());
+      ActorSystem<?> system =
+          ActorSystem.create(
+              Behaviors.empty(), "mesh", MeshProperties.toServingConfig(folder, httpPort));
+      try {
+        Mesh.get(system).ready().toCompletableFuture().copy().orTimeout(2, TimeUnit.MINUTES).join();
+        return () -> MeshBuilder.stop(system);
+      } catch (RuntimeException e) {
+        MeshBuilder.stop(system);
+        throw e;
+      }
     }
   }
 

@@ -62,11 +62,10 @@ final class MeshProbe {
   }
 
   private Optional<Problem> ask() {
-    String subject = "the mesh at mesh.url";
+    String subject = "the mesh of mesh.url, mesh.http.token and mesh.keys";
     try {
-      mesh.client().get("/v1/ready"); // turns to a peer that takes writes, but needs no token
-      subject = "the mesh with mesh.http.token and mesh.keys";
-      mesh.client().get("/v1/health");
+      mesh.client().get("/v1/ready"); // turns to a peer that takes writes
+      mesh.client().get("/v1/health"); // needs the token
       for (RemoteSchedule next; (next = unstored.peek()) != null; unstored.remove()) {
         subject = "the schedule '%s'".formatted(next.name());
         mesh.schedules().put(next);

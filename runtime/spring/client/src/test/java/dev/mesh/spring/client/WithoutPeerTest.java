@@ -103,7 +103,7 @@ class WithoutPeerTest {
             .properties("mesh.url=" + url, "mesh.http.token=wrong");
     Throwable failure = assertThrows(RuntimeException.class, application::run);
     String message = NestedExceptionUtils.getMostSpecificCause(failure).getMessage();
-    assertTrue(message.contains("cannot use the mesh with mesh.http.token"), message);
+    assertTrue(message.contains("this peer needs the token"), message);
   }
 
   private Process startApplication(String url) throws IOException {
