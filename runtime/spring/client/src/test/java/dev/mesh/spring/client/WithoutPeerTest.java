@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.ConfigFactory;
 import dev.mesh.Mesh;
+import dev.mesh.MeshBuilder;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -17,9 +19,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.DeflaterOutputStream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,9 +85,9 @@ class WithoutPeerTest {
       await().atMost(TIMEOUT).until(() -> !said().isEmpty() || !application.isAlive());
       assertEquals(List.of("CORRECT REFUSING_TRAFFIC"), said(), output());
 
-      Mesh mesh =
-          Mesh.builder(folder.resolve("data")).httpPort(port).set("mesh.http.token", TOKEN).start();
+      ActorSystem<?> peer = newSystem(port);
       try {
+        Mesh mesh = Mesh.get(peer);
         assertTrue(application.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), output());
         assertEquals(4, said().size(), output());
         assertEquals(List.of("hello Ada", "hello Bob"), said().subList(1, 3));
@@ -90,11 +95,28 @@ class WithoutPeerTest {
         assertTrue(mesh.schedules().status("nightly").toCompletableFuture().join().isPresent());
         assertRefusesAWrongToken(url);
       } finally {
-        mesh.workflows().close();
+        MeshBuilder.stop(peer);
       }
     } finally {
       application.destroyForcibly();
     }
+  }
+
+  private ActorSystem<?> newSystem(int httpPort) {
+    Map<String, Object> settings =
+        Map.of(
+            "mesh.data-dir",
+            folder.resolve("data").toString(),
+            "mesh.http.port",
+            httpPort,
+            "mesh.http.token",
+            TOKEN,
+            "pekko.remote.artery.canonical.port",
+            0);
+    return ActorSystem.create(
+        Behaviors.empty(),
+        "mesh",
+        MeshBuilder.complete(ConfigFactory.parseMap(settings), getClass().getClassLoader()));
   }
 
   private static void assertRefusesAWrongToken(String url) {
