@@ -6,7 +6,6 @@ import dev.mesh.task.TaskMetadata;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
-import io.opentelemetry.context.propagation.TextMapGetter;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -83,20 +82,7 @@ public final class TraceHeaders {
     static Span spanOf(String parent, Optional<String> state) {
       return Span.fromContext(
           W3CTraceContextPropagator.getInstance()
-              .extract(
-                  Context.root(), Map.of(PARENT, parent, STATE, state.orElse("")), new Getter()));
-    }
-  }
-
-  private static final class Getter implements TextMapGetter<Map<String, String>> {
-    @Override
-    public Iterable<String> keys(Map<String, String> headers) {
-      return headers.keySet();
-    }
-
-    @Override
-    public String get(Map<String, String> headers, String name) {
-      return headers.get(name);
+              .extract(Context.root(), Map.of(PARENT, parent, STATE, state.orElse("")), Map::get));
     }
   }
 }

@@ -4,6 +4,8 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.RemoteSchedule;
+import dev.mesh.client.operator.Health;
+import dev.mesh.client.operator.RemoteOperator;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -64,8 +66,7 @@ final class MeshProbe {
   private Optional<Problem> ask() {
     String subject = "the mesh of mesh.url, mesh.http.token and mesh.keys";
     try {
-      mesh.client().get("/v1/ready"); // turns to a peer that takes writes
-      mesh.client().get("/v1/health"); // needs the token
+      checkWrites();
       for (RemoteSchedule next; (next = unstored.peek()) != null; unstored.remove()) {
         subject = "the schedule '%s'".formatted(next.name());
         mesh.schedules().put(next);
@@ -80,6 +81,19 @@ final class MeshProbe {
               && it.outcomeKnown();
       return Optional.of(
           new Problem("cannot use %s: %s".formatted(subject, e.getMessage()), isRefusal));
+    }
+  }
+
+  /** Checks the token, and turns the client to a peer that takes writes. */
+  private void checkWrites() {
+    Health health = new RemoteOperator(mesh.client()).health().value();
+    if (!health.status().equals(Health.OK)) {
+      try {
+        mesh.client().get("/v1/ready"); // fails only after it has asked all peers
+      } catch (ClientException e) {
+        throw new IllegalStateException(
+            "no peer takes writes, and %s is %s".formatted(health.peer(), health.status()), e);
+      }
     }
   }
 
