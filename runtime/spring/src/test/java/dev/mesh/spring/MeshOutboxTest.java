@@ -30,15 +30,18 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.logging.Logger;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -81,6 +84,7 @@ class MeshOutboxTest {
 
   private static final Logger WARNINGS = Logger.getLogger(TransactionWarning.class.getName());
   private static final Logger ROUTE_WARNINGS = Logger.getLogger(OutboxRoutes.class.getName());
+  private static final Logger LATE_WARNINGS = Logger.getLogger(LateTasks.class.getName());
   private static final Queue<Object> WARNED_KINDS = new ConcurrentLinkedQueue<>();
 
   @TempDir static Path folder;
@@ -223,41 +227,85 @@ class MeshOutboxTest {
     @Id String id;
   }
 
-  /** Spring's listeners run in {@code afterCompletion}. */
   @ParameterizedTest
   @CsvSource({"jdbc,ON", "jdbc,OFF", "jpa,ON", "jpa,OFF"})
-  void runsTheTasksOfCallbacksAfterTheCommit(String manager, String autoCommit)
+  void aTaskSharesTheFateOfTheStatementsAroundIt(String manager, String autoCommit)
       throws SQLException {
     String name = manager + autoCommit;
     DataSource source = database(name + ";AUTOCOMMIT=" + autoCommit);
+    new JdbcTemplate(source).execute("CREATE TABLE booking (id VARCHAR(100))");
+    Kind<String, String> kind = Kind.of(name, String.class, String.class).concurrency(16);
+    Set<String> ran = ConcurrentHashMap.newKeySet();
+    workflows.handle(kind, (id, steps) -> String.valueOf(ran.add(id)));
+    Set<String> warned = new HashSet<>();
+    LATE_WARNINGS.setFilter(line -> !warned.add((String) line.getParameters()[0]));
     try (EntityManagerFactory jpa = manager.equals("jpa") ? jpa(source) : null;
         MeshOutbox own = new MeshOutbox(workflows, source)) {
-      TransactionTemplate transaction =
-          jpa == null
-              ? transaction(source)
-              : new TransactionTemplate(new JpaTransactionManager(jpa));
-      Consumer<String> enqueue = it -> own.enqueue(SHIP.task(it).id(name + it));
-      Map<String, Function<Runnable, TransactionSynchronization>> phases =
-          Map.of(
-              "commit", MeshOutboxTest::afterCommit, "completion", MeshOutboxTest::afterCompletion);
-      phases.forEach(
-          (phase, callback) -> {
-            Consumer<Runnable> later =
-                work ->
-                    transaction.executeWithoutResult(
-                        status ->
-                            TransactionSynchronizationManager.registerSynchronization(
-                                callback.apply(work)));
-            later.accept(
-                () -> Stream.of("-first", "-second").forEach(it -> enqueue.accept(phase + it)));
-            later.accept(
-                () ->
-                    transaction.executeWithoutResult(joined -> enqueue.accept(phase + "-joined")));
-            for (String it : List.of("-first", "-second", "-joined")) {
-              assertEquals(
-                  "shipped " + phase + it, resultOf(workflows.task(SHIP, name + phase + it)));
-            }
-          });
+      RandomTransactions programs =
+          new RandomTransactions(
+              source,
+              jpa == null
+                  ? new DataSourceTransactionManager(source)
+                  : new JpaTransactionManager(jpa),
+              autoCommit.equals("ON"),
+              OTHER,
+              id -> own.enqueue(kind.task(id).id(id)));
+      for (int seed = 0; seed < Integer.getInteger("mesh.outbox.seeds", 40); seed++) {
+        programs.run(name, seed);
+      }
+      Set<String> expected = programs.check(warned);
+      await().atMost(TIMEOUT).until(() -> own.backlog().waiting() == 0);
+      await().atMost(TIMEOUT).untilAsserted(() -> assertEquals(expected, new TreeSet<>(ran)));
+      assertTrue(autoCommit.equals("ON") ? warned.size() == 1 : warned.size() > 1, name);
+    } finally {
+      LATE_WARNINGS.setFilter(null);
+    }
+  }
+
+  @Test
+  void refusesTheTaskOfAListenerIfThePoolDoesNotCommit() throws SQLException {
+    DataSource manual = database("listener;AUTOCOMMIT=OFF");
+    List<String> refusals = new ArrayList<>();
+    try (MeshOutbox own = new MeshOutbox(workflows, manual)) {
+      transaction(manual)
+          .executeWithoutResult(
+              status ->
+                  TransactionSynchronizationManager.registerSynchronization(
+                      afterCompletion(() -> refusals.add(assertRefused(own).getMessage()))));
+    }
+    assertEquals(1, refusals.size());
+    assertTrue(refusals.get(0).matches(".*REQUIRES_NEW.*BEFORE_COMMIT"), refusals.get(0));
+  }
+
+  @Test
+  void followsTheTargetsThatARouterGainsAndLoses() throws SQLException {
+    DataSource stays = database("stays");
+    DriverManagerDataSource guest = (DriverManagerDataSource) database("guest");
+    MeshOutbox stopped = new MeshOutbox(workflows, guest);
+    stopped.close();
+    TaskHandle<String> left = stopped.enqueue(SHIP.task("guest"));
+    AbstractRoutingDataSource router =
+        new AbstractRoutingDataSource() {
+          @Override
+          protected Object determineCurrentLookupKey() {
+            return "stays";
+          }
+        };
+    Consumer<Map<Object, Object>> route =
+        targets -> {
+          router.setTargetDataSources(targets);
+          router.afterPropertiesSet();
+        };
+    route.accept(Map.of("stays", stays));
+    Queue<Object> warned = new ConcurrentLinkedQueue<>();
+    ROUTE_WARNINGS.setFilter(it -> warned.add(it.getParameters()[0]));
+    try (MeshOutbox own = new MeshOutbox(workflows, router)) {
+      route.accept(Map.of("stays", stays, "guest", guest));
+      assertEquals("shipped guest", resultOf(left));
+      guest.setUrl("jdbc:h2:mem:gone;IFEXISTS=TRUE");
+      route.accept(Map.of("stays", stays));
+      assertEquals(0, own.backlog().waiting());
+      await().atMost(TIMEOUT).until(() -> List.copyOf(warned).equals(List.of("GUEST.PUBLIC")));
     }
   }
 
@@ -308,15 +356,16 @@ class MeshOutboxTest {
     router.setTargetDataSources(Map.of("acme", acme));
     router.setDefaultTargetDataSource(database("home"));
     router.afterPropertiesSet();
+    Queue<Object> warned = new ConcurrentLinkedQueue<>();
+    ROUTE_WARNINGS.setFilter(it -> warned.add(it.getParameters()[0]));
     MeshOutbox own = new MeshOutbox(workflows, router);
     try (own) {
+      assertEquals(router.getClass().getName(), warned.poll());
       ROUTE.set(acme);
       assertEquals(
           "shipped acme",
           resultOf(transaction(router).execute(status -> own.enqueue(SHIP.task("acme")))));
       ROUTE.set(unlisted);
-      Queue<Object> warned = new ConcurrentLinkedQueue<>();
-      ROUTE_WARNINGS.setFilter(it -> warned.add(it.getParameters()[0]));
       await()
           .pollInSameThread()
           .atMost(TIMEOUT)
@@ -454,15 +503,6 @@ class MeshOutboxTest {
     return factory.getObject();
   }
 
-  private static TransactionSynchronization afterCommit(Runnable work) {
-    return new TransactionSynchronization() {
-      @Override
-      public void afterCommit() {
-        work.run();
-      }
-    };
-  }
-
   private static TransactionSynchronization afterCompletion(Runnable work) {
     return new TransactionSynchronization() {
       @Override
@@ -514,8 +554,8 @@ class MeshOutboxTest {
         assertThrows(TasksException.class, workflows.task(SHIP, id)::view).code());
   }
 
-  private static void assertRefused(MeshOutbox outbox) {
-    assertThrows(
+  private static IllegalTransactionStateException assertRefused(MeshOutbox outbox) {
+    return assertThrows(
         IllegalTransactionStateException.class, () -> outbox.enqueue(SHIP.task("refused")));
   }
 }
