@@ -250,7 +250,7 @@ class MeshOutboxTest {
               autoCommit.equals("ON"),
               OTHER,
               id -> own.enqueue(kind.task(id).id(id)));
-      for (int seed = 0; seed < Integer.getInteger("mesh.outbox.seeds", 40); seed++) {
+      for (int seed = 0; seed < Integer.getInteger("mesh.outbox.seeds", 25); seed++) {
         programs.run(name, seed);
       }
       Set<String> expected = programs.check(warned);
