@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -98,6 +99,36 @@ class InterceptorsTest {
         "a start parent, b start parent, a run parent, b run parent, a step one, b step one, a start child, b start child, "
             + "a run child, b run child, b end child, a end child, a run parent, b run parent, b end parent, a end parent",
         String.join(", ", seen));
+  }
+
+  @Test
+  void aCarriedValueReachesOtherThreadsAndLeavesTheCallerAsItWas() {
+    ThreadLocal<String> user = new ThreadLocal<>();
+    workflows.intercept(
+        new Interceptor() {
+          @Override
+          public void start(Task task, Consumer<Task> next) {
+            next.accept(task.headerIfAbsent("user", user.get()));
+          }
+
+          @Override
+          public void run(Run run, Next next) throws Exception {
+            run.carry(user, run.headers().get("user"));
+            next.run();
+          }
+        });
+    workflows.handle(
+        PARENT,
+        (none, steps) -> {
+          FutureTask<String> who =
+              new FutureTask<>(() -> steps.step("who", String.class, () -> user.get()));
+          new Thread(who).start();
+          return user.get() + " " + who.get();
+        });
+    user.set("ada");
+
+    assertEquals("bob bob", workflows.start(PARENT.task(null).header("user", "bob")).result());
+    assertEquals("ada ada", workflows.start(PARENT.task(null)).result());
   }
 
   @Test

@@ -1,12 +1,14 @@
 package dev.mesh.remote;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.client.worker.WorkerOptions;
 import dev.mesh.task.Interceptor;
 import dev.mesh.task.Task;
+import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Signal;
@@ -14,8 +16,11 @@ import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -53,8 +58,7 @@ abstract class InterceptorCases extends RemoteFixture {
 
     @Override
     public void run(Run run, Next next) throws Exception {
-      user.set(run.headers().get("user"));
-      run.carry(user);
+      run.carry(user, run.headers().get("user"));
       next.run();
     }
 
@@ -109,6 +113,43 @@ abstract class InterceptorCases extends RemoteFixture {
 
     users.checkStored(7);
     assertEquals(Map.of(), mesh.describe(other).metadata().headers());
+  }
+
+  @Test
+  void workDoesNotBeginAfterItsTimeOut() {
+    Kind<Void, String> kind = Kind.of("late-payment", Void.class, String.class);
+    Semaphore limiter = new Semaphore(0);
+    CompletableFuture<Void> hasLeft = new CompletableFuture<>();
+    AtomicBoolean isPaid = new AtomicBoolean();
+    try (Workflows workflows = RemoteWorkflows.at(url())) {
+      workflows.intercept(
+          new Interceptor() {
+            @Override
+            public void step(Run run, String name, Next next) throws Exception {
+              limiter.acquireUninterruptibly();
+              try {
+                next.run();
+              } finally {
+                hasLeft.complete(null);
+              }
+            }
+          });
+      Step<Boolean> pay = Step.of("pay", Boolean.class, () -> isPaid.getAndSet(true));
+      workflows.handle(
+          kind,
+          (none, steps) -> {
+            try {
+              return "paid " + steps.step(pay.atMostOnce().timeout(Duration.ofSeconds(1)));
+            } catch (OutcomeUnknown timedOut) {
+              return "not paid";
+            }
+          });
+
+      assertEquals("not paid", workflows.start(kind.task(null)).result());
+      limiter.release();
+      hasLeft.join();
+      assertFalse(isPaid.get());
+    }
   }
 
   @Test

@@ -8,15 +8,14 @@ import java.util.function.Consumer;
  *
  * <pre>{@code
  * class Users implements Interceptor {
- *   static final ThreadLocal<String> USER = ThreadLocal.withInitial(() -> "nobody");
+ *   static final ThreadLocal<String> USER = new ThreadLocal<>();
  *
  *   public void start(Task task, java.util.function.Consumer<Task> next) {
- *     next.accept(task.header("user", USER.get()));
+ *     next.accept(USER.get() == null ? task : task.headerIfAbsent("user", USER.get()));
  *   }
  *
  *   public void run(Run run, Next next) throws Exception {
- *     USER.set(run.headers().getOrDefault("user", "nobody"));
- *     run.carry(USER);
+ *     run.carry(USER, run.headers().get("user"));
  *     next.run();
  *   }
  * }
@@ -51,10 +50,10 @@ public interface Interceptor {
     }
 
     /**
-     * Lets steps on other threads see a variable of the handler's thread, and removes its value
-     * when the run ends.
+     * Gives a variable a value for the handler and its steps, on whichever threads they run. Each
+     * thread gets its earlier value back afterwards. Call this in {@link Interceptor#run}.
      */
-    void carry(ThreadLocal<?> variable);
+    <T> void carry(ThreadLocal<T> variable, T value);
   }
 
   /**

@@ -499,6 +499,11 @@ public record Task(
     return metadata(metadata.withHeaders(TaskChecks.plus(metadata.headers(), name, value)));
   }
 
+  /** Sets a {@linkplain #header header}, unless the task has one of that name. */
+  public Task headerIfAbsent(String name, String value) {
+    return metadata.headers().containsKey(name) ? this : header(name, value);
+  }
+
   private Task turns(Turns value) {
     return metadata(metadata.with(value));
   }

@@ -171,19 +171,20 @@ final class CallHandler {
     groupWaiters.ended(task.content());
   }
 
-  /** A run that a repair has discarded has the same order, so the end must match, too. */
   private Optional<TaskRecord> stored(TaskRecord task, End end) {
     return state
         .find(task.id())
         .map(TaskRow::record)
         .or(() -> state.ended().find(task.id()))
         .filter(it -> !it.isOpen())
-        .or(() -> state.kept().findReplaced(task.id(), task.order()))
-        .filter(
-            it ->
-                it.end()
-                    .filter(own -> own.status() == end.status() && own.at() == end.at())
-                    .isPresent());
+        .or(
+            () ->
+                state.kept().findReplaced(task.id(), task.order()).filter(it -> endsLike(it, end)));
+  }
+
+  /** Tells a task from the run that a repair has discarded, which has the same order. */
+  private static boolean endsLike(TaskRecord kept, End end) {
+    return kept.end().filter(it -> it.status() == end.status() && it.at() == end.at()).isPresent();
   }
 
   void receive(PeerId caller, Call call) {

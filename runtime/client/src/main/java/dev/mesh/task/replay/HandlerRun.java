@@ -15,7 +15,6 @@ import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
-import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.task.usercode.LogFields;
 import dev.mesh.task.usercode.ThreadContext;
 import dev.mesh.task.usercode.ThreadGuard;
@@ -57,6 +56,7 @@ import java.util.function.UnaryOperator;
  *   <li>the handler's threads: {@link RunThreads}; its futures: {@link ReturnedWork};
  *   <li>retries of the application's own: {@link Repeats};
  *   <li>failures that the handler catches: {@link StoredFailures};
+ *   <li>interceptors: {@link InterceptedRun};
  *   <li>how the run ends: {@link RunReport}, with {@link FailureLog}.
  * </ul>
  */
@@ -88,7 +88,6 @@ public final class HandlerRun implements KindHandler.Run {
   private final RunThreads threads;
   private final Repeats repeats;
   private final ReturnedWork returned;
-  private final Interceptors interceptors;
   private final InterceptedRun intercepted;
 
   private volatile HandlerRules rules = HandlerRules.UNTYPED;
@@ -111,10 +110,9 @@ public final class HandlerRun implements KindHandler.Run {
     failures = new StoredFailures(end, host, present, warnings);
     FailureLog log = new FailureLog(host, history, unsent);
     context = new ThreadContext(task.id(), task.kind());
-    interceptors = host.interceptors();
-    intercepted = new InterceptedRun(task, () -> id, context);
     threads = new RunThreads(end, warnings, context);
     steps = new StepRunner(history, unsent, host, failures, end, values, log, threads);
+    intercepted = new InterceptedRun(task, () -> id, context, host.interceptors(), steps.sources);
     cancels = new Cancellation(history, steps, end, present);
     ReadTypes types = new ReadTypes(history);
     namesakes = new Namesakes(history, host, end, warnings);
@@ -139,13 +137,18 @@ public final class HandlerRun implements KindHandler.Run {
             new Checkpoints(history, unsent, host, calls),
             cancels,
             present,
-            (step, work) -> context.wrap(step, intercepted(step, work)),
+            intercepted::wrapStep,
             returned,
             repeats);
     waitCalls = new WaitCalls(calls, history);
     childCalls =
         new ChildCalls(
-            calls, history, cancels, values, new ChildChecks(history, host, end), interceptors);
+            calls,
+            history,
+            cancels,
+            values,
+            new ChildChecks(history, host, end),
+            host.interceptors());
     outputCalls = new OutputCalls(calls, history, unsent, steps.sources, this::isOnHandlerThread);
     report =
         new RunReport(
@@ -193,8 +196,7 @@ public final class HandlerRun implements KindHandler.Run {
     try {
       value =
           threads.guarded(
-              "the handler",
-              () -> interceptors.run(intercepted, () -> await(handler.handle(this))));
+              "the handler", () -> intercepted.callHandler(() -> await(handler.handle(this))));
     } finally {
       threads.lingerUntil(() -> !threads.hasGuests() && !unsent.shielded.isWorking());
       end.throwFailure();
@@ -209,12 +211,6 @@ public final class HandlerRun implements KindHandler.Run {
     return end.decision().isPresent()
         ? Bytes.EMPTY
         : values.pack(gate.call(() -> flow.complete(Bytes.wrap(value))));
-  }
-
-  private Callable<byte[]> intercepted(String step, Callable<byte[]> work) {
-    return interceptors.isEmpty() || StepCalls.isDrawn(step)
-        ? work
-        : () -> interceptors.step(intercepted, step, work::call);
   }
 
   private void awaitRoom() {

@@ -2,16 +2,52 @@ package dev.mesh.task.replay;
 
 import dev.mesh.task.Interceptor;
 import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.transfer.ChunkSources;
+import dev.mesh.task.usercode.Interceptors;
+import dev.mesh.task.usercode.Interrupter;
 import dev.mesh.task.usercode.ThreadContext;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 
 /**
  * A run as interceptors see it. It has no call that touches the history, so an interceptor may come
  * or go while tasks are open.
  */
-record InterceptedRun(RunInput task, Supplier<String> shownId, ThreadContext context)
+record InterceptedRun(
+    RunInput task,
+    Supplier<String> shownId,
+    ThreadContext context,
+    Interceptors interceptors,
+    ChunkSources tries)
     implements Interceptor.Run {
+  <T, E extends Throwable> T callHandler(Interceptors.Work<T, E> handler) throws E {
+    return interceptors.run(this, handler);
+  }
+
+  /** Returns the work of a step inside the interceptors, with the context of this thread. */
+  Callable<byte[]> wrapStep(String step, Callable<byte[]> work) {
+    return context.wrap(
+        step,
+        interceptors.isEmpty() || StepCalls.isDrawn(step) ? work : () -> callStep(step, work));
+  }
+
+  /** An interceptor may wait through a time-out or a stop, and the handler may have gone on. */
+  private byte[] callStep(String step, Callable<byte[]> work) throws Exception {
+    ChunkSources.Source thisTry = tries.ofThisStep();
+    Interrupter thread = Interrupter.ofThisThread();
+    long interrupts = thread.count();
+    return interceptors.step(
+        this,
+        step,
+        () -> {
+          if (thisTry.hasEnded() || thread.count() != interrupts) {
+            throw new InterruptedException("this try of step '%s' is over".formatted(step));
+          }
+          return work.call();
+        });
+  }
+
   @Override
   public String id() {
     return shownId.get();
@@ -33,8 +69,8 @@ record InterceptedRun(RunInput task, Supplier<String> shownId, ThreadContext con
   }
 
   @Override
-  public void carry(ThreadLocal<?> variable) {
-    context.add(Objects.requireNonNull(variable));
+  public <T> void carry(ThreadLocal<T> variable, T value) {
+    context.bind(Objects.requireNonNull(variable), value);
   }
 
   @Override

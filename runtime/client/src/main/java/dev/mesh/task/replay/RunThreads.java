@@ -85,6 +85,7 @@ final class RunThreads {
       return handler.call();
     }
     LogFields.Scope fields = context.logFields().enter();
+    context.enter();
     try {
       return include(() -> guarded("the handler", handler));
     } finally {

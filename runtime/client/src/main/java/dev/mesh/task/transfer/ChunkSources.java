@@ -26,6 +26,10 @@ public final class ChunkSources {
       this.step = step;
     }
 
+    public synchronized boolean hasEnded() {
+      return hasEnded;
+    }
+
     /** Gives the step's name to an action that queues a chunk, strictly before the {@link #end}. */
     public synchronized void emit(Consumer<String> queue) {
       if (hasEnded) {

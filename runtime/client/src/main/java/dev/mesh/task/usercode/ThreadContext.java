@@ -1,8 +1,11 @@
 package dev.mesh.task.usercode;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 
@@ -10,6 +13,20 @@ import java.util.function.UnaryOperator;
 public final class ThreadContext {
   private final List<UnaryOperator<Callable<byte[]>>> hooks = new CopyOnWriteArrayList<>();
   private final List<ThreadLocal<?>> variables = new CopyOnWriteArrayList<>();
+
+  private final List<Binding<?>> bindings = new CopyOnWriteArrayList<>();
+
+  /** The threads that run the handler with the bindings, and how each gets its values back. */
+  private final Map<Thread, Deque<Runnable>> restores = new ConcurrentHashMap<>();
+
+  private record Binding<T>(ThreadLocal<T> variable, T value) {
+    /** Sets the value, and returns the action that undoes this. */
+    Runnable set() {
+      T before = variable.get();
+      variable.set(value);
+      return () -> variable.set(before);
+    }
+  }
 
   private final Map<String, String> ofTask;
 
@@ -26,23 +43,46 @@ public final class ThreadContext {
     hooks.add(hook);
   }
 
-  public void add(ThreadLocal<?> variable) {
+  public <T> void add(ThreadLocal<T> variable) {
     if (!variables.contains(variable)) {
       variables.add(variable);
-      add(work -> withPresentValue(variable, work));
+      add(work -> within(new Binding<>(variable, variable.get()), work));
     }
   }
 
-  private static <T> Callable<byte[]> withPresentValue(
-      ThreadLocal<T> variable, Callable<byte[]> work) {
-    T value = variable.get();
+  /**
+   * Sets a variable until {@link #clear}. A step gets the value that the handler's thread has at
+   * its call, or this value if another thread calls it.
+   */
+  public <T> void bind(ThreadLocal<T> variable, T value) {
+    Binding<T> binding = new Binding<>(variable, value);
+    bindings.add(binding);
+    set(binding);
+    add(
+        work ->
+            within(
+                restores.containsKey(Thread.currentThread())
+                    ? new Binding<>(variable, variable.get())
+                    : binding,
+                work));
+  }
+
+  /** Gives a further thread of the handler the bound values, until it calls {@link #clear}. */
+  public void enter() {
+    bindings.forEach(this::set);
+  }
+
+  private void set(Binding<?> binding) {
+    restores.computeIfAbsent(Thread.currentThread(), any -> new ArrayDeque<>()).push(binding.set());
+  }
+
+  private static Callable<byte[]> within(Binding<?> binding, Callable<byte[]> work) {
     return () -> {
-      T before = variable.get();
-      variable.set(value);
+      Runnable restore = binding.set();
       try {
         return work.call();
       } finally {
-        variable.set(before);
+        restore.run();
       }
     };
   }
@@ -70,5 +110,9 @@ public final class ThreadContext {
   /** Removes the values of this thread, which will run other tasks. */
   public void clear() {
     variables.forEach(ThreadLocal::remove);
+    Deque<Runnable> own = restores.remove(Thread.currentThread());
+    if (own != null) {
+      own.forEach(Runnable::run);
+    }
   }
 }
