@@ -248,6 +248,7 @@
               <sourceFileExclude>dev/mesh/spring/MeshLifecycle.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/spring/TemporaryMesh.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/BuiltInKinds.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/task/PayloadReader.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/RunningHandler.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/task/schedule/ScheduleKind.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/testkit/ApplicationStarter.java</sourceFileExclude>

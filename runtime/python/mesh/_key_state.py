@@ -32,6 +32,7 @@ class _KeyState:
 
     def read(self, default: Any, hint: Any) -> Any:
         state = self._present()
+        self._history.run.note_read(_EntryKind.KEY_STATE.entry())
         self._type = self._type if hint is Any else hint
         return self._values.read_key_state(state, hint) if state else default
 

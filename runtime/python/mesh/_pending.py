@@ -30,6 +30,7 @@ class Pending(Generic[T]):
         self._hint = hint
         self._flow = flow
         self._name = entry
+        flow.run.note_type(self._first_entry(), hint, self._convert)
 
     def get(self) -> T:
         """Waits for the outcome, and returns the result or raises the failure."""
@@ -39,11 +40,15 @@ class Pending(Generic[T]):
     def _entry(self) -> str:
         return self._name
 
+    def _first_entry(self) -> str:
+        return self._name
+
     def _take(self) -> None:
         """Notes that the handler uses this outcome."""
 
     def _read(self, stored: bytes) -> Any:
         """Returns what the handler gets for the value of the entry."""
+        self._flow.run.note_read(self._entry())
         return self._convert(self._flow.run.download(f"the value of '{self._entry()}'", stored))
 
     def _convert(self, data: bytes) -> Any:

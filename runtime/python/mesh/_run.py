@@ -230,6 +230,12 @@ class _Run:
         except MeshError as error:
             raise self.leave({"error": f"{what} cannot be read: {error}"}) from error
 
+    def note_type(self, entry: str, hint: Any, convert: Callable[[bytes], object]) -> None:
+        """Learns the type of an outcome that the handler may ask for. Only the replay of an export needs that."""
+
+    def note_read(self, entry: str) -> None:
+        """Learns that the handler gets the value of an entry."""
+
     # -- time, threads and the event loop
 
     def move_to_loop(self) -> asyncio.AbstractEventLoop:

@@ -61,6 +61,9 @@ class _Signal(Pending[Any]):
     def _entry(self) -> str:
         return _signal_entry(self._name, self._number or self._signals.taken[self._name] + 1)
 
+    def _first_entry(self) -> str:
+        return _signal_entry(self._name, 1)
+
     def _take(self) -> None:
         if not self._number:
             self._signals.taken[self._name] += 1

@@ -35,7 +35,8 @@ class Exports(unittest.TestCase):
         self.effects: list[str] = []
 
     def write(self, *lines: dict[str, Any]) -> Path:
-        self.file.write_text("".join(json.dumps(it) + "\n" for it in ({"meshExport": 1}, *lines)))
+        end = {"tasks": sum("claim" in it for it in lines)}
+        self.file.write_text("".join(json.dumps(it) + "\n" for it in ({"meshExport": 1}, *lines, end)))
         return self.file
 
     def kits(self, step: str, signal: str) -> list[WorkflowKit]:
@@ -58,7 +59,7 @@ class Exports(unittest.TestCase):
 
     def test_the_same_code_stops_no_task_and_runs_no_step(self) -> None:
         for kit in self.kits("pay", "go"):
-            self.assertEqual(3, kit.replay(self.write(WAITING, WOKEN, task("new", {}))))
+            self.assertEqual(3, kit.replay(self.write(WAITING, WOKEN, task("new", {}))).passed)
         self.assertEqual([], self.effects)
 
     def test_each_task_that_would_stop_is_named(self) -> None:
@@ -80,6 +81,42 @@ class Exports(unittest.TestCase):
         self.assertRaisesRegex(AssertionError, "(?s)1 of 2.*'bad'.*payload", kit.replay, file)
         self.assertEqual([], self.effects)
 
+    def test_values_that_the_handler_reads_after_its_wait_are_checked_or_reported(self) -> None:
+        ship, number = mesh.Kind("ship", int, int), mesh.Signal("n", int)
+
+        def plain(task: mesh.Task) -> str:
+            started = [task.start("pay", lambda: 1, returns=int), task.child("ship", ship, 1), task.next_signal(number)]
+            task.signal("go")
+            return f"{task.all(started)} {task.payload}"
+
+        async def awaiting(task: mesh.AsyncTask) -> str:
+            started = [task.start("pay", lambda: 1, returns=int), task.child("ship", ship, 1), task.next_signal(number)]
+            await task.signal("go")
+            return f"{await task.all(started)} {task.payload}"
+
+        fitting = {"pay": "1", "start:child:ship": "t:ship ship attached", "child:ship": "1",
+                   "signal:n": "1", "signal:n:2": "1"}
+        for handler in plain, awaiting:
+            kit = WorkflowKit()
+            kit.worker.handle(ORDER)(handler)
+            self.assertEqual(1, kit.replay(self.write(task("t", fitting))).passed)
+            for entry in "pay", "child:ship", "signal:n", "signal:n:2":
+                file = self.write(task("t", {**fitting, entry: '"x"'}))
+                self.assertRaisesRegex(AssertionError, f"(?s)1 of 1.*cannot use.*'{entry}'", kit.replay, file)
+            file = self.write(task("t", fitting, payload='"x"'))
+            self.assertRaisesRegex(AssertionError, "cannot use its payload", kit.replay, file)
+            for unknown in {"signal:other": "1"}, {"key:": "1"}, {"note:checkpoints": '{"scan":"1"}'}:
+                result = kit.replay(self.write(task("t", {**fitting, **unknown})))
+                self.assertEqual((0, 1), (result.passed, result.unchecked))
+            result = kit.replay(self.write({**task("t", {"version:v2": ""}), "begun": False}))
+            self.assertRegex(result.report, "(?s)0 of 1.*'version:v2'.*not called")
+
+    def test_the_version_of_a_task_that_a_signal_has_just_woken_is_open(self) -> None:
+        kit = WorkflowKit()
+        kit.worker.handle(ORDER)(lambda task: f"{task.step('pay', int)} {task.version('v2')} {task.signal('go')}")
+        result = kit.replay(self.write(WAITING, WOKEN, task("open", {"pay": "1", "signal:go": "1"})))
+        self.assertRegex(result.report, "(?s)2 of 3.*'open'.*may just have woken it")
+
     def test_no_recorded_history_stops_or_runs_a_step(self) -> None:
         recorded = json.loads(min(RECORDINGS.glob("*/python.json")).read_bytes())
         kit, lines = WorkflowKit(), []
@@ -90,11 +127,13 @@ class Exports(unittest.TestCase):
             lines += [{"large": name, "base64": base64.b64encode(it.replace("*", " " * 262_144).encode()).decode()}
                       for name, it in recorded["values"].items() if name in json.dumps(run["claim"])]
             lines.append({"claim": run["claim"], "begun": True, "signals": []})
-        self.assertEqual(len(runs), kit.replay(self.write(*lines)))
+        result = kit.replay(self.write(*lines))
+        self.assertEqual(len(runs), result.passed + result.unchecked)
         self.assertEqual([], self.effects)
 
     def test_other_files_are_refused(self) -> None:
-        for text in ("", "{}", '{"meshExport":1}\n{"claim":'):
+        for text in ("", "{}", '{"meshExport":1}\n{"claim":', '{"meshExport":1}\n', '{"meshExport":1}\n{"tasks":1}',
+                     '{"meshExport":1}\n{"tasks":0}\n{}'):
             self.file.write_text(text)
             self.assertRaisesRegex(ValueError, "no whole export", WorkflowKit().replay, self.file)
 

@@ -329,9 +329,9 @@ class Runs(InKit):
                  "taskHeaders": {"tenant": "acme"}, "steps": [{"name": "acme", "value": "0"}]}
         kit = self.kit(lambda task: [task.step(it, int) for it in (tenant.get(), "new")], Tenancy())
         with tempfile.TemporaryDirectory() as folder:
-            lines = {"meshExport": 1}, {"claim": claim, "begun": True, "signals": []}
+            lines = {"meshExport": 1}, {"claim": claim, "begun": True, "signals": []}, {"tasks": 1}
             (file := Path(folder) / "open.jsonl").write_text("\n".join(map(json.dumps, lines)))
-            self.assertEqual(1, kit.replay(file))
+            self.assertEqual(1, kit.replay(file).passed)
         self.assertEqual(([("suspended", "no failure")], []), (self.watcher.runs, self.watcher.steps))
 
 

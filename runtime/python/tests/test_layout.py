@@ -17,7 +17,8 @@ ROOT = Path(__file__).parents[1]
 MODULES, KIT = ({it.stem: ast.parse(it.read_bytes(), feature_version=(3, 9)) for it in (ROOT / folder).glob("*.py")}
                 for folder in ("mesh", "mesh/testing"))
 ORDER = " ".join(re.findall(r"(?m)^    \w+ +(_.*)", mesh.__doc__ or "")).split()
-KIT_ORDER = ["_record", "_keys", "_ledger", "_replays", "_scheduler", "_door", "_exports", "_kit", "pytest_plugin"]
+KIT_ORDER = ["_record", "_keys", "_ledger", "_replays", "_scheduler", "_door", "_unread", "_exports", "_kit",
+             "pytest_plugin"]
 
 
 def names_of(module: str) -> Iterator[tuple[str, str]]:

@@ -5,7 +5,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { kind, signal } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
+import type { Schema } from "../src/values/schema.js";
 import type { Claimed, End } from "../src/workflow/run.js";
 import { register } from "./recorded-workflows.js";
 
@@ -15,7 +17,7 @@ const effects: string[] = [];
 after(() => rmSync(folder, { recursive: true }));
 
 function write(...lines: object[]): string {
-  writeFileSync(file, [{ meshExport: 1 }, ...lines].map((it) => `${JSON.stringify(it)}\n`).join(""));
+  writeFileSync(file, [{ meshExport: 1 }, ...lines, { tasks: lines.filter((it) => "claim" in it).length }].map((it) => `${JSON.stringify(it)}\n`).join(""));
   return file;
 }
 
@@ -24,11 +26,11 @@ function task(id: string, history: Record<string, string>, signals: string[] = [
   return { claim: { id, kind: "order", payload: "1", attempt: 1, token: 1, notes: true, level: 3, steps }, begun: steps.length > 0, signals };
 }
 
-function kitWith(step: string, signal: string): WorkflowKit {
+function kitWith(step: string, name: string): WorkflowKit {
   const kit = new WorkflowKit();
   kit.worker.handle("order", async (_, task) => {
     await task.step(step, () => effects.push(step));
-    await task.signal(signal);
+    await task.signal(name);
     await task.step("ship", () => effects.push("ship"));
   });
   return kit;
@@ -38,7 +40,7 @@ const waiting = task("waiting", { "begun:": "", pay: "1", "note:": "signal:go" }
 const woken = task("woken", { "begun:": "", pay: "1", "note:": "signal:go", "signal:go": "1" });
 
 test("the same code stops no task, and runs no step", async () => {
-  assert.equal(await kitWith("pay", "go").replay(write(waiting, woken)), 2);
+  assert.equal((await kitWith("pay", "go").replay(write(waiting, woken))).passed, 2);
   assert.deepEqual(effects, []);
 });
 
@@ -46,7 +48,7 @@ test("a replay has the kit's interceptors and the task's headers", async () => {
   const { claim, ...rest } = woken as { claim: Claimed };
   const seen: unknown[] = [];
   const kit = new WorkflowKit({ interceptors: [{ run: (it, next) => next().then(() => seen.push(it.headers)), step: () => seen.push("a step") }] });
-  assert.equal(await kit.use(kitWith("pay", "go").worker).replay(write({ claim: { ...claim, taskHeaders: { user: "ada" } }, ...rest })), 1);
+  assert.equal((await kit.use(kitWith("pay", "go").worker).replay(write({ claim: { ...claim, taskHeaders: { user: "ada" } }, ...rest }))).passed, 1);
   assert.deepEqual([seen, effects], [[{ user: "ada" }], []]);
 });
 
@@ -61,8 +63,45 @@ test("each task that would stop is named", async () => {
 test("the handler of a task that has not begun is not called", async () => {
   const kit = new WorkflowKit();
   kit.worker.handle("order", () => effects.push("handler"));
-  assert.equal(await kit.replay(write(task("new", {}))), 1);
+  const { passed, report } = await kit.replay(write(task("new", {})));
+  assert.equal(passed, 0);
+  assert.match(report, /cannot know whether 1 .*'new'.*its payload/s);
   assert.deepEqual(effects, []);
+});
+
+const NUMBER: Schema<number> = {
+  "~standard": { version: 1, vendor: "test", validate: (it) => (typeof it === "number" ? { value: it } : { issues: [{ message: "no number" }] }) },
+};
+
+function readsLater(): WorkflowKit {
+  const kit = new WorkflowKit();
+  kit.worker.handle(kind("order", { payload: NUMBER }), async (_, task) => {
+    const started = [task.step("pay", () => 1, { result: NUMBER }), task.child("ship", kind("ship", { result: NUMBER }), 1), task.signal(signal("n", { value: NUMBER }))];
+    await task.signal("go");
+    await task.all(started);
+  });
+  return kit;
+}
+
+test("values that the handler reads after its wait are checked, or reported", async () => {
+  const fitting = { pay: "1", "start:child:ship": "t:ship ship attached", "child:ship": "1", "signal:n": "1", "signal:n:2": "1" };
+  assert.equal((await readsLater().replay(write(task("t", fitting)))).passed, 1);
+  for (const entry of ["pay", "child:ship", "signal:n", "signal:n:2"]) {
+    await assert.rejects(readsLater().replay(write(task("t", { ...fitting, [entry]: '"x"' }))), new RegExp(`1 of 1.*'${entry}'.*no number`, "s"));
+  }
+  for (const [entry, value] of Object.entries({ "signal:other": "1", "key:": "1", "note:checkpoints": '{"scan":"1"}' })) {
+    const { passed, unchecked } = await readsLater().replay(write(task("t", { ...fitting, [entry]: value })));
+    assert.deepEqual([passed, unchecked], [0, 1]);
+  }
+  const { report } = await readsLater().replay(write({ ...task("t", { "version:v2": "" }), begun: false }));
+  assert.match(report, /0 of 1.*'version:v2'.*not called/s);
+});
+
+test("the version of a task that a signal has just woken is open", async () => {
+  const kit = new WorkflowKit();
+  kit.worker.handle("order", async (_, task) => [await task.step("pay", () => 1), task.version("v2"), await task.signal("go")]);
+  const { report } = await kit.replay(write(waiting, woken, task("open", { pay: "1", "signal:go": "1" })));
+  assert.match(report, /2 of 3.*'open'.*may just have woken it/s);
 });
 
 test("no recorded history stops, or runs a step", async () => {
@@ -77,12 +116,13 @@ test("no recorded history stops, or runs a step", async () => {
   ]);
   const kit = new WorkflowKit();
   register(kit.worker, (step) => effects.push(step), true);
-  assert.equal(await kit.replay(write(...lines)), runs.length);
+  const { passed, unchecked } = await kit.replay(write(...lines));
+  assert.equal(passed + unchecked, runs.length);
   assert.deepEqual(effects, []);
 });
 
 test("other files are refused", async () => {
-  for (const text of ["", "{}", '{"meshExport":1}\n{"claim":']) {
+  for (const text of ["", "{}", '{"meshExport":1}\n{"claim":', '{"meshExport":1}\n', '{"meshExport":1}\n{"tasks":1}', '{"meshExport":1}\n{"tasks":0}\n{}']) {
     writeFileSync(file, text);
     await assert.rejects(new WorkflowKit().replay(file), /no whole export/);
   }

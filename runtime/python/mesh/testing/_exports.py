@@ -4,47 +4,83 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import contextlib
 import contextvars
 import copy
 import json
 import math
 import os
+from dataclasses import dataclass
 from typing import Any, Callable, Iterator, Sequence
 
 from .. import Worker
+from .._base_task import _BaseTask
+from .._classes import _UNSET
 from .._entries import _EntryKind, _kind_of, _signal_in, _WaitNote
-from .._errors import _describe, _Left
+from .._errors import _describe, _Left, _log
 from .._handlers import _Handler
 from .._large import _reference_in
 from .._modes import _finish
 from .._old_releases import _Feature
 from .._run import _Run
-from .._values import Json
+from .._values import Json, _bytes_of
+from ._unread import _PAYLOAD, _Finding, _place_of, _Type, _UnreadValues
 
 _FORMAT = 1
 _MAX_NAMED = 1000
 
 
-def _replay_export(file: str | os.PathLike[str], worker: Worker) -> int:
-    """Returns the number of tasks, or raises if any would stop."""
+@dataclass(frozen=True)
+class ReplayResult:
+    """The result of a replay that has found no task that would stop."""
+
+    passed: int  # the number of tasks whose whole history fits the handlers
+    unchecked: int  # the number of tasks of which the replay cannot know whether they would stop
+    report: str  # has both numbers, names up to 1,000 unchecked tasks, and says why
+
+    def __str__(self) -> str:
+        return self.report
+
+
+class _Findings:
+    """Counts tasks, and keeps the reasons of the first ones."""
+
+    def __init__(self) -> None:
+        self.count = 0
+        self._named: list[str] = []
+
+    def add(self, claim: Json, why: str) -> None:
+        self.count += 1
+        if self.count <= _MAX_NAMED:
+            self._named.append(f"\n  task '{claim['id']}' of kind '{claim['kind']}': {why}")
+
+    def __str__(self) -> str:
+        return "".join(self._named) + (f"\n  and {self.count - _MAX_NAMED} more" if self.count > _MAX_NAMED else "")
+
+
+def _replay_export(file: str | os.PathLike[str], worker: Worker) -> ReplayResult:
+    """Raises if any task would stop."""
     values: dict[str, bytes] = {}
-    named: list[str] = []
-    tasks = stopped = 0
+    tasks, stopped, unchecked = 0, _Findings(), _Findings()
     for line in _lines_of(file):
         if "large" in line:
             values[line["large"]] = base64.b64decode(line["base64"])
             continue
         claim = line["claim"]
         handler = worker._handlers.get(claim["kind"])
-        why = (_DryRun(worker, claim, values).why_stops(handler, line["begun"], line["signals"]) if handler
-               else "its kind has no handler; register one, or export only other kinds")
-        values, tasks, stopped = {}, tasks + 1, stopped + bool(why)
-        if why and stopped <= _MAX_NAMED:
-            named.append(f"\n  task '{claim['id']}' of kind '{claim['kind']}': {why}")
-    if stopped:
-        more = f"\n  and {stopped - _MAX_NAMED} more" if stopped > _MAX_NAMED else ""
-        raise AssertionError(f"{stopped} of {tasks} tasks in '{file}' would stop:{''.join(named)}{more}")
-    return tasks
+        finding = (_DryRun(worker, claim, values).check(handler, line["begun"], line["signals"]) if handler
+                   else _Finding(True, "its kind has no handler; register one, or export only other kinds"))
+        values, tasks = {}, tasks + 1
+        if finding:
+            (stopped if finding.stops else unchecked).add(claim, finding.why)
+    doubts = f"\nthe replay cannot know whether {unchecked.count} would stop:{unchecked}" if unchecked.count else ""
+    if stopped.count:
+        raise AssertionError(f"{stopped.count} of {tasks} tasks in '{file}' would stop:{stopped}{doubts}")
+    passed = tasks - unchecked.count
+    result = ReplayResult(passed, unchecked.count, f"{passed} of {tasks} tasks in '{file}' have passed{doubts}")
+    if unchecked.count:
+        _log.warning("%s", result)
+    return result
 
 
 def _lines_of(file: str | os.PathLike[str]) -> Iterator[Json]:
@@ -63,10 +99,12 @@ def _lines_of(file: str | os.PathLike[str]) -> Iterator[Json]:
     with open(file, "rb") as lines:
         if parse(lines.readline()).get("meshExport") != _FORMAT:
             raise unreadable
-        for line in map(parse, lines):
-            if not line.keys() & {"large", "claim"}:
-                raise unreadable
+        tasks = 0
+        while (line := parse(lines.readline())).keys() & {"large", "claim"}:
+            tasks += "claim" in line
             yield line
+        if line.get("tasks") != tasks or lines.readline():
+            raise unreadable
 
 
 class _DryRun(_Run):
@@ -76,12 +114,39 @@ class _DryRun(_Run):
         super().__init__(worker.client, claimed, worker._keeper, math.inf)
         self._values = values
         self._awaited: Sequence[str] = ()  # by the handler's latest wait
+        self._unread = _UnreadValues()
+        self._has_new_version = False  # whether the run has taken the new way where the task has no mark
+        self._task: _BaseTask | None = None  # once the run has come to the handler
 
-    def why_stops(self, handler: _Handler, has_begun: bool, signals: list[str]) -> str:
-        """Returns why the task would not go on with this handler; empty if it would."""
-        if not has_begun:  # the handler may work without steps, so only its payload is read
-            handler = copy.copy(handler)
-            handler._function, handler.is_async = self._halt_handler, False
+    def check(self, handler: _Handler, has_begun: bool, signals: list[str]) -> _Finding | None:
+        """Returns None if the task would go on with this handler."""
+        end = self._execute(handler, has_begun)
+        self._take_note(end)
+        if "error" in end:
+            return _Finding(True, str(end["error"]) or "the handler fails")
+        awaited = {_signal_in(it) for it in end.get("waitFor", ()) if _kind_of(it) is _EntryKind.SIGNAL}
+        if lost := next((it for it in signals if it not in awaited), None):
+            return _Finding(True, f"it waits for the signal '{lost}', which the handler no longer awaits at that point;"
+                                  " keep that wait for older tasks (task.version tells them apart)")
+        if handler._payload is not Any:
+            self._unread.types[_PAYLOAD] = _Type(handler._payload)
+        if has_begun and self._task and self._task._raw_payload is not None and (
+                self._task._payload is not _UNSET or handler._payload is Any):
+            self.note_read(_PAYLOAD)
+        return self._unread.check(self._values_left_after(end), self._misfit) or (
+            self._open_version(signals) if has_begun else self._unreplayed_call())
+
+    def _execute(self, handler: _Handler, has_begun: bool) -> Json:
+        """Leaves the handler out if the task has not begun, because the handler may work without steps."""
+        function, handler = handler._function, copy.copy(handler)
+
+        def call(task: _BaseTask, *payload: object) -> Any:
+            self._task = task
+            if not has_begun:
+                raise self._halt()
+            return function(task, *payload)
+
+        handler._function, handler.is_async = call, handler.is_async and has_begun
         if handler.is_async:
             end = asyncio.run_coroutine_threadsafe(handler.execute(self), self.move_to_loop()).result() or {}
         else:
@@ -89,17 +154,50 @@ class _DryRun(_Run):
         self.has_returned = True
         if end.get("error") == _describe(KeyboardInterrupt()):
             raise KeyboardInterrupt
-        if "error" in end:
-            return str(end["error"]) or "the handler fails"
-        awaited = {_signal_in(it) for it in end.get("waitFor", ()) if _kind_of(it) is _EntryKind.SIGNAL}
-        return next((f"it waits for the signal '{it}', which the handler no longer awaits at that point; keep that wait"
-                     " for older tasks (task.version tells them apart)" for it in signals if it not in awaited), "")
+        return end
+
+    def _values_left_after(self, end: Json) -> dict[str, bytes]:
+        """Returns the values that a later run could still read."""
+        entries = {_PAYLOAD: self.payload}
+        entries.update((it["name"], _bytes_of(it, "value")) for it in self.claimed.get("steps", ()))
+        return {name: it for name, it in entries.items()
+                if "waitFor" in end or ("continueAsNew" in end and _kind_of(name) is _EntryKind.SIGNAL)}
+
+    def _misfit(self, name: str, stored: bytes, named: _Type) -> str:
+        """Returns why a value does not fit its type; empty if it does."""
+        self.end = {}
+        with contextlib.suppress(_Left):
+            data = self.download(_place_of(name), stored)
+            if named.convert and _kind_of(name) is not _EntryKind.SIGNAL:  # a signal converts only its own entry
+                named.convert(data)
+            elif self._task:
+                self._task._flow.values.read(_place_of(name), data, named.hint)
+        return str(self.end.get("error", ""))
+
+    def _open_version(self, signals: list[str]) -> _Finding | None:
+        """An export lacks the wait that a signal has just ended, and a version depends on that wait."""
+        names = {it["name"] for it in self.claimed.get("steps", ())}
+        if self._has_new_version and not signals and any(
+                _kind_of(it) is _EntryKind.SIGNAL and _EntryKind.TAKEN.entry(it) not in names for it in names):
+            return _Finding(False, "a signal may just have woken it, so its answer to a version is open")
+        return None
+
+    def _unreplayed_call(self) -> _Finding | None:
+        for name in (it["name"] for it in self.claimed.get("steps", ())):
+            if _kind_of(name) in (_EntryKind.STEP, _EntryKind.VERSION):
+                return _Finding(False, f"it has '{name}', but no step or wait of its own,"
+                                       " so its handler was not called")
+        return None
+
+    def note_type(self, entry: str, hint: Any, convert: Callable[[bytes], object]) -> None:
+        if hint is not Any:
+            self._unread.types[entry] = _Type(hint, convert)
+
+    def note_read(self, entry: str) -> None:
+        self._unread.read.add(entry)
 
     def _halt(self) -> _Left:
         return self.leave({"waitFor": list(self._awaited)})
-
-    def _halt_handler(self, *_: object) -> None:
-        raise self._halt()
 
     def check_goes_on(self) -> None:
         if self.has_run_step:  # which is set just before the first step starts
@@ -109,10 +207,14 @@ class _DryRun(_Run):
     async def ask(self, method: str, query: str = "", body: Json | None = None) -> Any:
         if body is None:  # the run asks for the answer to a request that no mesh has got
             raise self._halt()
-        for request in body.get("steps", ()):
+        self._take_note(body)
+        return {}
+
+    def _take_note(self, report: Json) -> None:
+        for request in report.get("steps", ()):
+            self._has_new_version |= _kind_of(request["name"]) is _EntryKind.VERSION
             if request["name"] == _EntryKind.NOTE.entry():
                 self._awaited = _WaitNote.parse(request.get("value", "")).awaited
-        return {}
 
     def upload(self, what: str, data: bytes, despite_loss: bool = False) -> bytes:
         return data

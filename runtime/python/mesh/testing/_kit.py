@@ -21,7 +21,7 @@ from .._transport import _Answer, _Call
 from .._values import Json, Seconds, _millis, _seconds
 from .._waiting import _Outcome, _outcome_of
 from ._door import _Door
-from ._exports import _replay_export
+from ._exports import ReplayResult, _replay_export
 from ._ledger import _Ledger
 from ._record import _unmodelled
 from ._scheduler import _Scheduler
@@ -69,8 +69,8 @@ class WorkflowKit:
         for client in (self.client, self.async_client, self.async_client._plain):
             client._interceptors = interceptors
 
-    def replay(self, export: str | os.PathLike[str]) -> int:
-        """Replays the tasks in a file of `mesh export` without running a step, and returns their number.
+    def replay(self, export: str | os.PathLike[str]) -> ReplayResult:
+        """Replays the tasks in a file of `mesh export` without running a step. The result names the unchecked ones.
 
         Raises an AssertionError that names each task that would stop with the kit's handlers, and why.
         """

@@ -4,14 +4,17 @@ import { AssertionError } from "node:assert";
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
+import { type Data, dataOf } from "../values/data.js";
 import { InvalidValue } from "../values/errors.js";
 import type { Registered } from "../worker/remote-run.js";
 import { execute } from "../workflow/execution.js";
 import type { Interceptors } from "../workflow/interceptors.js";
-import type { Claimed, Run } from "../workflow/run.js";
+import type { Claimed, End, Run } from "../workflow/run.js";
+import { type Finding, PAYLOAD, UnreadValues } from "./unread.js";
 
 const FORMAT = 1;
 const MAX_NAMED = 1000;
+const NO_HANDLER: Finding = { stops: true, why: "its kind has no handler; register one, or export only other kinds" };
 
 interface Exported {
   readonly claim: Claimed;
@@ -21,44 +24,73 @@ interface Exported {
 
 type Line = Exported | { readonly large: string; readonly base64: string };
 
-/** Returns the number of tasks, or rejects if any would stop. */
-export async function replayExport(file: string | URL, handlers: ReadonlyMap<string, Registered>, interceptors?: Interceptors): Promise<number> {
+/** The result of a replay that has found no task that would stop. */
+export interface ReplayResult {
+  /** The number of tasks whose whole history fits the handlers. */
+  readonly passed: number;
+  /** The number of tasks of which the replay cannot know whether they would stop. */
+  readonly unchecked: number;
+  /** Has both numbers, names up to 1,000 unchecked tasks, and says why. */
+  readonly report: string;
+}
+
+/** Counts tasks, and keeps the reasons of the first ones. */
+class Findings {
+  count = 0;
+  private named = "";
+
+  add({ id, kind }: Claimed, why: string): void {
+    if (++this.count <= MAX_NAMED) this.named += `\n  task '${id}' of kind '${kind}': ${why}`;
+  }
+
+  list(): string {
+    return this.named + (this.count > MAX_NAMED ? `\n  and ${this.count - MAX_NAMED} more` : "");
+  }
+}
+
+/** Rejects if any task would stop. */
+export async function replayExport(file: string | URL, handlers: ReadonlyMap<string, Registered>, interceptors?: Interceptors): Promise<ReplayResult> {
   const values = new Map<string, Uint8Array>();
-  const named: string[] = [];
+  const [stopped, unchecked] = [new Findings(), new Findings()];
   let tasks = 0;
-  let stopped = 0;
   for await (const line of linesOf(file)) {
     if ("large" in line) {
       values.set(line.large, Buffer.from(line.base64, "base64"));
       continue;
     }
-    const { id, kind } = line.claim;
-    const registered = handlers.get(kind);
-    const why = registered ? await whyStops(line, values, registered, interceptors) : "its kind has no handler; register one, or export only other kinds";
+    const registered = handlers.get(line.claim.kind);
+    const finding = registered ? await check(line, values, registered, interceptors) : NO_HANDLER;
     values.clear();
     tasks++;
-    if (why !== undefined && ++stopped <= MAX_NAMED) named.push(`\n  task '${id}' of kind '${kind}': ${why}`);
+    if (finding) (finding.stops ? stopped : unchecked).add(line.claim, finding.why);
   }
-  if (stopped === 0) return tasks;
-  const more = stopped > MAX_NAMED ? `\n  and ${stopped - MAX_NAMED} more` : "";
-  throw new AssertionError({ message: `${stopped} of ${tasks} tasks in '${String(file)}' would stop:${named.join("")}${more}` });
+  const among = `of ${tasks} tasks in '${String(file)}'`;
+  const doubts = unchecked.count > 0 ? `\nthe replay cannot know whether ${unchecked.count} would stop:${unchecked.list()}` : "";
+  if (stopped.count > 0) throw new AssertionError({ message: `${stopped.count} ${among} would stop:${stopped.list()}${doubts}` });
+  const passed = tasks - unchecked.count;
+  const report = `${passed} ${among} have passed${doubts}`;
+  if (doubts) console.warn(`mesh: ${report}`);
+  return { passed, unchecked: unchecked.count, report };
 }
 
 async function* linesOf(file: string | URL): AsyncGenerator<Line> {
   const unreadable = new InvalidValue(`'${String(file)}' is no whole export that this kit can read; write it with 'mesh export' of the kit's release`);
   const input = createReadStream(file);
-  let isExport = false;
+  let [hasBegun, hasEnded, tasks] = [false, false, 0];
   try {
     for await (const text of createInterface({ input, crlfDelay: Infinity })) {
       const line = objectIn(text);
-      if (!(isExport ? "claim" in line || "large" in line : "meshExport" in line && line.meshExport === FORMAT)) throw unreadable;
-      if (isExport) yield line as Line;
-      isExport = true;
+      if (hasEnded) throw unreadable;
+      if (!hasBegun && "meshExport" in line && line.meshExport === FORMAT) hasBegun = true;
+      else if (hasBegun && "tasks" in line && line.tasks === tasks) hasEnded = true;
+      else if (hasBegun && ("claim" in line || "large" in line)) yield line as Line;
+      else throw unreadable;
+      if ("claim" in line) tasks++;
     }
   } finally {
     input.destroy();
   }
-  if (!isExport) throw unreadable;
+  if (!hasEnded) throw unreadable;
 }
 
 /** Returns an empty object for a text that is no JSON. */
@@ -71,21 +103,29 @@ function objectIn(text: string): object {
 }
 
 /** Runs a handler once. The run stores nothing, and ends before the work of any step. */
-async function whyStops(
+async function check(
   { claim, begun, signals }: Exported,
   values: ReadonlyMap<string, Uint8Array>,
   { kind, handler }: Registered,
   interceptors: Interceptors | undefined,
-): Promise<string | undefined> {
+): Promise<Finding | undefined> {
+  const unread = new UnreadValues(values);
+  if (begun || kind.payload) unread.read.add(PAYLOAD);
   let noted: readonly string[] = [];
+  const stored = new Set<string>();
   const halt = (): void => execution.abort();
   const run: Run = {
     claimed: claim,
     interceptors,
     isSerial: true,
     work: halt,
+    noteSchema: (entry, schema) => unread.schemas.set(entry, schema),
+    noteRead: (entry) => unread.read.add(entry),
     store: async (steps) => {
-      for (const { name, value = "" } of steps) if (name === "note:") noted = value.split(" ");
+      for (const { name, value = "" } of steps) {
+        stored.add(name);
+        if (name === "note:") noted = value.split(" ");
+      }
     },
     read: () => Promise.reject(new Error("the replay has come to the end of the history")),
     upload: async (data) => `${createHash("sha256").update(data).digest("hex")}-${data.length}`,
@@ -97,8 +137,31 @@ async function whyStops(
   // The handler of a task that has not begun may work without steps, so only its payload is read.
   const execution = execute(run, kind, begun ? handler : halt);
   const end = await execution.report;
+  for (const { name } of end?.steps ?? []) stored.add(name);
   const awaited = end ? (end.waitFor ?? []) : noted;
   const lost = signals.find((name) => !awaited.some((it) => `${it}:`.startsWith(`signal:${name}:`)));
-  if (end?.error !== undefined || lost === undefined) return end?.error;
-  return `it waits for the signal '${lost}', which the handler no longer awaits at that point; keep that wait for older tasks (task.version tells them apart)`;
+  if (end?.error !== undefined) return { stops: true, why: end.error };
+  if (lost === undefined) return (await unread.check(valuesLeft(claim, end))) ?? (begun ? openVersion(claim, signals, stored) : unreplayedCall(claim));
+  const why = `it waits for the signal '${lost}', which the handler no longer awaits at that point; keep that wait for older tasks (task.version tells them apart)`;
+  return { stops: true, why };
+}
+
+/** Returns the values that a later run could still read. */
+function valuesLeft(claim: Claimed, end: End | undefined): Map<string, Data> {
+  const entries = [{ name: PAYLOAD, data: dataOf(claim, "payload") }, ...(claim.steps ?? []).map((it) => ({ name: it.name, data: dataOf(it, "value") }))];
+  const left = entries.filter((it) => !end || end.waitFor !== undefined || (end.continueAsNew !== undefined && it.name.startsWith("signal:")));
+  return new Map(left.map((it) => [it.name, it.data]));
+}
+
+/** An export lacks the wait that a signal has just ended, and a version depends on that wait. */
+function openVersion(claim: Claimed, signals: readonly string[], stored: ReadonlySet<string>): Finding | undefined {
+  const names = new Set(claim.steps?.map((it) => it.name));
+  const mayBeWoken = signals.length === 0 && [...names].some((it) => it.startsWith("signal:") && !names.has(`taken:${it}`));
+  if (!mayBeWoken || ![...stored].some((it) => it.startsWith("version:"))) return undefined;
+  return { stops: false, why: "a signal may just have woken it, so its answer to a version is open" };
+}
+
+function unreplayedCall(claim: Claimed): Finding | undefined {
+  const call = claim.steps?.find((it) => /^([^:]*$|version:)/.test(it.name));
+  return call && { stops: false, why: `it has '${call.name}', but no step or wait of its own, so its handler was not called` };
 }

@@ -13,12 +13,12 @@ import { execute } from "../workflow/execution.js";
 import { checkOptions } from "../workflow/kinds.js";
 import type { Run } from "../workflow/run.js";
 import { Door } from "./door.js";
-import { replayExport } from "./exports.js";
+import { replayExport, type ReplayResult } from "./exports.js";
 import { Ledger } from "./ledger.js";
 import { check, NotModelled } from "./refusals.js";
 import { Scheduler } from "./scheduler.js";
 
-export { NotModelled };
+export { NotModelled, type ReplayResult };
 
 export interface KitOptions {
   /** Runs each handler again from its top after every step, and fails if it goes another way. */
@@ -73,10 +73,10 @@ export class WorkflowKit {
   }
 
   /**
-   * Replays the tasks in a file of `mesh export` without running a step, and returns their number.
+   * Replays the tasks in a file of `mesh export` without running a step. The result names the unchecked ones.
    * Rejects with an AssertionError that names each task that would stop with the kit's handlers, and why.
    */
-  replay(file: string | URL): Promise<number> {
+  replay(file: string | URL): Promise<ReplayResult> {
     return replayExport(file, this.worker.handlers, apiOf(this.client).interceptors);
   }
 

@@ -184,6 +184,7 @@ export class Calls implements TaskContext {
     return door.promise(() => {
       flow.host.branches.noteStart();
       const next = create();
+      if (next.schema) flow.host.run.noteSchema?.(next.name, next.schema);
       checkOptions(`the wait for '${next.signal}'`, options, ["timeout"]);
       const call = flow.names.next(`first:${next.signal}:`);
       const timer = flow.startUnnamedTimer(`timer:${next.signal}:`, millis(options.timeout));

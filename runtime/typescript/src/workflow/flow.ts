@@ -251,6 +251,7 @@ export class Flow {
 
   async resultOf(source: Source): Promise<unknown> {
     const what = `the value of '${source.entry}'`;
+    this.host.run.noteRead?.(source.entry);
     const fresh = source instanceof Step ? source.fresh : undefined;
     if (source instanceof Step) source.fresh = undefined;
     const data = fresh ?? (await this.host.download(what, this.history.value(source.entry)));

@@ -79,6 +79,7 @@ export class HandlerValues {
     this.requireKey();
     this.keySchema = schema ?? this.keySchema;
     const [state, of] = [this.written?.data ?? this.history.value("key:"), `key:${this.keyWrites}`];
+    this.host.run.noteRead?.("key:");
     const [isStored, trace] = [this.keyWrites === 0, this.written?.trace];
     return async () => {
       const value = (await state).length > 0 ? await this.read(KEY_STATE, of, await state, schema) : undefined;

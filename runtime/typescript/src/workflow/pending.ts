@@ -58,7 +58,9 @@ export class Door {
   start<T>(body: () => Source): Started<T> {
     this.flow.host.branches.noteStart();
     try {
-      return new Started(this, this.call(body) ?? LEFT);
+      const source = this.call(body);
+      if (source?.schema) this.flow.host.run.noteSchema?.(source.name, source.schema);
+      return new Started(this, source ?? LEFT);
     } catch (error) {
       if (error instanceof Cancelled) return new Started(this, error);
       throw error;

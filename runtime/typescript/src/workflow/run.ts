@@ -1,5 +1,6 @@
 /** What a run of a handler needs from the mesh. The data has the form of the HTTP routes. */
 
+import type { Schema } from "../values/schema.js";
 import type { TaskHeaders } from "./headers.js";
 import type { Interceptors } from "./interceptors.js";
 
@@ -86,6 +87,10 @@ export interface Run {
   now?(): Date;
   /** Calls the work of a step, or a stand-in. */
   work?(step: string, work: () => unknown): unknown;
+  /** Learns the schema of an outcome that the handler may ask for. A signal has the entry of the first one of its name. */
+  noteSchema?(entry: string, schema: Schema<unknown>): void;
+  /** Learns that the handler gets the value of an entry. */
+  noteRead?(entry: string): void;
   /** Whether each step ends before the next one begins. */
   readonly isSerial?: boolean;
   /** Whether only the first call after a cancel throws, as for an untyped handler in Java. */

@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.history.WaitNote;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.task.PayloadReader;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.json.runs.Claiming;
@@ -19,14 +20,17 @@ import dev.mesh.task.replay.RunInput;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.usercode.Interceptors;
-import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +38,18 @@ import org.slf4j.LoggerFactory;
 final class DryRun implements RunHost {
   private static final Logger LOG = LoggerFactory.getLogger(WorkflowKit.class);
 
+  /** The reason why a task would stop, or why the replay cannot know that. */
+  record Finding(boolean stops, String why) {
+    static Optional<Finding> stop(String why) {
+      return Optional.of(new Finding(true, why));
+    }
+
+    static Optional<Finding> doubt(String why) {
+      return Optional.of(new Finding(false, why));
+    }
+  }
+
+  private final UnreadValues unread = new UnreadValues();
   private final Claiming.Run claim;
   private final Map<String, Bytes> values;
   private final Interceptors interceptors;
@@ -41,6 +57,9 @@ final class DryRun implements RunHost {
 
   /** The entries of the handler's latest wait. */
   private volatile List<String> awaited = List.of();
+
+  /** Whether the run has taken the new way at a version that the task has no mark of. */
+  private volatile boolean hasNewVersion;
 
   DryRun(Claiming.Run claim, Map<String, Bytes> values, Interceptors interceptors) {
     this.interceptors = interceptors;
@@ -62,26 +81,71 @@ final class DryRun implements RunHost {
   }
 
   /**
-   * Returns why the task would not go on with this handler.
+   * Returns nothing if the task would go on with this handler.
    *
    * @param hasBegun if false, the handler is not called, because it may work without steps
    * @param signals the names of the signals that the task waits for
    */
-  Optional<String> whyStops(TaskHandler handler, boolean hasBegun, List<String> signals) {
-    Optional<TaskHandler> called = hasBegun ? Optional.of(handler) : payloadReaderOf(handler);
-    if (called.isEmpty()) {
-      return Optional.empty();
-    }
-    RunOutput end = run.run(called.get());
-    if (!run.isStopped()) {
-      if (end.outcome().isFailure() || end.outcome() == Outcome.WRONG_VERSION) {
-        return Optional.of(end.output().asUtf8());
-      }
+  Optional<Finding> check(TaskHandler handler, boolean hasBegun, List<String> signals) {
+    Optional<TaskHandler> reader = payloadReaderOf(handler);
+    reader.ifPresent(any -> unread.noteRead(UnreadValues.PAYLOAD));
+    Optional<RunOutput> end =
+        (hasBegun ? Optional.of(handler) : reader).map(run::run).filter(any -> !run.isStopped());
+    Outcome outcome = end.map(RunOutput::outcome).orElse(Outcome.STEP);
+    if (outcome.isFailure() || outcome == Outcome.WRONG_VERSION) {
+      return Finding.stop(end.orElseThrow().output().asUtf8());
+    } else if (end.isPresent()) {
+      store(end.get().requests());
       awaited =
-          end.outcome() == Outcome.SUSPENDED
-              ? History.Wait.fromBytes(end.output()).entries()
+          outcome == Outcome.SUSPENDED
+              ? History.Wait.fromBytes(end.get().output()).entries()
               : List.of();
     }
+    return lostWait(signals)
+        .flatMap(Finding::stop)
+        .or(() -> unread.check(valuesLeftAfter(outcome)))
+        .or(() -> hasBegun ? openVersion(signals) : unreplayedCall());
+  }
+
+  /** An export lacks the wait that a signal has just ended, and a version depends on that wait. */
+  private Optional<Finding> openVersion(List<String> signals) {
+    Set<String> names =
+        claim.steps().stream().map(Claiming.Entry::name).collect(Collectors.toSet());
+    boolean mayBeWoken =
+        signals.isEmpty()
+            && names.stream()
+                .anyMatch(
+                    it ->
+                        EntryKind.SIGNAL.matches(it) && !names.contains(EntryKind.TAKEN.entry(it)));
+    return hasNewVersion && mayBeWoken
+        ? Finding.doubt("a signal may just have woken it, so its answer to a version is open")
+        : Optional.empty();
+  }
+
+  /** Returns the values that a later run could still read. */
+  private List<Claiming.Entry> valuesLeftAfter(Outcome outcome) {
+    List<Claiming.Entry> left = new ArrayList<>(claim.steps());
+    left.add(0, new Claiming.Entry(UnreadValues.PAYLOAD, claim.task().payload()));
+    left.removeIf(
+        it ->
+            outcome == Outcome.SUCCESS
+                || (outcome == Outcome.CONTINUED && !EntryKind.SIGNAL.matches(it.name())));
+    return left;
+  }
+
+  private Optional<Finding> unreplayedCall() {
+    return claim.steps().stream()
+        .map(Claiming.Entry::name)
+        .filter(it -> EntryKind.STEP.matches(it) || EntryKind.VERSION.matches(it))
+        .findFirst()
+        .flatMap(
+            it ->
+                Finding.doubt(
+                    "it has '%s', but no step or wait of its own, so its handler was not called"
+                        .formatted(it)));
+  }
+
+  private Optional<String> lostWait(List<String> signals) {
     return signals.stream()
         .filter(
             it ->
@@ -96,16 +160,27 @@ final class DryRun implements RunHost {
                     .formatted(it));
   }
 
+  /** Returns a stand-in that only reads the payload; empty if the handler declares no type. */
   private Optional<TaskHandler> payloadReaderOf(TaskHandler handler) {
-    return handler instanceof KindHandler<?, ?> typed
-        ? Optional.of(payloadReaderOf(typed.kind()))
-        : Optional.empty();
+    if (handler instanceof KindHandler<?, ?> typed) {
+      return Optional.of(payloadReaderOfKind(typed));
+    } else if (handler instanceof PayloadReader reader) {
+      return Optional.of(
+          task -> {
+            reader.readPayload(task);
+            throw halt();
+          });
+    }
+    return Optional.empty();
   }
 
-  private <P, R> TaskHandler payloadReaderOf(Kind<P, R> kind) {
+  private <P, R> TaskHandler payloadReaderOfKind(KindHandler<P, R> typed) {
     return new KindHandler<>(
-        kind,
+        typed.kind(),
         (payload, steps) -> {
+          if (typed.handler() instanceof PayloadReader reader) {
+            reader.readPayload(steps);
+          }
           throw halt();
         });
   }
@@ -113,6 +188,16 @@ final class DryRun implements RunHost {
   private CancellationException halt() {
     run.stop();
     return new CancellationException("the replay has come to the end of the history");
+  }
+
+  @Override
+  public void noteType(String entry, BiConsumer<String, Bytes> check) {
+    unread.noteType(entry, check);
+  }
+
+  @Override
+  public void noteRead(String entry) {
+    unread.noteRead(entry);
   }
 
   @Override
@@ -129,9 +214,12 @@ final class DryRun implements RunHost {
   public void store(List<StepRequest> requests) {
     for (StepRequest request : requests) {
       if (request instanceof StepRequest.Plain plain
-          && plain.command() instanceof StepCommand.Store it
-          && EntryKind.NOTE.matches(it.name())) {
-        awaited = WaitNote.fromBytes(it.value()).awaited();
+          && plain.command() instanceof StepCommand.Store it) {
+        if (EntryKind.NOTE.matches(it.name())) {
+          awaited = WaitNote.fromBytes(it.value()).awaited();
+        } else if (EntryKind.VERSION.matches(it.name())) {
+          hasNewVersion = true;
+        }
       }
     }
   }

@@ -5,8 +5,10 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.json.runs.Claiming;
+import dev.mesh.testkit.workflow.DryRun.Finding;
 import dev.mesh.wire.Wire;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -14,17 +16,19 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Replays a file of {@code mesh export}, one task at a time; see {@code runtime/docs/histories.md}.
  */
 final class ExportReplay {
+  private static final Logger LOG = LoggerFactory.getLogger(WorkflowKit.class);
   private static final int FORMAT = 1;
   private static final int MAX_NAMED = 1_000;
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -35,47 +39,72 @@ final class ExportReplay {
             StreamReadConstraints.builder().maxStringLength(Integer.MAX_VALUE).build());
   }
 
+  /** Counts tasks, and keeps the reasons of the first ones. */
+  private static final class Findings {
+    private final StringBuilder named = new StringBuilder();
+    private int count;
+
+    void add(TaskClaims.Claimed task, String why) {
+      if (++count <= MAX_NAMED) {
+        named.append("\n  task '%s' of kind '%s': %s".formatted(task.id(), task.kind(), why));
+      }
+    }
+
+    String list() {
+      return named + (count > MAX_NAMED ? "\n  and %d more".formatted(count - MAX_NAMED) : "");
+    }
+  }
+
   private final Path file;
   private final KitWorker worker;
   private final Map<String, Bytes> values = new HashMap<>();
-  private final List<String> named = new ArrayList<>();
+  private final Findings stopped = new Findings();
+  private final Findings unchecked = new Findings();
   private int tasks;
-  private int stopped;
 
   ExportReplay(Path file, KitWorker worker) {
     this.file = file;
     this.worker = worker;
   }
 
-  /** Returns the number of tasks, or throws if any would stop. */
-  int run() throws IOException {
+  /** Throws if any task would stop. */
+  ReplayResult run() throws IOException {
     try (BufferedReader lines =
         new BufferedReader(
             new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
-      if (parse(Objects.requireNonNullElse(lines.readLine(), "")).path("meshExport").asInt()
-          != FORMAT) {
+      if (next(lines).path("meshExport").asInt() != FORMAT) {
         throw new IllegalArgumentException(unreadable());
       }
-      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        take(parse(line));
+      JsonNode line = next(lines);
+      while (!line.has("tasks")) {
+        take(line);
+        line = next(lines);
+      }
+      if (line.get("tasks").asInt(-1) != tasks || lines.readLine() != null) {
+        throw new IllegalArgumentException(unreadable());
       }
     }
-    if (stopped > 0) {
+    String doubts =
+        unchecked.count == 0
+            ? ""
+            : "\nthe replay cannot know whether %d would stop:%s"
+                .formatted(unchecked.count, unchecked.list());
+    if (stopped.count > 0) {
       throw new AssertionError(
           "%d of %d tasks in '%s' would stop:%s%s"
-              .formatted(
-                  stopped,
-                  tasks,
-                  file,
-                  String.join("", named),
-                  stopped > MAX_NAMED ? "\n  and %d more".formatted(stopped - MAX_NAMED) : ""));
+              .formatted(stopped.count, tasks, file, stopped.list(), doubts));
     }
-    return tasks;
+    int passed = tasks - unchecked.count;
+    String report = "%d of %d tasks in '%s' have passed%s".formatted(passed, tasks, file, doubts);
+    if (unchecked.count > 0) {
+      LOG.warn("{}", report);
+    }
+    return new ReplayResult(passed, unchecked.count, report);
   }
 
-  private JsonNode parse(String line) {
+  private JsonNode next(BufferedReader lines) throws IOException {
     try {
-      return JSON.readTree(line);
+      return JSON.readTree(Objects.requireNonNullElse(lines.readLine(), ""));
     } catch (JsonProcessingException e) {
       throw new IllegalArgumentException(unreadable(), e);
     }
@@ -96,17 +125,13 @@ final class ExportReplay {
     Claiming.Run claim = Wire.read(line.get("claim"), Claiming.Run.class);
     List<String> signals = line.path("signals").valueStream().map(JsonNode::asText).toList();
     Optional<TaskHandler> handler = worker.handlerOf(claim.task().kind());
-    Optional<String> why =
+    Optional<Finding> finding =
         handler.isEmpty()
-            ? Optional.of("its kind has no handler; register one, or export only other kinds")
+            ? Finding.stop("its kind has no handler; register one, or export only other kinds")
             : new DryRun(claim, values, worker.interceptorsOf(claim.task().kind()))
-                .whyStops(handler.get(), line.path("begun").asBoolean(), signals);
+                .check(handler.get(), line.path("begun").asBoolean(), signals);
     values.clear();
     tasks++;
-    if (why.isPresent() && ++stopped <= MAX_NAMED) {
-      named.add(
-          "\n  task '%s' of kind '%s': %s"
-              .formatted(claim.task().id(), claim.task().kind(), why.get()));
-    }
+    finding.ifPresent(it -> (it.stops() ? stopped : unchecked).add(claim.task(), it.why()));
   }
 }

@@ -125,13 +125,13 @@ public final class WorkflowKit implements HandlerRegistry {
   }
 
   /**
-   * Replays the tasks in a file of {@code mesh export} with this kit's handlers, and returns their
-   * number. No step runs, and the kit's own tasks stay as they are.
+   * Replays the tasks in a file of {@code mesh export} with this kit's handlers. No step runs, and
+   * the kit's own tasks stay as they are. The result names the tasks that it could not check.
    *
    * @throws AssertionError if tasks would stop; the message names each with its reason
-   * @throws IllegalArgumentException if the file is no export
+   * @throws IllegalArgumentException if the file is no whole export
    */
-  public int replay(Path export) {
+  public ReplayResult replay(Path export) {
     try {
       return new ExportReplay(export, worker).run();
     } catch (IOException e) {

@@ -22,6 +22,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -131,7 +132,7 @@ class ExportReplayTest {
     kit.workflows().handle(kind, handler);
     int before = EFFECTS.get();
     try {
-      return kit.replay(file);
+      return kit.replay(file).passed();
     } finally {
       assertEquals(before, EFFECTS.get());
     }
@@ -148,7 +149,8 @@ class ExportReplayTest {
 
   private static List<String> stoppedBy(String reason, Runnable replay) {
     String message = assertThrows(AssertionError.class, replay::run).getMessage();
-    return matches("task '(.*?)' of kind 'order': .*" + reason, message);
+    String stops = message.split("the replay cannot know", 2)[0];
+    return matches("task '(.*?)' of kind 'order': .*" + reason, stops);
   }
 
   @Test
@@ -192,6 +194,20 @@ class ExportReplayTest {
   }
 
   @Test
+  void cannotKnowTheVersionOfATaskThatASignalHasJustWoken() {
+    Handler<String, String> guarded =
+        (text, steps) -> {
+          steps.step("pay", String.class, () -> effect(text));
+          boolean isNew = steps.version("v3");
+          steps.signal("go");
+          return String.valueOf(isNew);
+        };
+    String message =
+        assertThrows(AssertionError.class, () -> replay(open, ORDER, guarded)).getMessage();
+    assertEquals(List.of("woken"), matches("task '(.*?)' .* may just have woken it", message));
+  }
+
+  @Test
   void namesTasksWithoutAHandler() {
     assertEquals(5, stoppedBy("no handler", () -> WorkflowKit.create().replay(open)).size());
   }
@@ -218,7 +234,11 @@ class ExportReplayTest {
 
   @Test
   void refusesOtherFiles() throws IOException {
-    for (String text : List.of("", "{}", "{\"meshExport\":1}\n{\"claim\":")) {
+    List<String> lines = new ArrayList<>(Files.readAllLines(open));
+    String cut = String.join("\n", lines.subList(0, lines.size() - 1));
+    lines.remove(lines.size() - 2);
+    String gap = String.join("\n", lines);
+    for (String text : List.of("", "{}", "{\"meshExport\":1}\n{\"claim\":", cut, gap)) {
       Path other = Files.writeString(folder.resolve("other"), text);
       assertThrows(IllegalArgumentException.class, () -> WorkflowKit.create().replay(other));
     }

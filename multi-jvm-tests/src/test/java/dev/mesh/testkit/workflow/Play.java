@@ -96,6 +96,7 @@ final class Play extends KitLedger {
   final Map<String, String> values = new HashMap<>();
 
   final Plan plan;
+  final Replays replays;
   private final Audience audience = new Audience(this);
 
   private final SplittableRandom random;
@@ -121,6 +122,7 @@ final class Play extends KitLedger {
   Play(Plan plan) {
     super(START_MILLIS, plan.isForgetful() ? 2_000 : Duration.ofDays(365_000).toMillis());
     this.plan = plan;
+    this.replays = new Replays(this, plan.seed());
     this.random = new SplittableRandom(plan.seed());
     this.kit = new WorkflowKit(this, plan.replaysEveryStep(), 1_000_000);
     this.interception =
@@ -172,6 +174,7 @@ final class Play extends KitLedger {
     }
     state().checkInvariants();
     interception.ifPresent(Interception::check);
+    replays.check();
     return story;
   }
 
@@ -293,6 +296,7 @@ final class Play extends KitLedger {
     story.runs.add(run);
     interception.ifPresent(it -> it.sawHandler(task));
     histories.put(run, held.history());
+    replays.before(run, held);
     SuiteRun.largeValuesIn(held.history())
         .forEach(
             it ->
@@ -511,6 +515,7 @@ final class Play extends KitLedger {
    * @param isInHandler whether the handler's own code runs now, and so may take its time
    */
   private void point(boolean isInHandler) {
+    replays.atPoint();
     Disturbance next = isDisturbing ? null : plan.disturbances().get(points++);
     if (next == null) {
       return;

@@ -58,6 +58,7 @@ class WorkflowSimulationTest {
               "rerun",
               "large",
               "resumed",
+              "foreseen",
               "drawn",
               "repeated name"),
           drawn);
@@ -88,6 +89,9 @@ class WorkflowSimulationTest {
         .flatMap(it -> it.all(Story.Saw.class))
         .anyMatch(it -> it.op().op() == Op.Verb.DRAW)) {
       drawn.add("drawn");
+    }
+    if (play.replays.hasWarned()) {
+      drawn.add("foreseen");
     }
     if (!play.values.isEmpty()) {
       drawn.add("large");

@@ -33,21 +33,24 @@ public interface HandlerRegistry {
    * Returns this registry for handlers with a {@linkplain DurableSteps#stickyCancel sticky cancel}.
    */
   default HandlerRegistry stickyCancel() {
-    return (kind, handler) ->
-        handle(
-            kind,
-            context -> {
-              context.stickyCancel();
-              return handler.handle(context);
-            });
+    return (kind, handler) -> {
+      TaskHandler sticky =
+          context -> {
+            context.stickyCancel();
+            return handler.handle(context);
+          };
+      handle(kind, handler instanceof PayloadReader it ? new ReadingHandler(it, sticky) : sticky);
+    };
   }
 
   private static <T> TaskHandler untyped(Type type, TypedHandler<T> handler) {
-    return context -> {
-      T payload = context.payloadAs(type);
-      return handler
-          .handle(new TypedHandler.Input<>(payload, context))
-          .thenApply(it -> ResultWriter.write(context, it, Optional.empty()));
-    };
+    return new ReadingHandler(
+        context -> context.payloadAs(type),
+        context -> {
+          T payload = context.payloadAs(type);
+          return handler
+              .handle(new TypedHandler.Input<>(payload, context))
+              .thenApply(it -> ResultWriter.write(context, it, Optional.empty()));
+        });
   }
 }

@@ -7,12 +7,14 @@ import dev.mesh.client.RemoteSchedule;
 import dev.mesh.json.ResultWriter;
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.PayloadReader;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.usercode.Returned;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.KindHandler;
 import dev.mesh.workflow.Steps;
@@ -55,7 +57,7 @@ record HandlerMethod(
     boolean hasStickyCancel,
     Optional<Kind<Void, byte[]>> typed,
     RollbackGuard guard)
-    implements TaskHandler {
+    implements TaskHandler, PayloadReader {
   /** Only the peer's library can check a cron expression. */
   private static final boolean HAS_PEER =
       ClassUtils.isPresent("dev.mesh.Mesh", HandlerMethod.class.getClassLoader());
@@ -109,10 +111,22 @@ record HandlerMethod(
 
   private void registerAt(HandlerRegistry registry, String kind) {
     if (typed.isPresent()) {
-      registry.handle(
-          kind, new KindHandler<>(typed.get(), (none, steps) -> resultOf(handle(steps))));
+      registry.handle(kind, new KindHandler<>(typed.get(), new OfKind(this)));
     } else {
       (hasStickyCancel ? registry.stickyCancel() : registry).handle(kind, this);
+    }
+  }
+
+  /** The method as the handler of a typed kind. */
+  private record OfKind(HandlerMethod method) implements Handler<Void, byte[]>, PayloadReader {
+    @Override
+    public byte[] run(Void none, Steps steps) throws Exception {
+      return resultOf(method.handle(steps));
+    }
+
+    @Override
+    public void readPayload(TaskContext task) {
+      method.readPayload(task);
     }
   }
 
@@ -217,6 +231,13 @@ record HandlerMethod(
             "the handler %s is @Async and returns nothing, so its task completes before its work is done; remove @Async, or return a CompletableFuture"
                 .formatted(method.getName()))
         : Optional.empty();
+  }
+
+  @Override
+  public void readPayload(TaskContext task) {
+    Stream.of(method.getParameters())
+        .filter(HandlerMethod::isPayload)
+        .forEach(it -> read(task, it));
   }
 
   private Object read(TaskContext task, Parameter parameter) {

@@ -73,7 +73,7 @@ public final class ExportCommand implements Callable<Integer> {
     }
   }
 
-  /** Writes beside the target first, because half an export would pass its replay. */
+  /** Writes beside the target first, so that a failed export leaves the earlier file. */
   private int replace(Path target) throws IOException {
     Path draft = Files.createTempFile(target.getParent(), ".mesh-export", ".part");
     try {
@@ -86,6 +86,7 @@ public final class ExportCommand implements Callable<Integer> {
         for (TaskSearch search : searches()) {
           count += export(tasks, search.limit(Tasks.MAX_LIST), writer);
         }
+        writer.end(count);
       }
       Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
       return count;

@@ -36,6 +36,11 @@ record ExportWriter(TaskCalls tasks, int level, boolean withFailed, OutputStream
     write(Console.MAPPER.createObjectNode().put("meshExport", FORMAT));
   }
 
+  /** Writes the last line, without which a kit refuses the file. */
+  void end(int count) throws IOException {
+    write(Console.MAPPER.createObjectNode().put("tasks", count));
+  }
+
   /** Writes a listed task after its large values. Returns false if the task is not wanted. */
   boolean add(JsonNode listed) throws IOException {
     String id = listed.path("id").asText();

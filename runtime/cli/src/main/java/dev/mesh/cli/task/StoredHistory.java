@@ -14,9 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The whole history of a task, with references in place of its large values. */
-record StoredHistory(List<Entry> entries, int pages) {
+public record StoredHistory(List<Entry> entries, int pages) {
 
   static StoredHistory read(TaskCalls tasks, String id) {
     List<Entry> entries = new ArrayList<>();
@@ -50,7 +51,7 @@ record StoredHistory(List<Entry> entries, int pages) {
    * Returns the history with the note of a wait for signals, which the ledger adds only when that
    * wait ends. A call of {@code version} before the wait depends on the note.
    */
-  StoredHistory waitingFor(List<String> signals) {
+  public StoredHistory waitingFor(List<String> signals) {
     if (signals.isEmpty()) {
       return this;
     }
@@ -71,17 +72,43 @@ record StoredHistory(List<Entry> entries, int pages) {
     return EntryNames.signal(name, (int) arrived + 1);
   }
 
-  /** Returns whether a handler has come to a step, a wait or a child of this task. */
-  boolean hasBegun() {
-    return has(EntryKind.BEGUN.entry())
-        || has(EntryKind.NOTE.entry())
-        || entries.stream().anyMatch(it -> EntryKind.of(it.name()).has(Trait.REPLAYED));
+  /**
+   * Returns whether a handler has come to a step, a wait or a child of its own. A handler that has
+   * only called {@code version} or {@code uuid} may do its work without steps.
+   */
+  public boolean hasBegun() {
+    WaitNote note = note();
+    List<String> calls =
+        Stream.of(
+                entries.stream()
+                    .map(Entry::name)
+                    .filter(it -> EntryKind.of(it).has(Trait.REPLAYED)),
+                note.working().stream(),
+                note.awaited().stream())
+            .flatMap(it -> it)
+            .toList();
+    // A failed step leaves no name, so the mark counts unless a library's step may have left it.
+    return calls.stream().anyMatch(StoredHistory::isOwnCall)
+        || (has(EntryKind.BEGUN.entry()) && calls.stream().noneMatch(StoredHistory::isOfLibrary));
+  }
+
+  private static boolean isOwnCall(String name) {
+    return !isOfLibrary(name)
+        && !EntryKind.VERSION.matches(name)
+        && !EntryKind.CANCELLED.matches(name);
+  }
+
+  private static boolean isOfLibrary(String step) {
+    return step.startsWith("mesh.");
+  }
+
+  private WaitNote note() {
+    return WaitNote.fromBytes(find(EntryKind.NOTE.entry()).orElse(Bytes.EMPTY));
   }
 
   /** Returns the names of the signals in the handler's latest wait, unless that wait is over. */
-  List<String> awaitedSignals() {
-    List<String> awaited =
-        WaitNote.fromBytes(find(EntryKind.NOTE.entry()).orElse(Bytes.EMPTY)).awaited();
+  public List<String> awaitedSignals() {
+    List<String> awaited = note().awaited();
     boolean isCancelDue = has(EntryKind.CANCEL.entry()) && !has(EntryKind.CANCELLED.entry());
     return isCancelDue || awaited.stream().anyMatch(this::hasOutcome)
         ? List.of()

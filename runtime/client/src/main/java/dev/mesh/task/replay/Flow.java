@@ -292,6 +292,7 @@ final class Flow {
     } else if (failure != null) {
       throw new UndeclaredThrowableException(failure);
     }
+    host.noteRead(awaitable.entry());
     return history.find(awaitable.entry()).orElseThrow().value();
   }
 

@@ -124,7 +124,7 @@ public final class HandlerRun implements KindHandler.Run {
     defaults = new StoredDefaults(history, host, gate, values, warnings, this::isOnHandlerThread);
     RunValues typed = new RunValues(host, warnings, defaults, present);
     keyState = new KeyState(history, gate, typed, end, cancels);
-    Handles handles = new Handles(gate, flow, types, values, typed, end, present);
+    Handles handles = new Handles(host, gate, flow, types, values, typed, end, present);
     CallNames names = new CallNames(end, present, namesakes, warnings);
     Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
@@ -352,12 +352,14 @@ public final class HandlerRun implements KindHandler.Run {
 
   @Override
   public byte[] payload() {
+    host.noteRead("");
     return values.unpack(task.payload()).toArray();
   }
 
   @Override
   @SuppressWarnings("TypeParameterUnusedInFormals")
   public <T> T payloadAs(Type type) {
+    host.noteRead("");
     return payloads.read(type);
   }
 
@@ -374,6 +376,7 @@ public final class HandlerRun implements KindHandler.Run {
 
   @Override
   public <T> Optional<T> keyState(TypeReference<T> type) {
+    host.noteRead(EntryKind.KEY.entry());
     return keyState.read(type.getType());
   }
 

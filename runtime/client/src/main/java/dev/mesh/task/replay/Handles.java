@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.json.ReadValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.WrongVersion;
@@ -59,6 +60,7 @@ final class Handles {
     }
   }
 
+  private final RunHost host;
   private final CallGate gate;
   private final Flow flow;
   private final ReadTypes types;
@@ -68,6 +70,7 @@ final class Handles {
   private final Supplier<HandlerRules> rules;
 
   Handles(
+      RunHost host,
       CallGate gate,
       Flow flow,
       ReadTypes types,
@@ -75,6 +78,7 @@ final class Handles {
       RunValues typedValues,
       RunEnd end,
       Supplier<HandlerRules> rules) {
+    this.host = host;
     this.gate = gate;
     this.flow = flow;
     this.types = types;
@@ -90,11 +94,20 @@ final class Handles {
 
   <T> Handle<T> typed(Awaitable awaitable, Type type) {
     if (rules.get().keepsBytesAndTexts() && !Values.isJson(type)) {
+      host.noteType(awaitable.entry(), (entry, stored) -> Values.read(bytesOf(stored), type));
       return of(awaitable, bytes -> Values.read(bytes.toArray(), type));
     }
     // A step's result was written from its own type, so any difference is a change of the code.
     Optional<TypeShape> shape =
         awaitable instanceof StepWork ? Optional.empty() : Optional.of(types.use(type));
+    host.noteType(
+        awaitable.entry(),
+        (entry, stored) -> {
+          byte[] json = bytesOf(stored);
+          if (!isPlainText(json, type, shape)) {
+            checkFields(typedValues.peek(entry, json, type), shape);
+          }
+        });
     return of(
         awaitable,
         json -> {
@@ -102,24 +115,25 @@ final class Handles {
             if (flow.wasSkipped(awaitable)) {
               throw new IllegalArgumentException(
                   "an earlier run could not read it, and has gone on");
-            } else if (rules.get().keepsBytesAndTexts()
-                && shape.isPresent()
-                && Values.isPlainText(json.toArray(), type)) {
+            } else if (isPlainText(json.toArray(), type, shape)) {
               return Values.read(json.toArray(), type);
             }
             return typedValues.read(
-                awaitable.entry(),
-                json.toArray(),
-                type,
-                read -> {
-                  if (shape.map(types::mayHaveLostField).orElse(true)) {
-                    read.checkNoneIsRenamed();
-                  }
-                });
+                awaitable.entry(), json.toArray(), type, read -> checkFields(read, shape));
           } catch (IllegalArgumentException e) {
             throw unreadable(awaitable, e.getMessage());
           }
         });
+  }
+
+  private boolean isPlainText(byte[] value, Type type, Optional<TypeShape> shape) {
+    return rules.get().keepsBytesAndTexts() && shape.isPresent() && Values.isPlainText(value, type);
+  }
+
+  private void checkFields(ReadValue read, Optional<TypeShape> shape) {
+    if (shape.map(types::mayHaveLostField).orElse(true)) {
+      read.checkNoneIsRenamed();
+    }
   }
 
   private WrongVersion unreadable(Awaitable awaitable, String reason) {

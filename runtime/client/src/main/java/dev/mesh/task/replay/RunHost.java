@@ -1,5 +1,6 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
@@ -10,6 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.BiConsumer;
 
 /** What a {@link HandlerRun} needs from its worker. */
 public interface RunHost extends ValueTransfers.Store {
@@ -63,6 +65,17 @@ public interface RunHost extends ValueTransfers.Store {
   default byte[] inStep(String name, Callable<byte[]> work) throws Exception {
     return work.call();
   }
+
+  /**
+   * Learns the type of an outcome that the handler may ask for.
+   *
+   * @param check throws {@link IllegalArgumentException} if the stored value of an entry does not
+   *     fit that type. It stores nothing, and also works after the run
+   */
+  default void noteType(String entry, BiConsumer<String, Bytes> check) {}
+
+  /** Learns that the handler gets the value of an entry. The payload has the empty name. */
+  default void noteRead(String entry) {}
 
   /** Returns why the handler cannot end its run for a wait, if there is a reason. */
   default Optional<String> obstacleToWait() {

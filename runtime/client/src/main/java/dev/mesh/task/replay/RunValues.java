@@ -62,6 +62,11 @@ final class RunValues {
     warnings.add("the mesh " + loss.describe(place));
   }
 
+  /** Reads JSON, but keeps no default that this generates. */
+  ReadValue peek(String source, byte[] json, Type type) {
+    return defaults.read(source, json, type);
+  }
+
   /**
    * Reads JSON, with the same generated defaults in every run.
    *
