@@ -4,8 +4,8 @@
     <concat destfile="${mesh.python.file}" encoding="UTF-8" outputencoding="UTF-8">
       <!-- In the order of the floors, which __init__.py shows. -->
       <filelist dir="mesh" files="__init__.py
-          _errors.py _values.py _hints.py _classes.py _json_forms.py _additions.py _losses.py _defaults.py _simple.py
-          _typed.py _tagger.py _packing.py _state_parts.py _unknown_fields.py _kinds.py
+          _errors.py _values.py _blocks.py _hints.py _classes.py _json_forms.py _additions.py _losses.py _defaults.py
+          _simple.py _typed.py _tagger.py _packing.py _state_parts.py _unknown_fields.py _kinds.py
           _entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py _failures.py
           _routes.py _modes.py _interceptors.py _connections.py _transport.py _headers.py
           _large.py _streams.py _key_order.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py
@@ -13,8 +13,8 @@
           _background.py _waiting.py _leases.py _reports.py _run.py
           _rules.py _late.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py
           _namesakes.py _names.py
-          _pending.py _signals.py _tries.py _steps.py _checkpoints.py _caught.py _cancellation.py _key_state.py
-            _branches.py
+          _pending.py _signals.py _variables.py _tries.py _steps.py _checkpoints.py _caught.py _cancellation.py
+            _key_state.py _branches.py
           _votes.py _children.py
           _turns.py _flow.py _execution.py
           _replies.py _step_calls.py _base_task.py _task.py

@@ -14,14 +14,14 @@ Whatever a handler has seen and acted on is stored with its task, and every late
 
 The modules stand in floors, from the ground up. A module imports only those that are listed before it.
 
-    values    _errors _values _hints _classes _json_forms _additions _losses _defaults _simple _typed
+    values    _errors _values _blocks _hints _classes _json_forms _additions _losses _defaults _simple _typed
     packing   _tagger _packing _state_parts _unknown_fields _kinds
     stored    _entries _library_objects _freezer _thawer _old_releases _failures
     http      _routes _modes _interceptors _connections _transport _headers
     client    _large _streams _key_order _task_calls _schedules _handles _watches _memory _locks _client
     run       _background _waiting _leases _reports _run
     replay    _rules _late _unsent _history _notes _stacks _run_values _fingerprints _namesakes _names
-    calls     _pending _signals _tries _steps _checkpoints _caught _cancellation _key_state _branches
+    calls     _pending _signals _variables _tries _steps _checkpoints _caught _cancellation _key_state _branches
     children  _votes _children
     flow      _turns _flow _execution
     handler   _replies _step_calls _base_task _task

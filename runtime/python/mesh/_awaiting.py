@@ -209,6 +209,7 @@ class _Driver:
                 self.raise_failure_of_branch()
             flow.has_result = error is None
         except asyncio.CancelledError:
+            flow.may_drain = False
             if not self._run.is_lost:
                 self._run.leave({"error": "asyncio has cancelled the handler; stop the worker before its loop"})
         finally:

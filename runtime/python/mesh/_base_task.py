@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import inspect
 import re
 import threading
@@ -11,6 +10,7 @@ import uuid
 from typing import Any, Iterator
 
 from ._background import _running_loop
+from ._blocks import _block
 from ._branches import _holding_cancels
 from ._classes import _UNSET
 from ._entries import _EntryKind
@@ -109,7 +109,7 @@ class _BaseTask:
                 raise flow.run.refuse(f"the tag '{name}' has the value {value!r:.220}; give it 1 to 200 characters")
             flow.history.tags[name] = text
 
-    @contextlib.contextmanager
+    @_block
     def uncancellable(self) -> Iterator[None]:
         """Holds Cancelled and a cancel of asyncio back until after the block. Children started in it are detached."""
         flow = self._flow

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import contextvars
 import enum
 import functools
@@ -13,6 +12,7 @@ from collections import Counter, deque
 from typing import Any, Callable, Iterator, NamedTuple
 
 from ._background import _running_loop
+from ._blocks import _block
 from ._errors import Cancelled, _Left
 from ._tries import _current_try
 
@@ -151,7 +151,7 @@ class _Branch(asyncio.Task[Any]):
         return super().cancel(self._owner.held.pop(self))
 
 
-@contextlib.contextmanager
+@_block
 def _holding_cancels() -> Iterator[None]:
     """Keeps cancels from outside a block away from the calling branch, until its first await after that block."""
     branch = asyncio.current_task() if _running_loop() else None

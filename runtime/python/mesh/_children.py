@@ -14,6 +14,7 @@ from ._old_releases import _Feature
 from ._routes import _has_tags
 from ._stacks import _Stacks
 from ._values import Json, _dump, _field
+from ._variables import _context_without_steps
 from ._votes import _VOTE_KIND
 
 
@@ -32,9 +33,13 @@ class _Children:
         if not self._parts or task["kind"] in (_VOTE_KIND, _WINNER_KIND):
             return self._request(entry, task, is_detached, payload, is_on_loop)
         new = NewTask(f"{self._run.id}:{_EntryKind.CHILD.subject(entry)}", task)
-        try:
+
+        def request() -> None:
             with _Around(self._parts, new):
                 self._request(entry, new._applied_to(task), is_detached, payload, is_on_loop)
+
+        try:
+            _context_without_steps().run(request)
         except Exception as error:
             self._stacks.log(f"an interceptor has refused task '{new.id}'", error)
             why = f"an interceptor has refused '{entry}': {_describe(error)}"

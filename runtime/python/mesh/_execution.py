@@ -116,11 +116,12 @@ class _Execution:
                     (await self.flow.await_end()).get()
                     self.flow.check_replayed("has ended")
                     return _field("result", await self.run.upload_aside("the result", result))
-                except Exception:
-                    if self.flow.interceptors.runs and not (self.run.end or self.run.is_lost or self.run.is_forked()):
+                except BaseException:
+                    if self.flow.interceptors.runs or self.run.end:
                         await self.flow.drain()  # the steps may use what an interceptor has opened
                     raise
         except BaseException as error:
+            self._keep_final_failures()
             self.run.check_goes_on()
             chain = _with_causes(error)
             failed = self._steps_behind(chain)
@@ -128,6 +129,7 @@ class _Execution:
             if self.run.is_forked():
                 raise _Left() from error
             await self.flow.drain()
+            self.run.check_goes_on()
             end, self._thrown = self._failed(error, failed, self._undo), error
             may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
             self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
@@ -141,6 +143,13 @@ class _Execution:
                 else:
                     self._warn_of_repeats(failed)
             return end
+
+    def _keep_final_failures(self) -> None:
+        """Keeps permanent failures of steps as after an exception of the handler, if a call has failed the attempt."""
+        run, end = self.run, self.run.end or {}
+        is_retried = "error" in end and not (run.is_lost or end.get("permanent") or end.get("wrongVersion"))
+        if is_retried and run.has_run_step and run.has(_Feature.KEPT_FAILURES):
+            self.flow.steps.keep_final_failures()
 
     def _interceptors(self) -> ContextManager[None]:
         task = self.flow.task_run
@@ -227,4 +236,4 @@ class _Execution:
         if timed_out and is_withdrawn:
             history.unsent.add(_storing(_EntryKind.NOTE.entry(), timed_out.encode()))
         elif "error" in end and (self.run.has_run_step or self._has_undone):
-            history.note(self.flow.steps.working())  # a failed step is no longer open, so a fix may replace it
+            history.note(self.flow.steps.begun())  # a failed step is no longer open, so a fix may replace it

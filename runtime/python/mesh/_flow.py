@@ -6,6 +6,7 @@ import contextlib
 import threading
 from typing import Any, Callable, Coroutine, Iterable, Iterator
 
+from ._blocks import _block
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
 from ._checkpoints import _Checkpoints
@@ -72,6 +73,7 @@ class _Flow:
         self.has_branches = False  # whether several asyncio tasks make calls
         self.has_result = False  # whether the handler has returned, so that its calls come too late
         self.knows_attempt = False
+        self.may_drain = True  # not while the event loop shuts down
         self.unhandled: WrongVersion | None = None  # raised by the latest wait
         self.timed_out: _WaitNote | None = None  # the latest wait for signals that has timed out
         self._thread = None if run.is_async else threading.current_thread()
@@ -86,7 +88,7 @@ class _Flow:
 
     # -- the calls of the handler
 
-    @contextlib.contextmanager
+    @_block
     def call(self, pending: Iterable[Pending[Any]] = ()) -> Iterator[_Flow]:
         self.check_call(pending)
         self._is_in_call = True
@@ -305,9 +307,11 @@ class _Flow:
         return await self._await_started()
 
     async def drain(self) -> None:
-        """Records the ends of the steps of a handler that has failed, so that a retry finds them."""
-        while self.steps.needs_drain():
-            await self.host.await_work(None)
+        """Records the ends of the steps of an attempt that has failed in any way, so that a retry finds them."""
+        run = self.run
+        while self.may_drain and self.steps.needs_drain() and not (run.is_lost or run.is_forked()):
+            with contextlib.suppress(_Left):  # the trouble of one step must not abandon the others
+                await self.host.await_work(None)
 
     async def _await_started(self) -> _Outcome:
         shield = int(self.cancels.is_sticking())  # after a sticky cancel, these are steps of the clean-up

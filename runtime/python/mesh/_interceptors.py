@@ -75,7 +75,7 @@ class Interceptor:
 
         class Tenancy(mesh.Interceptor):
             def start(self, task: mesh.NewTask) -> Iterator[None]:
-                task.headers["tenant"] = tenant.get()
+                task.headers.setdefault("tenant", tenant.get())
                 yield
 
         client = mesh.Client(interceptors=[Tenancy()])
@@ -185,7 +185,7 @@ def _resume_part(part: Generator[Any, Any, Any], error: BaseException | None) ->
         if own is not error and not is_passed_on:
             return own
     if error is not None:
-        error.__traceback__ = traceback
+        BaseException.with_traceback(error, traceback)  # a frozen dataclass refuses an assignment
     return error
 
 

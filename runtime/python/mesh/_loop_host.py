@@ -147,7 +147,7 @@ class _LoopHost(_Host):
 
     async def await_work(self, poll: float | None) -> None:
         steps, history = self._flow.steps, self._flow.history
-        if not steps.has_ends():
+        if not (steps.has_ends() or self._run.end):
             await history.flush()
         if not steps.has_ends() and (self.is_over or (not self._run.end and self.turns.has_crossed())):
             await self.pause(poll)

@@ -14,6 +14,7 @@ from datetime import datetime, timezone
 from typing import Any, Awaitable, Callable, Coroutine, Iterator, NamedTuple
 
 from ._background import _running_loop, _shared, _start_thread, _Threads
+from ._blocks import _block
 from ._client import Client
 from ._entries import _EntryKind
 from ._errors import MeshError, PermanentFailure, _Left, _log
@@ -106,6 +107,10 @@ class _Run:
             if not self.has_returned:  # or else its own report may have ended the run
                 self._keeper.explain_loss(self)
 
+    def is_over(self) -> bool:
+        """Returns whether the run is lost, or has ended and waits for no more steps."""
+        return self._is_lost or self._is_cancelling
+
     def cancel_async_work(self) -> None:
         self._is_cancelling = True
         for task, is_cancellable in self._on_loop.copy().items():
@@ -116,7 +121,7 @@ class _Run:
         if task in self._on_loop:
             task.cancel()
 
-    @contextlib.contextmanager
+    @_block
     def cancelled_by_loss(self, task: asyncio.Task[Any]) -> Iterator[None]:
         self._on_loop[task] = True
         try:
@@ -145,6 +150,10 @@ class _Run:
         else:
             self.renewed_at, self.renewal_error = asked_at, None
             self._keeper.note_renewal(self)
+
+    def confirm(self) -> None:
+        """Learns now whether the run is lost, and not only at the next renewal. Blocks."""
+        self.renew()
 
     async def ask(self, method: str, query: str = "", body: Json | None = None) -> Any:
         """Writes or reads the history. Raises MeshError only for an invalid request."""
@@ -272,6 +281,10 @@ class _Run:
 
     def now(self) -> datetime:
         return datetime.now(timezone.utc)
+
+    def clock(self) -> float:
+        """Returns the seconds by which within() measures."""
+        return time.monotonic()
 
     def within(self, seconds: float, work: Callable[[], Any]) -> _Outcome | None:
         """Does work on another thread. Returns None if the time is over first; the work then goes on by itself."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import contextvars
 import queue
 import sys
@@ -11,6 +10,7 @@ import traceback
 from typing import Any, Callable, Coroutine, Iterator
 
 from ._background import _start_thread, _Threads
+from ._blocks import _block
 from ._claims import _Claimed, _Claims
 from ._client import Client
 from ._errors import PermanentFailure, _log
@@ -132,7 +132,7 @@ class _Slots:
         run.give_back()
         self._end(run)
 
-    @contextlib.contextmanager
+    @_block
     def lend(self, run: _Run, awaited: Json) -> Iterator[None]:
         """Has one more slot while a run waits for a task that needs one of these slots."""
         key, is_lent = run.claimed.get("serialKey"), awaited["kind"] in self._handlers

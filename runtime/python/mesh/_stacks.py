@@ -31,7 +31,7 @@ def _chain_of(error: BaseException) -> list[tuple[BaseException, str]]:
 
 def _copy_tracebacks(error: BaseException, copy: BaseException) -> None:
     for (it, _), (other, _) in zip(_chain_of(error), _chain_of(copy)):
-        other.__traceback__ = it.__traceback__
+        BaseException.with_traceback(other, it.__traceback__)  # a frozen dataclass refuses an assignment
 
 
 def _stack_of(error: BaseException) -> bytes:

@@ -67,6 +67,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
     if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
         step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)
+    step.guards_variables = bool(flow.interceptors.all)  # without any, a step shares the context, as in release 0.4
     if flow.interceptors.steps:
         step.around = functools.partial(_Around, flow.interceptors.steps, flow.task_run, entry)
     flow.steps.add(step)

@@ -20,7 +20,7 @@ from ._modes import _finish
 from ._run import _Run
 from ._stacks import _copy_tracebacks, _Stacks
 from ._transport import OutcomeUnknown
-from ._tries import _current_try, _Failure, _Step, _Try
+from ._tries import _current_try, _Failure, _GivenUp, _Step, _Try
 from ._values import _millis
 from ._waiting import _outcome_of
 
@@ -39,6 +39,7 @@ class _Steps:
         self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
         self.on_end: Callable[[], None] | None = None  # is called on any thread when a try has ended
         self._on_loop: dict[_Step, asyncio.Task[None]] = {}
+        self._begun: set[_Step] = set()  # the running steps whose end is sure to come
         self._abandoned: set[_Step] = set()  # whose work on the loop is cancelled
         self._ending = threading.Lock()  # gives results the same order here and in the mesh
         self._queued: dict[_Step, None] = {}
@@ -79,6 +80,10 @@ class _Steps:
     def working(self) -> list[str]:
         return [it.name for it in self.running]
 
+    def begun(self) -> list[str]:
+        """Leaves out the steps that a failed report has kept from beginning, as their calls may follow a lost child."""
+        return [it.name for it in self.running if it in self._begun]
+
     def is_settled(self, step: _Step) -> bool:
         return step.name in self.history or _EntryKind.FAILED.entry(step.name) in self.history
 
@@ -110,6 +115,12 @@ class _Steps:
                 kept = failure.frozen if stays(failure.error) else b""
             if not step.is_at_most_once and bool(kept) != bool(self._unseen_failure(step)):
                 self._store_unseen(step, kept)
+
+    def keep_final_failures(self) -> None:
+        for step in self.all:
+            if step.failure and step.has_permanent_failure() and not (
+                    self.is_settled(step) or self._unseen_failure(step)):
+                self._store_unseen(step, step.failure.frozen)
 
     def want(self, step: _Step) -> None:
         step.is_wanted, step.is_given_up = True, False
@@ -159,6 +170,7 @@ class _Steps:
         self.run.check_goes_on()
         if len(self.running) == 1 and not self.paused and is_all_awaited:
             self._attempt(due[0])
+            self._begun.add(due[0])
             return
         for step in due:
             try:
@@ -168,6 +180,7 @@ class _Steps:
                     self.run.spawn(functools.partial(contextvars.copy_context().run, self._attempt, step))
             except RuntimeError as error:  # no failure of the step, so the handler must not catch it
                 raise self.run.leave({"error": f"step '{step.name}' has no thread: {error}"}) from None
+            self._begun.add(step)
 
     def _attempt(self, step: _Step) -> None:
         current = _Try(step)
@@ -238,7 +251,7 @@ class _Steps:
 
     async def await_work(self, poll: float | None) -> None:
         """Records the ends of steps. With `poll`, blocks only so long, and reads events first."""
-        if self._done.empty():
+        if self._done.empty() and not self.run.end:
             await self.history.flush()
         try:
             end = self._done.get(timeout=poll)
@@ -256,17 +269,18 @@ class _Steps:
 
     def needs_drain(self) -> bool:
         """Returns whether a step works whose end a retry of the task should find."""
-        return any(it.is_wanted or it.is_drained for it in self.running)
+        return any(it.is_wanted or it.is_drained for it in self._begun)
 
     def _record(self, step: _Step, outcome: bytes | BaseException) -> None:
         del self.running[step]
+        self._begun.discard(step)
         self._on_loop.pop(step, None)
         is_abandoned = step in self._abandoned
         self._abandoned.discard(step)
         history, used = self.history, step.retried - step.forgiven
         if isinstance(outcome, bytes):
             history.entries.setdefault(step.name, _Entry(next(history.positions), outcome))
-        elif is_abandoned and isinstance(outcome, asyncio.CancelledError):
+        elif isinstance(outcome, asyncio.CancelledError if is_abandoned else _GivenUp):
             self._restore(step)
         elif not isinstance(outcome, Exception):
             raise self.run.leave({"error": _describe(outcome)})

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import concurrent.futures
+import contextlib
 import contextvars
 import inspect
+import math
 import threading
 import time
 import typing
-from typing import Any, Awaitable, Callable, NamedTuple
+from typing import Any, Awaitable, Callable, Coroutine, NamedTuple
 
 from ._entries import _EntryKind
-from ._errors import Cancelled, PermanentFailure, WrongVersion
+from ._errors import Cancelled, PermanentFailure, WrongVersion, _Left
 from ._hints import _function_in, _hint_of
 from ._interceptors import _Around
 from ._json_forms import _write_json
@@ -24,6 +26,7 @@ from ._tagger import _Undeclared
 from ._transport import OutcomeUnknown
 from ._typed import _is_beyond_json
 from ._values import _MAX_LARGE_BYTES, _check_size, _dump
+from ._variables import _StepVariables
 
 
 class _Failure(NamedTuple):
@@ -34,11 +37,16 @@ class _Failure(NamedTuple):
     frozen: bytes
 
 
+class _GivenUp(asyncio.CancelledError):
+    """Ends a try before its work, because the handler has given the step up while an interceptor was blocking."""
+
+
 class _Step(Pending[Any]):
     def __init__(self, flow: _Waits, name: str, work: Callable[[], Any], retries: int,
                  backoff: tuple[float, float], hint: Any) -> None:
         super().__init__(flow, name, hint)
         self.context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
+        self.guards_variables = False  # whether _StepVariables applies, if it has no context
         self.has_async_handler = False
         self.name = name
         self.work = work
@@ -125,13 +133,17 @@ def _result_hint(work: Callable[..., Any], is_trusted: bool) -> Any:
 class _Try:
     """One call of a step's work. The code inside it finds it in _current_try."""
 
+    LONG_BLOCK = 0.1  # the seconds in interceptors after which the mesh is asked whether the run still holds the task
+
     def __init__(self, step: _Step) -> None:
         self.step = step
         self.is_over = False
         self.lock = threading.Lock()  # keeps a chunk or a checkpoint from following the outcome
         self.has_timed_out = False  # whether async work was cancelled for that reason
         self.rest: tuple[Awaitable[Any], contextvars.Context] | None = None  # that plain work has left to the loop
-        self._deadline = 0.0
+        self._deadline = 0.0  # for the event loop
+        self._latest_begin = step._flow.run.clock() + step.timeout if step.timeout else math.inf
+        self._variables: _StepVariables | None = None
         self._around: _Around | None = None  # while the interceptors are open
         self._context: contextvars.Context | None = None  # of plain work, and so of its interceptors
 
@@ -159,7 +171,8 @@ class _Try:
 
     def _call_in_context(self) -> Any:
         if self.step.context is None:
-            return self._call()
+            self._variables = _StepVariables() if self.step.guards_variables else None
+            return self._variables.run(self._call) if self._variables else self._call()
         self._context = self.step.context.copy()
         try:
             return self._context.run(self._call)
@@ -171,7 +184,9 @@ class _Try:
         step, before = self.step, _current_try.set(self)
         try:
             self._open_interceptors()
-            returned = step.loose.call(step.work) if step.loose else step.work()
+            returned = self._variables.watch(self._work) if self._variables else self._work()
+            if inspect.iscoroutine(returned) and (step.timeout or not (step.may_use_loop or step.is_shielded)):
+                returned = self._unless_over(returned)
             if step.timeout is not None and inspect.isawaitable(returned):
                 returned = self._until_deadline(returned)
             elif step.may_use_loop and inspect.isawaitable(returned):
@@ -188,6 +203,22 @@ class _Try:
             with self.lock:
                 self.is_over = not self.rest
 
+    def _work(self) -> Any:
+        return self.step.loose.call(self.step.work) if self.step.loose else self.step.work()
+
+    async def _unless_over(self, work: Coroutine[Any, Any, Any]) -> Any:
+        """Checks again, because a busy event loop may come to the work much later."""
+        with contextlib.closing(work):
+            self._check_may_begin()
+            return await work
+
+    def _check_may_begin(self) -> None:
+        run = self.step._flow.run
+        if run.is_over():
+            raise _Left()
+        if self.has_timed_out or run.clock() >= self._latest_begin:
+            raise self._timeout_error()
+
     async def call_on_loop(self) -> Any:
         try:
             if not self.rest:
@@ -203,9 +234,16 @@ class _Try:
                 self.is_over = True
 
     def _open_interceptors(self) -> None:
+        """Raises unless the work may still begin, because an interceptor may block for long."""
         if self.step.around:
-            self._around = self.step.around()
+            run = self.step._flow.run
+            self._around, began = self.step.around(), run.clock()
             self._around.__enter__()
+            if run.clock() - began > self.LONG_BLOCK and not run.is_over():
+                run.confirm()
+            if self.step.is_given_up:
+                raise _GivenUp()
+        self._check_may_begin()
 
     def close_interceptors(self, error: BaseException | None) -> None:
         """Ends the interceptors in the context of their start, also if the work has moved to the event loop."""

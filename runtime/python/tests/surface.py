@@ -84,7 +84,8 @@ def lines() -> Iterator[str]:
     for name in spans.__all__:
         yield f"{spans.__name__}.{name}"
         yield from lines_of_class(f"{spans.__name__}.{name}", getattr(spans, name))
-    yield f"**fields | task_headers= sets {', '.join(internals._task_fields('kind', {'task_headers': {'name': 'text'}}))}"
+    with_headers = internals._task_fields("kind", {"task_headers": {"name": "text"}})
+    yield f"**fields | task_headers= sets {', '.join(with_headers)}"
     for option in TASK_OPTIONS:
         yield f"**fields | {option}= sets {', '.join(internals._task_fields('kind', {option: 1}))}"
 

@@ -78,6 +78,9 @@ class Run(internals._Run):
             raise internals._Left()
         return {}
 
+    def confirm(self) -> None:
+        self.is_lost = self.is_lost or self.token != self.peer.token
+
     def give_back(self) -> bool:
         return True
 

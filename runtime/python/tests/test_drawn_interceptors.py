@@ -6,23 +6,33 @@ MESH_SEEDS=FIRST,COUNT draws other workflows.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
+import dataclasses
 import logging
 import os
 import random
+import time
 import unittest
 import uuid
 from collections import Counter
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
 
 import mesh
 from mesh.testing import WorkflowKit
 
 FIRST, COUNT = map(int, os.environ.get("MESH_SEEDS", "0,30").split(","))
-VERBS = ["step", "coroutine", "lambda", "timed", "flaky", "both", "now", "sleep", "fail", "afresh", "child", "child"]
+VERBS = ["step", "coroutine", "lambda", "timed", "flaky", "both", "now", "sleep", "fail", "afresh",
+         "dirty", "frozen", "late", "refused", "child", "child"]
 MODES = ["plain", "async"]
 Program = dict[str, Any]
 path: contextvars.ContextVar[tuple[str, ...]] = contextvars.ContextVar("path", default=())  # the open parts
+stain: contextvars.ContextVar[str] = contextvars.ContextVar("stain", default="")  # that no handler or work may see
+
+
+@dataclasses.dataclass(frozen=True)
+class Declined(Exception):
+    name: str
 
 
 def draw(chance: random.Random, depth: int = 0) -> Program:
@@ -46,7 +56,8 @@ class Layer(mesh.Interceptor):
         self.calls: list[tuple[str, ...]] = []
 
     def start(self, task: mesh.NewTask) -> Iterator[None]:
-        self.calls.append(("start", label(task.id)))
+        if not task.kind.startswith("leaf"):
+            self.calls.append(("start", label(task.id)))
         if task.id.count(":") != 1:  # children get this header from their parents, and grandchildren their own
             task.headers[self.header] = f"{self.name} {label(task.id)}"
         yield
@@ -58,7 +69,8 @@ class Layer(mesh.Interceptor):
             self.calls.append(("run", label(task.id), str(task.outcome)))
 
     def step(self, task: mesh.TaskRun, name: str) -> Iterator[None]:
-        self.calls.append(("step", label(task.id), name))
+        if not name.startswith("late"):  # such a part may begin after the task has ended
+            self.calls.append(("step", label(task.id), name))
         yield from self.inside(f"{self.name} {name}")
 
     def inside(self, part: str) -> Iterator[None]:
@@ -69,11 +81,34 @@ class Layer(mesh.Interceptor):
             path.reset(token)
 
 
+class Obstacle(mesh.Interceptor):
+    """Refuses some children once, outlasts the time-out of some steps, and leaves a variable changed after others."""
+
+    def __init__(self) -> None:
+        self.refused: set[str] = set()
+        self.pass_time: Callable[[float], object] = time.sleep
+
+    def start(self, task: mesh.NewTask) -> Iterator[None]:
+        if task.kind.startswith("leaf") and label(task.id) not in self.refused:
+            self.refused.add(label(task.id))
+            raise OSError(task.id)
+        yield
+
+    def step(self, task: mesh.TaskRun, name: str) -> Iterator[None]:
+        if name.startswith("late"):
+            self.pass_time(0.02)
+        yield
+        if name.startswith("dirty"):
+            stain.set(name)
+
+
 class Workflow:
     def __init__(self, seed: int) -> None:
         chance = random.Random(seed)
         self.id, self.program = uuid.uuid4().hex, draw(chance)
         self.layers = [Layer(it, chance.choice("ax")) for it in ("outer", "inner")[:chance.randrange(3)]]
+        self.obstacle = Obstacle()
+        self.interceptors = [*self.layers, self.obstacle] if self.layers else []
         self.kinds = {it: mesh.Kind(f"{it}-{self.id}", backoff=(0.001, 0.001)) for it in MODES}
         self.seen: list[tuple[Any, ...]] = []  # each entry of a handler and of a step's work
         self.failed: set[tuple[str, str]] = set()
@@ -81,6 +116,7 @@ class Workflow:
     def register(self, worker: mesh.Worker) -> None:
         worker.handle(self.kinds["plain"])(self.plain)
         worker.handle(self.kinds["async"])(self.awaiting)
+        worker.handle(f"leaf-{self.id}")(lambda task: None)
 
     def submit(self, client: mesh.Client) -> str:
         key = {"key": self.id} if self.program["keyed"] else {}
@@ -90,17 +126,26 @@ class Workflow:
     def plain(self, task: mesh.Task) -> None:
         for call in self.calls(task):
             if isinstance(call, mesh.Pending):
-                call.get()
+                with contextlib.suppress(TimeoutError, Declined), task.uncancellable():
+                    call.get()
 
     async def awaiting(self, task: mesh.AsyncTask) -> None:
         for call in self.calls(task):
-            await call
+            with contextlib.suppress(TimeoutError, Declined), task.uncancellable():
+                await call
 
     def calls(self, task: Any) -> Iterator[Any]:
         def note(name: str) -> None:
-            self.seen.append((label(task.id), name, tuple(sorted(task.headers.items())), path.get()))
+            parts = path.get() + tuple(stain.get())
+            self.seen.append((label(task.id), name, tuple(sorted(task.headers.items())), parts))
             if name.startswith("flaky"):
                 fail_once(name)
+            elif name.startswith("frozen"):
+                raise Declined(name)
+            elif name.startswith("dirty") and self.layers:
+                path.set(("dirty",))
+            elif name.startswith("refused"):  # still works when its sibling is refused
+                self.obstacle.pass_time(0.05)
 
         async def note_later(name: str) -> None:
             await asyncio.sleep(0)
@@ -120,6 +165,14 @@ class Workflow:
             elif verb == "child":
                 payload = {**child, "padding": " " * child["padding"]}
                 yield task.child(name, self.kinds[child["mode"]], payload, task_headers=child["headers"])
+            elif verb == "refused":
+                slow = task.start(name, note, name)
+                yield task.start(f"step-{name}", note, f"step-{name}")
+                yield task.all([slow, task.child(name, f"leaf-{self.id}")])
+            elif verb == "late" and self.layers:
+                yield task.start(name, note_later if at % 2 else note, name, timeout=0.01, retries=0)
+            elif verb in ("dirty", "frozen"):
+                yield task.step(name, note, name) if verb == "dirty" else task.start(name, note, name, retries=0)
             elif verb in ("now", "sleep"):
                 yield task.now() if verb == "now" else task.sleep(0.001)
             elif verb == "both":
@@ -137,7 +190,10 @@ class Workflow:
                 yield from self.model(f"{task_id}:{name}", child, headers)
             elif verb in ("fail", "afresh"):
                 ends["failure" if verb == "fail" else "continued"] += 1
-            elif verb not in ("now", "sleep"):
+            elif verb == "refused":
+                tries.update([name, f"step-{name}"])
+                ends.update(["failure"] if self.layers else [])
+            elif verb not in ("now", "sleep") and not (verb == "late" and self.layers):
                 tries.update({"flaky": [name, name], "both": [name, name + "b"]}.get(verb, [name]))
         yield task_id, sorted(headers.items()), tries, ends
 
@@ -154,7 +210,8 @@ class DrawnInterceptors(unittest.TestCase):
             for replays in (False, True):
                 with self.subTest(seed=seed, replays=replays):
                     flow = Workflow(seed)
-                    kit = WorkflowKit(replay_every_step=replays, interceptors=flow.layers)
+                    kit = WorkflowKit(replay_every_step=replays, interceptors=flow.interceptors)
+                    flow.obstacle.pass_time = kit.run_for
                     flow.register(kit.worker)
                     kit.client.result(flow.submit(kit.client))
                     self.check(flow, replays)
@@ -163,7 +220,7 @@ class DrawnInterceptors(unittest.TestCase):
     def test_at_a_peer(self) -> None:
         for seed in range(FIRST, FIRST + COUNT // 3):
             flow = Workflow(seed)
-            with self.subTest(seed=seed), mesh.Client(interceptors=flow.layers) as client:
+            with self.subTest(seed=seed), mesh.Client(interceptors=flow.interceptors) as client:
                 flow.register(worker := mesh.Worker(client, lease_process=False))
                 with worker:
                     client.result(flow.submit(client), 60)

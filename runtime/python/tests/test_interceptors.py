@@ -8,6 +8,8 @@ import contextvars
 import json
 import logging
 import tempfile
+import threading
+import time
 import unittest
 import uuid
 from pathlib import Path
@@ -98,7 +100,8 @@ class Headers(InKit):
                              ({"a b": ""}, "the name 'a b'"), ({"abc": "ä" * 4095}, "8193 bytes"),
                              ({"a": None}, "the value None"), ({"a": "\ud800"}, "whole characters")):
             self.assertRaisesRegex(ValueError, why, kit.client.submit, ONCE, task_headers=invalid)
-            self.assertRaisesRegex(ValueError, why, kit.client.signal_or_start, "t", "go", kind=ONCE, task_headers=invalid)
+            self.assertRaisesRegex(ValueError, why, kit.client.signal_or_start, "t", "go", kind=ONCE,
+                                   task_headers=invalid)
             self.assertRaisesRegex(ValueError, why, kit.client.schedule, "s", "@daily", ONCE, task_headers=invalid)
 
     def test_a_child_with_invalid_or_too_many_headers_fails_its_parent(self) -> None:
@@ -315,6 +318,31 @@ class Runs(InKit):
         kit.client.run("awaiting"), kit.client.run(ONCE)
         self.assertEqual(([""] * 4, ""), (found, tenant.get()))
 
+    def test_a_handler_does_not_see_the_context_of_the_test(self) -> None:
+        async def awaiting(task: mesh.AsyncTask) -> str:
+            return tenant.get()
+
+        tenant.set("caller")
+        self.assertEqual(["", ""], [self.kit(it).client.run(ONCE) for it in (awaiting, lambda task: tenant.get())])
+
+    def test_a_step_leaves_its_connection_to_the_run_but_gives_no_child_a_header(self) -> None:
+        def start(task: mesh.NewTask) -> Iterator[None]:
+            task.headers["connection"] = str(connection.get())
+            yield
+
+        def handler(task: mesh.Task) -> Any:
+            if task.payload:
+                return task.headers["connection"]
+            for name in ("first", "second"):
+                task.step(name, lambda it: seen.append(connection.get()) or connection.set(it) and None, name)
+            seen.append(connection.get())
+            return task.child("c", ONCE, 1).get()
+
+        connection: contextvars.ContextVar[str | None] = contextvars.ContextVar("connection", default=None)
+        seen: list[str | None] = []
+        self.assertEqual("None", self.kit(handler, interceptor(start=start)).client.run(ONCE))
+        self.assertEqual([None, "first", "second", None], seen)
+
     def test_a_kit_without_interceptors_takes_those_of_a_worker(self) -> None:
         worker = mesh.Worker(mesh.AsyncClient("http://unused.invalid", interceptors=[Tenancy(), self.watcher]))
         worker.handle(ONCE)(lambda task: task.headers)
@@ -340,7 +368,7 @@ class ParallelSteps(InKit):
 
     def end_of(self, handler: Callable[..., Any], *inner: mesh.Interceptor) -> Any:
         peer, interceptors = Mesh(), internals._Interceptors([self.watcher, *inner])
-        peer.kind = ONCE
+        peer.kind, self.peer = ONCE, peer
         return internals.finish(Run(peer), internals._Handler(handler, None, ONCE, interceptors))
 
     def test_a_part_ends_in_its_own_context_after_any_form_of_work(self) -> None:
@@ -376,6 +404,55 @@ class ParallelSteps(InKit):
 
         self.assertIn("result", self.end_of(handler))
         self.assertEqual([("s", "TimeoutError")], self.watcher.steps)
+
+    def test_work_does_not_begin_in_a_run_that_the_mesh_has_stopped_meanwhile(self) -> None:
+        def step(task: mesh.TaskRun, name: str) -> Iterator[None]:
+            self.peer.token += 1
+            time.sleep(internals._Try.LONG_BLOCK * 1.1)
+            yield
+
+        paid: list[int] = []
+        self.assertIsNone(self.end_of(lambda task: task.step("pay", paid.append, 1), interceptor(step=step)))
+        self.assertEqual([], paid)
+
+    def test_work_does_not_begin_after_asyncio_has_cancelled_its_wait(self) -> None:
+        def step(task: mesh.TaskRun, name: str) -> Iterator[None]:
+            if name == "pay":
+                is_cancelled.wait(10)
+            yield
+
+        async def look() -> None:
+            is_cancelled.set()
+            while len(self.watcher.steps) < 2:
+                await asyncio.sleep(0)
+
+        async def handler(task: mesh.AsyncTask) -> None:
+            payment = asyncio.ensure_future(task.step("pay", paid.append, 1))
+            await task.step("quick", int)
+            payment.cancel()
+            await task.step("look", look)
+
+        paid: list[int] = []
+        is_cancelled = threading.Event()
+        self.assertIn("result", self.end_of(handler, interceptor(step=step)))
+        self.assertEqual([], paid)
+
+    def test_each_failure_of_a_call_waits_for_the_steps_that_work(self) -> None:
+        def handler(task: mesh.Task, call: Callable[[mesh.Task], object]) -> None:
+            task.start("pay", lambda: is_left.wait(10) and time.sleep(0.02))
+            try:
+                task.step("quick", int)
+                call(task)
+            finally:
+                is_left.set()
+
+        for call in (lambda task: task.child("c", "refused"), lambda task: task.step("no name", int),
+                     lambda task: task.step("s", object), lambda task: task.step("s", throw, SystemExit())):
+            is_left = threading.Event()
+            end = self.end_of(lambda task, it=call: handler(task, it),
+                              interceptor(start=lambda task: throw(OSError())))
+            self.assertIn("error", end)
+            self.assertIn("pay", [*self.peer.history, *(it["name"] for it in end["steps"])])
 
     def test_the_run_part_outlasts_the_steps_of_a_failed_handler(self) -> None:
         async def slow() -> None:

@@ -168,7 +168,11 @@ async function check(seed: number): Promise<void> {
   const actedOn: string[][] = [];
   // A step begins with its outermost interceptor.
   const outermost: Interceptor = { step: (_, __, next) => actedOn.push([...log]) && next() };
-  if (letters) Object.assign(ledger, { interceptors: [outermost, ...watchers.all], headers: { user }, level: 3 });
+  let refusals = letters ? random(3) : 0;
+  /** The steps that the latest run has cut short. Only a step that has lost in `first` may be cut by a failure. */
+  const cut: string[] = [];
+  const refusing: Interceptor = { start: (_, next) => (random(2) && refusals-- > 0 ? Promise.reject(new Error("refused")) : next()) };
+  if (letters) Object.assign(ledger, { interceptors: [outermost, ...watchers.all, refusing], headers: { user }, level: 3 });
   const repeated: string[] = [];
   const work = async (id: string, fails: boolean, signal: AbortSignal): Promise<string> => {
     trails.add(trail.getStore());
@@ -176,6 +180,7 @@ async function check(seed: number): Promise<void> {
     if (ledger.entries.some((it) => it.value === `"${id}"`)) repeated.push(id);
     await dawdle(12);
     if (!signal.aborted) tries++;
+    else if (!nodesOf(program).some((it) => it.op === "first")) cut.push(id);
     if (fails) throw new Error(id);
     return id;
   };
@@ -191,6 +196,11 @@ async function check(seed: number): Promise<void> {
       const [outcome, ...more] = watchers.outcomes.splice(0);
       assert.deepEqual([outcome, ...more], [report ? (report.error ? "failed" : report.waitFor ? "waiting" : "completed") : (outcome ?? "an end")]);
     }
+    const cutShort = cut.splice(0);
+    if (report?.error === "Error: refused") {
+      assert.deepEqual(cutShort, []);
+      continue;
+    }
     if (report?.error) assert.match(report.error, /^(Error: n|NotCompleted: n|AggregateError)/);
     if (report?.result || report?.permanent || (report?.error && --attempts === 0)) break;
     while (report?.waitFor?.every((it) => !ledger.has(it) && !ledger.has(`ended:${it}`))) {
@@ -205,7 +215,7 @@ async function check(seed: number): Promise<void> {
     for (const it of ledger.children.values()) assert.deepEqual(it["taskHeaders"], { path: user + letters + letters });
   }
   const hasRace = nodesOf(program).some((it) => ["race", "any"].includes(it.op) || it.fails); // a failure ends Promise.all early
-  assert.deepEqual([repeated, ledger.warnings.filter((it) => !it.includes("has 0 retries") && !(hasRace && it.includes("had lost a race")))], [[], []]);
+  assert.deepEqual([repeated, ledger.warnings.filter((it) => !/has 0 retries|end of the run: Error: refused/.test(it) && !(hasRace && it.includes("had lost a race")))], [[], []]);
   for (const earlier of actedOn) assert.deepEqual(log.slice(0, earlier.length), earlier);
   if (!ledger.has("cancelled:")) return assert.deepEqual(log, await oracle(program, log));
   // A handler that has returned before its cancel has dropped the branches that wait for events.

@@ -1,7 +1,7 @@
 /** Headers and interceptors, in the test kit and at a peer. concurrent.test.ts draws them with crashes and races. */
 
 import assert from "node:assert/strict";
-import { AsyncLocalStorage } from "node:async_hooks";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
 import pLimit from "p-limit";
@@ -13,7 +13,7 @@ import { atPeer, unique, until, url } from "./peer.js";
 const tenant = new AsyncLocalStorage<string | undefined>();
 const tenants: Interceptor = {
   start: (_, next) => next(tenant.getStore() === undefined ? {} : { headers: { tenant: tenant.getStore()! } }),
-  run: (task, next) => tenant.run(task.headers["tenant"], next),
+  run: (task, next) => (task.headers["tenant"] ? tenant.run(task.headers["tenant"], next) : next()),
 };
 const job = kind("job", { retries: 0 });
 const kitWith = (...interceptors: Interceptor[]): WorkflowKit => new WorkflowKit({ interceptors });
@@ -61,7 +61,7 @@ test("headers travel through a peer, also from a schedule", atPeer, async (t) =>
   const client = new Client({ urls: url, interceptors: [tenants] });
   const worker = new Worker(client, { grace: 0 });
   t.after(() => worker.stop());
-  await checkTravel(client, worker, () => worker.start());
+  await checkTravel(client, worker, () => tenant.run("boot", () => worker.start()));
   const name = unique();
   worker.handle(name, () => tenant.getStore());
   await tenant.run("other", () => client.schedules.put(name, "every 1h", name, 0, { task: { headers: { tenant: "acme" } } }));
@@ -127,6 +127,49 @@ test("a step that has timed out in an interceptor does not begin", async () => {
   let works = 0;
   const report = await ledgerWith(slow).run(job, (_, task) => task.step("a", () => works++, { timeout: 1 }));
   assert.deepEqual([report?.error?.split(":")[0], works], ["TimedOut", 0]);
+});
+
+test("a step does not begin after a cancel that came while an interceptor was waiting", atPeer, async (t) => {
+  const [name, id, log] = [unique(), unique(), [] as string[]];
+  const cancelling: Interceptor = {
+    async step(_, __, next) {
+      const beganAt = performance.now();
+      await (await started).cancel();
+      await until(() => performance.now() - beganAt > 110);
+      await next().finally(() => log.push("ended"));
+    },
+  };
+  const client = new Client({ urls: url, interceptors: [cancelling] });
+  const started = client.start(name, 0, { id });
+  const worker = new Worker(client, { grace: 0 }).handle(name, (_, task) => task.step("pay", () => log.push("paid"))).start();
+  t.after(() => worker.stop());
+  await until(() => log.includes("ended"));
+  assert.deepEqual(log, ["ended"]);
+});
+
+test("a refused child waits for the steps that work", async () => {
+  for (const refusal of [new Error("not now"), new PermanentFailure("never")]) {
+    const ledger = ledgerWith({ start: () => Promise.reject(refusal) });
+    const pay = async (): Promise<void> => {
+      for (let left = 100; left > 0; left--) await tick();
+    };
+    const report = await ledger.run(job, (_, task) => Promise.all([task.step("pay", pay), task.step("quick", () => 1).then(() => task.child("c", "leaf", 0))]));
+    assert.deepEqual([report?.error !== undefined, ledger.has("pay")], [true, true]);
+  }
+});
+
+test("a bound next keeps its context in a shared queue", async () => {
+  let last: Promise<unknown> = Promise.resolve();
+  const elsewhere = tenant.run("other", () => new AsyncResource("queue"));
+  const enqueue = (work: () => unknown): unknown => (last = last.then(() => elsewhere.runInAsyncScope(work)));
+  const kit = kitWith(tenants, { step: (_, __, next) => enqueue(AsyncResource.bind(next)) });
+  kit.worker.handle(job, (_, task) => task.step("look", () => tenant.getStore()));
+  assert.equal(await kit.client.run(job, 0, { headers: { tenant: "acme" } }), "acme");
+});
+
+test("a kit shows no caller's context to a worker that has interceptors", async () => {
+  const worker = new Worker(new Client({ interceptors: [tenants] })).handle(job, () => tenant.getStore() ?? "none");
+  assert.equal(await tenant.run("caller", () => new WorkflowKit().use(worker).client.run(job, 0)), "none");
 });
 
 test("a refused child fails the attempt, and the retry starts the rest", async () => {

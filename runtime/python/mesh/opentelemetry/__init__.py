@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import weakref
-from typing import ContextManager, Iterator
+from typing import Iterator
 
 from opentelemetry import context, trace
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
@@ -50,7 +50,7 @@ class Tracing(mesh.Interceptor):
         span = self._runs[task] = self._tracer.start_span(
             f"run {task.kind}", submitter, trace.SpanKind.CONSUMER,
             {"mesh.task.id": task.id, "mesh.task.attempt": task.attempt})
-        with _inside(span):
+        with _Inside(span):
             try:
                 yield
             finally:
@@ -62,16 +62,34 @@ class Tracing(mesh.Interceptor):
         if (run := self._runs.get(task)) is None:
             yield
             return
-        with _inside(self._tracer.start_span(f"step {name}", trace.set_span_in_context(run))) as span:
+        with _Inside(self._tracer.start_span(f"step {name}", trace.set_span_in_context(run))) as span:
             try:
                 yield
             except Exception as error:
-                span.set_status(trace.StatusCode.ERROR, f"{type(error).__name__}: {error}")
+                span.set_status(trace.StatusCode.ERROR, _describe(error))
                 raise
 
 
-def _inside(span: trace.Span) -> ContextManager[trace.Span]:
-    return trace.use_span(span, end_on_exit=True, record_exception=False, set_status_on_exception=False)
+class _Inside:
+    """Makes a span the current one, and ends it. trace.use_span() fails for an exception that is a frozen dataclass."""
+
+    def __init__(self, span: trace.Span) -> None:
+        self._span = span
+
+    def __enter__(self) -> trace.Span:
+        self._token = context.attach(trace.set_span_in_context(self._span))
+        return self._span
+
+    def __exit__(self, *error: object) -> None:
+        context.detach(self._token)
+        self._span.end()
+
+
+def _describe(error: Exception) -> str:
+    try:
+        return f"{type(error).__name__}: {error}"
+    except Exception:  # of its __str__, which must not replace the step's failure
+        return type(error).__name__
 
 
 def _fitted(tracestate: str) -> str | None:

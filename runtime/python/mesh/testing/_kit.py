@@ -141,9 +141,11 @@ class _KitRun(_Run):
 
     def execute(self, handler: _Handler) -> Json | None:
         """Blocks until the run has ended. The steps of an async handler work on the test's thread, too."""
+        # A test of interceptors must not pass because the kit shows a handler its caller's context.
+        context = contextvars.Context() if handler.interceptors.all else contextvars.copy_context()
         if not handler.is_async:
-            return contextvars.copy_context().run(_finish, handler.execute(self))
-        end = asyncio.run_coroutine_threadsafe(handler.execute(self), self.move_to_loop())
+            return context.run(_finish, handler.execute(self))
+        end = context.run(asyncio.run_coroutine_threadsafe, handler.execute(self), self.move_to_loop())
         end.add_done_callback(lambda _: self._chores.put(None))
         for chore in iter(self._chores.get, None):
             chore()
@@ -155,6 +157,9 @@ class _KitRun(_Run):
     def now(self) -> datetime:
         return self._kit.now()
 
+    def clock(self) -> float:
+        return self._kit._ledger.now / 1000
+
     def within(self, seconds: float, work: Callable[[], Any]) -> _Outcome | None:
         """Measures the work by the kit's clock, which the work may move."""
         began, outcome = self.now(), _outcome_of(work)
@@ -162,6 +167,9 @@ class _KitRun(_Run):
 
     def renew(self, note: str | None = None) -> None:
         self._task.progress = note
+
+    def confirm(self) -> None:
+        """Asks nothing, because the kit tells a run of its loss at once."""
 
     def spawn(self, work: Callable[[], None]) -> None:
         work()

@@ -5,10 +5,10 @@
  * TaskRecord have the rules of a mesh, and Replays looks for code that would not survive a crash.
  */
 
-import { AsyncResource } from "node:async_hooks";
 import { apiOf } from "../client/client.js";
 import { Client, type Interceptor, Worker } from "../index.js";
 import { type Duration, millis } from "../values/durations.js";
+import { outsideCaller } from "../workflow/contexts.js";
 import { execute } from "../workflow/execution.js";
 import { checkOptions } from "../workflow/kinds.js";
 import type { Run } from "../workflow/run.js";
@@ -59,9 +59,9 @@ export class WorkflowKit {
       const found = this.worker.handlers.get(kind);
       return found && ((run: Run) => execute({ ...run, interceptors: apiOf(this.client).interceptors }, found.kind, found.handler));
     };
-    // A real worker does not see the context of a caller, so a test must not pass because the kit does.
-    const context = options.interceptors?.length ? new AsyncResource("mesh.kit") : undefined;
-    this.#scheduler = new Scheduler(this.#ledger, handlerOf, options.replayEveryStep ?? false, context);
+    this.#scheduler = new Scheduler(this.#ledger, handlerOf, options.replayEveryStep ?? false);
+    // A test of interceptors must not pass because the kit shows a handler its caller's context. Other tests may rely on that.
+    this.#scheduler.isolatesRuns = options.interceptors !== undefined;
     this.client = new Client({ transport: new Door(this.#ledger, this.#scheduler), interceptors: options.interceptors });
     this.worker = new KitWorker(this.client);
   }
@@ -69,6 +69,7 @@ export class WorkflowKit {
   /** Takes the handlers that a worker has now. They replace those of the same kinds, like a deploy. */
   use(worker: Worker): this {
     for (const [kind, handler] of worker.handlers) this.worker.handlers.set(kind, handler);
+    if (apiOf(worker.client).interceptors) this.#scheduler.isolatesRuns = true;
     return this;
   }
 
@@ -77,7 +78,8 @@ export class WorkflowKit {
    * Rejects with an AssertionError that names each task that would stop with the kit's handlers, and why.
    */
   replay(file: string | URL): Promise<ReplayResult> {
-    return replayExport(file, this.worker.handlers, apiOf(this.client).interceptors);
+    const replay = (): Promise<ReplayResult> => replayExport(file, this.worker.handlers, apiOf(this.client).interceptors);
+    return this.#scheduler.isolatesRuns ? outsideCaller(replay) : replay();
   }
 
   /** Returns the kit's time, which starts at the present. */

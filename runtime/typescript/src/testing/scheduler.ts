@@ -1,8 +1,9 @@
 /** Runs the tasks that are due, one at a time, and skips the time between them. */
 
 import { fail } from "node:assert";
-import { AsyncLocalStorage, type AsyncResource } from "node:async_hooks";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { field } from "../values/data.js";
+import { outsideCaller } from "../workflow/contexts.js";
 import type { End, Execution, Run, StepRequest } from "../workflow/run.js";
 import { nextLoop } from "../workflow/turns.js";
 import type { Ledger } from "./ledger.js";
@@ -34,16 +35,16 @@ async function untilIdle({ execution }: Running): Promise<void> {
 }
 
 export class Scheduler {
+  /** Whether runs lack the context of the call that waits, as at a real worker. */
+  isolatesRuns = false;
   #running?: Running;
   /** Calls that wait side by side take turns. */
   #lastTurn: Promise<unknown> = Promise.resolve();
 
-  /** @param context of all runs; by default that of the call which waits */
   constructor(
     private readonly ledger: Ledger,
     private readonly handlerOf: (kind: string) => ((run: Run) => Execution) | undefined,
     private readonly replaysEveryStep: boolean,
-    private readonly context?: AsyncResource,
   ) {}
 
   /** The run whose code makes this call. */
@@ -111,7 +112,7 @@ export class Scheduler {
       const running: Running = (this.#running = { task, replays, beganAt: this.ledger.now });
       replays?.begin();
       const execute = (): Execution | undefined => caller.run(running, () => this.handlerOf(task.kind)?.(this.#routesOf(running)));
-      running.execution = this.context ? this.context.runInAsyncScope(execute) : execute();
+      running.execution = this.isolatesRuns ? outsideCaller(execute) : execute();
       const report = await running.execution?.report;
       if (report && this.#takes(running, report.steps, report)) this.ledger.endRun(task, report);
       if (task.end === "failed") console.warn(`mesh: task '${task.id}' has failed:`, running.execution?.thrown ?? task.error);

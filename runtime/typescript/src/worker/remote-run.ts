@@ -6,6 +6,7 @@ import { route } from "../http/routes.js";
 import { hasCode } from "../http/transport.js";
 import type { Session } from "../session/session.js";
 import { messageOf } from "../values/errors.js";
+import { outsideCaller } from "../workflow/contexts.js";
 import { describe, MeshError } from "../workflow/errors.js";
 import { execute } from "../workflow/execution.js";
 import type { Interceptors } from "../workflow/interceptors.js";
@@ -46,7 +47,9 @@ export class RemoteRun implements Run {
   isDropped = false;
 
   constructor(readonly claimed: Claimed, readonly session: Session, private readonly host: Host, { kind, handler }: Registered) {
-    this.execution = locksOfRun.run(this.#locks, () => blockOfRun.run((awaited) => host.block(this, awaited), execute, this, kind, handler));
+    const begin = (): Execution => locksOfRun.run(this.#locks, () => blockOfRun.run((awaited) => host.block(this, awaited), execute, this, kind, handler));
+    // Without interceptors, a program has only the start of its worker to give the handlers a context.
+    this.execution = this.interceptors ? outsideCaller(begin) : begin();
   }
 
   get interceptors(): Interceptors | undefined {
@@ -79,6 +82,15 @@ export class RemoteRun implements Run {
 
   download(name: string): Promise<Uint8Array> {
     return this.#repeat(() => this.host.api.download(this.claimed.id, name, this.host.signal));
+  }
+
+  async confirm(): Promise<void> {
+    const body = JSON.stringify({ token: this.claimed.token });
+    try {
+      await this.host.api.send({ method: "POST", path: this.#path("progress"), body, timeoutMillis: 5_000, patienceMillis: 0 });
+    } catch (error) {
+      if (isRunOver(error)) this.execution.abort();
+    }
   }
 
   progress(note: string): void {

@@ -58,7 +58,7 @@ export class Checkpoints {
     if (!host.takesNotes) return this.values.warnings.add(`peers of 0.3 store no checkpoints, so step '${step}' may begin afresh`);
     if (hasTags(json)) history.markAdditions();
     await history.outbox.sendAhead(storing(NOTE, note));
-    host.checkGoesOn();
+    host.checkTakesWork();
   }
 
   private stored(): Map<string, string> {

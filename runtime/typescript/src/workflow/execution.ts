@@ -15,7 +15,7 @@ import { PAYLOAD } from "./defaults.js";
 import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, withCauses, WrongVersion } from "./errors.js";
 import { freeze } from "./failures.js";
 import { Flow } from "./flow.js";
-import { Host, LEFT } from "./host.js";
+import { Host, ignore, LEFT } from "./host.js";
 import type { Kind } from "./kinds.js";
 import { Leftovers } from "./leftovers.js";
 import { BY_HANDLER, storing } from "./outbox.js";
@@ -113,6 +113,8 @@ class HandlerRun implements Execution {
     } catch (error) {
       if (error !== LEFT) host.leave({ error: describe(error) });
     }
+    if (host.end?.error !== undefined && host.end !== own) await this.drainAfterEnd(host.end);
+    host.isDrained = true;
     stopWatching();
     if (interception?.failure && interception.failure.end === host.end) ({ end: own, thrown: this.thrown } = interception.failure);
     steps.abort(() => new Cancelled("the run has ended without this step"), host.loss !== undefined);
@@ -122,6 +124,13 @@ class HandlerRun implements Execution {
     if (host.loss) return undefined;
     const error = host.end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
     return { ...host.end, ...(error !== undefined && { error: error || "an error without a message" }), steps: rest };
+  }
+
+  /** Treats the steps as after an error of the handler. */
+  private async drainAfterEnd(end: End): Promise<void> {
+    const { host, flow: { steps } } = this;
+    await steps.drainAfterEnd().catch(ignore); // the first failure stays the end
+    if (host.takesNotes && host.hasRunStep && !(host.loss || end.permanent || end.wrongVersion)) steps.keepFinalFailures();
   }
 
   private leaveHandler(): void {
@@ -263,7 +272,7 @@ class HandlerRun implements Execution {
     }
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
     if (isWithdrawn) history.outbox.add(storing("note:", lapsed.join(" ")));
-    else if (isError && (host.hasRunStep || this.hasUndone)) history.note(steps.running);
+    else if (isError && (host.hasRunStep || this.hasUndone)) history.note(steps.working);
   }
 
   /** Such a signal counts as taken, so no later run or task gets it. */

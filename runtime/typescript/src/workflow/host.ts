@@ -25,6 +25,8 @@ export class Host implements Owner {
   /** Why the run is lost. */
   loss: Error | undefined;
   hasRunStep = false;
+  /** Whether the run waits for no more steps. */
+  isDrained = false;
   hasAskedForAttempt = false;
   isBegunStored = false;
   /** The size of the large values that the run has read or stored. */
@@ -41,6 +43,11 @@ export class Host implements Owner {
 
   get isOver(): boolean {
     return this.end !== undefined || this.loss !== undefined;
+  }
+
+  /** Whether the work of steps still counts. A failed attempt waits for it, so that the retry does not repeat it. */
+  get takesWork(): boolean {
+    return !this.loss && (!this.end || (this.end.error !== undefined && !this.isDrained));
   }
 
   get scope(): Scope | undefined {
@@ -118,6 +125,10 @@ export class Host implements Owner {
     if (this.isOver) throw LEFT;
   }
 
+  checkTakesWork(): void {
+    if (!this.takesWork) throw LEFT;
+  }
+
   lose(reason: Error): void {
     if (this.loss) return;
     this.loss = reason;
@@ -139,6 +150,7 @@ export class Host implements Owner {
   /** Fails the task for good, because the handler does what cannot work. */
   refuse(why: string): Error {
     if (!this.end?.permanent) this.end = undefined;
+    this.isDrained = true; // a step may await the refused call, whose promise stays pending
     return this.leave({ error: why, permanent: true });
   }
 }

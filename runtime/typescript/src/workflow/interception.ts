@@ -1,11 +1,14 @@
 import { messageOf } from "../values/errors.js";
-import { describe, PermanentFailure, WrongVersion } from "./errors.js";
+import { Cancelled, describe, PermanentFailure, WrongVersion } from "./errors.js";
 import type { History } from "./history.js";
 import { type Host, ignore, LEFT } from "./host.js";
 import type { Interceptors, RunningTask, RunOutcome, StartChanges } from "./interceptors.js";
 import type { End } from "./run.js";
 import { scopes } from "./scope.js";
 import type { StepPlan } from "./sources.js";
+
+/** After a step has spent so long in interceptors, the mesh is asked whether the run still holds its task. */
+const LONG_WAIT_MILLIS = 100;
 
 /**
  * Applies the interceptors to one run.
@@ -66,11 +69,16 @@ export class Interception {
   /** Returns the work of a step inside the parts `step`. */
   step(work: StepPlan["work"]): StepPlan["work"] {
     if (!this.interceptors.has("step")) return work;
-    return (step) =>
-      this.interceptors.step(this.task, step, async () => {
+    const { host } = this;
+    return (step) => {
+      const beganAt = performance.now();
+      return this.interceptors.step(this.task, step, async () => {
+        if (performance.now() - beganAt > LONG_WAIT_MILLIS && host.takesWork) await scopes.run(undefined, () => host.run.confirm?.());
         step.signal.throwIfAborted(); // the try may have timed out while an interceptor was waiting
-        return await scopes.run({ owner: this.host, step }, work, step);
+        if (!host.takesWork) throw host.loss ?? new Cancelled("the run has ended without this step");
+        return await scopes.run({ owner: host, step }, work, step);
       });
+    };
   }
 
   /**

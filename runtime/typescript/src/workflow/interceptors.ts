@@ -45,7 +45,7 @@ export type RunOutcome = "completed" | "waiting" | "continued" | "lost";
  *
  * ```ts
  * const tenants: Interceptor = {
- *   start: (task, next) => next({ headers: { tenant: tenant.getStore() ?? "" } }),
+ *   start: (task, next) => next({ headers: { tenant: tenant.getStore() ?? "", ...task.headers } }),
  *   run: (task, next) => tenant.run(task.headers["tenant"], next),
  * };
  * const client = new Client({ interceptors: [tenants] });

@@ -72,6 +72,8 @@ export interface Report extends End {
 export interface Run {
   readonly claimed: Claimed;
   readonly interceptors?: Interceptors;
+  /** Asks the mesh whether the run still holds its task, and aborts the run if not. Never rejects. */
+  confirm?(): Promise<void>;
   store(steps: readonly StepRequest[]): Promise<void>;
   read(from: number): Promise<HistoryPage>;
   /** Stores a large value, and returns its name: SHA256-LENGTH. */

@@ -76,6 +76,8 @@ export class Steps {
   private readonly done: [Step, Outcome][] = [];
   /** The work that has not returned, also after a time-out. */
   private readonly tries = new Map<Try, Promise<void>>();
+  /** The steps that have begun, until their outcomes are recorded. */
+  private readonly begun = new Set<Step>();
   /** The steps with late results, until those are kept. */
   private readonly ending = new Set<Promise<void>>();
   private readonly halvesOutsideSteps = new Halves();
@@ -159,10 +161,26 @@ export class Steps {
     for (const step of this.all) {
       const { failure } = step;
       if (step.plan.isAtMostOnce) continue;
-      const isPermanent = failure?.frozen && (step.plan.isFinal || failure.error instanceof PermanentFailure);
-      const kept = isPermanent && !this.isSettled(step) && stays(failure.error) ? failure.frozen : "";
+      const kept = failure && this.hasFinalFailure(step) && stays(failure.error) ? failure.frozen : "";
       if ((kept !== "") !== (this.unseenFailure(step) !== undefined)) this.storeUnseen(step, kept);
     }
+  }
+
+  /** Keeps the next attempt from running a step again whose failure is permanent. */
+  keepFinalFailures(): void {
+    for (const step of this.all) {
+      if (step.failure && this.hasFinalFailure(step) && !this.unseenFailure(step)) this.storeUnseen(step, step.failure.frozen);
+    }
+  }
+
+  private hasFinalFailure(step: Step): boolean {
+    const { failure, plan } = step;
+    return Boolean(failure?.frozen) && (plan.isFinal || failure?.error instanceof PermanentFailure) && !this.isSettled(step);
+  }
+
+  /** The running steps, without those that a failed report has kept from beginning. Their calls may follow a child that the history lacks. */
+  get working(): Step[] {
+    return [...this.running].filter((it) => this.begun.has(it));
   }
 
   want(step: Step): void {
@@ -207,6 +225,7 @@ export class Steps {
     for (const step of due) {
       this.host.checkGoesOn();
       this.host.hasRunStep = true;
+      this.begun.add(step);
       this.stopWatching ??= Leftovers.watchSteps(() => this.tries.keys(), this.warnOfStall);
       const ended = this.work(step).then(
         (result) => this.keep(step, result),
@@ -259,7 +278,7 @@ export class Steps {
   /** Stores a result. A trouble here is no failure of the work, so the handler must not catch it. */
   private async keep(step: Step, value: unknown): Promise<void> {
     const mayEndLate = this.mayEndLate(step);
-    if (this.host.isOver && !(mayEndLate && this.host.loss)) return;
+    if (!this.host.takesWork && !(mayEndLate && this.host.loss)) return;
     const what = `step '${step.name}' has run, but its result`;
     try {
       const data = this.values.write(what, value, step.schema, { keepsUndeclared: true });
@@ -275,6 +294,7 @@ export class Steps {
     } catch (error) {
       this.running.delete(step);
       if (error !== LEFT) this.host.refuse(messageOf(error));
+      this.host.wake();
     }
   }
 
@@ -287,7 +307,8 @@ export class Steps {
   async emit(step: string, chunk: unknown, halves = this.halvesOutsideSteps): Promise<void> {
     const { host } = this;
     try {
-      host.checkGoesOn();
+      if (step) host.checkTakesWork();
+      else host.checkGoesOn();
       host.requireNotes("the handler emits a chunk");
       if (typeof chunk !== "string" && !(chunk instanceof Uint8Array)) {
         throw host.refuse(`a chunk has the type ${typeof chunk}; emit text or bytes`);
@@ -318,10 +339,20 @@ export class Steps {
     while ([...this.running].some((it) => it.isWanted)) await this.awaitWork();
   }
 
+  /** Does the same after a call has failed the attempt. Sends none of the handler's requests, which may be the cause. */
+  async drainAfterEnd(): Promise<void> {
+    const { host } = this;
+    while (host.takesWork && this.working.some((it) => it.isWanted)) {
+      if (this.done.length === 0) await new Promise<void>((resolve) => (host.wake = resolve));
+      for (const [step, outcome] of this.done.splice(0)) this.record(step, outcome);
+    }
+  }
+
   private record(step: Step, outcome: Outcome): void {
     const { history } = this;
     const used = step.retried - step.forgiven;
     this.running.delete(step);
+    this.begun.delete(step);
     if ("result" in outcome) {
       if (!history.has(step.name)) history.append(step.name, outcome.result);
     } else if (used < step.plan.retries && !(outcome.error instanceof PermanentFailure || outcome.error instanceof WrongVersion)) {
