@@ -2,6 +2,7 @@ package dev.mesh.multijvm.outbox;
 
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Door;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Workflows;
@@ -21,7 +22,7 @@ final class Doors {
             (self, method, arguments) ->
                 method.isDefault()
                     ? InvocationHandler.invokeDefault(self, method, arguments)
-                    : enqueue.apply((Task) arguments[0]))
+                    : arguments == null ? new Interceptors() : enqueue.apply((Task) arguments[0]))
         .workflows();
   }
 

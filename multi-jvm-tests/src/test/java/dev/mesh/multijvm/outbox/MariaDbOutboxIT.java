@@ -9,11 +9,15 @@ import org.junit.jupiter.api.Tag;
 /** The outbox on MariaDB. */
 @Tag("lane2")
 class MariaDbOutboxIT extends OutboxCases {
-  private MariaDbServer server;
+  private MySqlServer server;
 
   @BeforeAll
   void startServer() throws Exception {
-    server = MariaDbServer.start();
+    server = start();
+  }
+
+  MySqlServer start() throws Exception {
+    return MySqlServer.startMariaDb();
   }
 
   @AfterAll
