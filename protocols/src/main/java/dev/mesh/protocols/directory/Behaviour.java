@@ -105,6 +105,8 @@ public enum Behaviour {
   VALUE_ADDITIONS(LEVEL_3),
   /** Tasks have headers, which their children inherit. Before, headers are refused. */
   HEADERS(LEVEL_3),
+  /** A wrong version passes a task to other programs of the same name. Before, all must wait. */
+  UNFIT_SESSIONS(LEVEL_3),
   /** A mesh can be sealed for a final backup. Before, that is refused. */
   FINAL_BACKUP(LEVEL_3),
   /** A cancel can spare a failed workflow. Before, there is no such call. */

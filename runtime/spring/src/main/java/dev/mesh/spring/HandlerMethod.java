@@ -46,6 +46,7 @@ import org.springframework.core.MethodIntrospector.MetadataLookup;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -95,7 +96,7 @@ record HandlerMethod(
           throw new IllegalStateException(
               "%s and %s both handle '%s'; remove one".formatted(other.method, method, kind));
         }
-        if (!when.isEmpty()) {
+        if (!when.isEmpty() && !when.equals(Scheduled.CRON_DISABLED)) {
           ZoneId zone = ZoneId.of(beans.resolveEmbeddedValue(found.getValue().zone()));
           schedules.add(RemoteSchedule.of(kind, when, Task.of(kind)).zone(zone));
         }

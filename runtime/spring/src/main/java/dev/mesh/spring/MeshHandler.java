@@ -22,7 +22,8 @@ public @interface MeshHandler {
 
   /**
    * The times at which the mesh submits one such task, without a payload: a cron expression with
-   * five fields, or an interval like {@code every 5m}. The schedule has the name of the kind.
+   * five fields, or an interval like {@code every 5m}. The schedule has the name of the kind. As in
+   * Spring, {@code -} stores none; one that is stored stays.
    */
   String schedule() default "";
 

@@ -7,6 +7,7 @@ import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.Interceptor;
 import dev.mesh.task.json.TransactionWarning;
+import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.telemetry.RunCounts;
 import dev.mesh.task.telemetry.TraceHeaders;
 import dev.mesh.workflow.Workflows;
@@ -15,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apiguardian.api.API;
-import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.env.Environment;
@@ -25,8 +26,9 @@ import org.springframework.core.env.Environment;
  * take tasks once all beans exist, and stop before any bean is closed.
  */
 @API(status = API.Status.INTERNAL)
-public abstract class MeshLifecycle implements SmartInitializingSingleton, SmartLifecycle {
+public abstract class MeshLifecycle implements InitializingBean, SmartLifecycle {
   private final ConfigurableApplicationContext context;
+  private final List<Interceptor> interceptors;
   private volatile boolean isRunning;
   private volatile Optional<OpenTelemetry> telemetry = Optional.empty();
 
@@ -34,6 +36,8 @@ public abstract class MeshLifecycle implements SmartInitializingSingleton, Smart
     this.context = context;
     context.getBeanProvider(ValueMapper.class).ifAvailable(MeshJson::use);
     TransactionWarning.detectWith(Transactions::isOpen);
+    HandlerRun.guardThreads(new SpringThreads());
+    this.interceptors = context.getBeanProvider(Interceptor.class).orderedStream().toList();
   }
 
   /** Reads Spring's switch for virtual threads, which Spring ignores before JDK 21. */
@@ -64,13 +68,10 @@ public abstract class MeshLifecycle implements SmartInitializingSingleton, Smart
     return telemetry;
   }
 
-  /** Waits for all beans, because an interceptor may need the bean {@link Workflows}. */
+  /** Adds the interceptors before any bean can start a task or register a handler. */
   @Override
-  public final void afterSingletonsInstantiated() {
-    context
-        .getBeanProvider(Interceptor.class)
-        .orderedStream()
-        .forEach(it -> workflows().intercept(it));
+  public final void afterPropertiesSet() {
+    interceptors.forEach(it -> workflows().intercept(it));
   }
 
   @Override

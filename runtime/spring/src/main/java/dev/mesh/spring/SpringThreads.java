@@ -16,11 +16,11 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Keeps what Spring binds to a thread from reaching the thread's next task: the transaction, the
  * locale, the request and the user. A step on its handler's thread shares the last three with the
- * handler. Thread-safe.
+ * handler, and one on another thread gets the locale and the user. Thread-safe.
  */
 final class SpringThreads implements ThreadGuard {
   /** One of Spring's variables of a thread. */
-  private record Variable(Supplier<Object> get, Consumer<Object> set) {
+  private record Variable(Supplier<Object> get, Consumer<Object> set, boolean isCarried) {
     Runnable save() {
       Object before = get.get();
       return () -> {
@@ -52,12 +52,31 @@ final class SpringThreads implements ThreadGuard {
     };
   }
 
+  @Override
+  public ThreadGuard carrying() {
+    Thread source = Thread.currentThread();
+    List<Runnable> values =
+        VARIABLES.stream().filter(Variable::isCarried).map(Variable::save).toList();
+    return () -> {
+      if (source.equals(Thread.currentThread())) {
+        return Optional::empty;
+      }
+      List<Runnable> restores = VARIABLES.stream().map(Variable::save).toList();
+      values.forEach(Runnable::run);
+      return () -> {
+        restores.forEach(Runnable::run);
+        return Optional.empty();
+      };
+    };
+  }
+
   private static List<Variable> findVariables() {
     List<Variable> found = new ArrayList<>();
     found.add(
         new Variable(
             LocaleContextHolder::getLocaleContext,
-            it -> LocaleContextHolder.setLocaleContext((LocaleContext) it)));
+            it -> LocaleContextHolder.setLocaleContext((LocaleContext) it),
+            true));
     find("org.springframework.web.context.request.RequestContextHolder")
         .map(SpringThreads::request)
         .ifPresent(found::add);
@@ -77,7 +96,7 @@ final class SpringThreads implements ThreadGuard {
   private static Variable request(Class<?> holder) {
     Method get = ClassUtils.getMethod(holder, "getRequestAttributes");
     Method set = ClassUtils.getMethod(holder, "setRequestAttributes", get.getReturnType());
-    return new Variable(() -> call(get, null), it -> call(set, null, it));
+    return new Variable(() -> call(get, null), it -> call(set, null, it), false);
   }
 
   /** Code changes a security context in place, so the variable is its authentication. */
@@ -92,7 +111,8 @@ final class SpringThreads implements ThreadGuard {
         it -> {
           call(clear, null);
           call(set, call(context, null), it);
-        });
+        },
+        true);
   }
 
   private static Object call(Method method, Object target, Object... arguments) {

@@ -24,6 +24,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
@@ -44,6 +45,7 @@ import java.time.ZoneId;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -63,6 +65,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.i18n.LocaleContextHolder;
 import org.springframework.core.annotation.Order;
 import org.springframework.scheduling.annotation.Async;
 import reactor.core.publisher.Mono;
@@ -121,6 +124,21 @@ class StarterTest {
     @Order(1)
     Interceptor outer() {
       return new Signing("a");
+    }
+
+    @Bean
+    TaskHandle<String> startedEarly(Workflows workflows) {
+      Kind<Void, String> early = Kind.of("signed-early", Void.class, String.class);
+      workflows.handle(early, (none, steps) -> steps.metadata().tags().get("by"));
+      return workflows.start(early.task(null));
+    }
+
+    @MeshHandler(value = "localized", schedule = "-")
+    String localized(Steps steps) throws Exception {
+      LocaleContextHolder.setLocale(Locale.KOREA);
+      Step<String> ask =
+          Step.of("ask", String.class, () -> LocaleContextHolder.getLocale().toString());
+      return steps.step(ask.timeout(Duration.ofMinutes(1)));
     }
 
     @MeshHandler("signed")
@@ -311,6 +329,7 @@ class StarterTest {
             "entries",
             "loose",
             "signed",
+            "localized",
             "sticky",
             "sum",
             "bytes",
@@ -425,6 +444,16 @@ class StarterTest {
   @Test
   void appliesTheInterceptorsInTheirOrder() {
     assertEquals("ab", run(Task.of("signed")).as(String.class));
+  }
+
+  @Test
+  void theInterceptorsApplyBeforeAllBeansExist() {
+    assertEquals("ab", context.getBean("startedEarly", TaskHandle.class).result());
+  }
+
+  @Test
+  void aStepOnAnotherThreadHasTheLocaleOfItsHandler() {
+    assertEquals("ko_KR", run(Task.of("localized")).as(String.class));
   }
 
   @Test

@@ -65,7 +65,7 @@ final class Obstacles {
       return Optional.of(
           "it waits for a worker with other code than %s: %s"
               .formatted(
-                  String.join(", ", task.waits().unfit().workers()),
+                  String.join(", ", task.waits().unfit().names()),
                   task.record().tries().lastAttempt().map(Tries.Note::text).orElse("")));
     } else if (task.lacksFirstPermits()) {
       return Optional.of(

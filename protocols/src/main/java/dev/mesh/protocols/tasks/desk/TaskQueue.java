@@ -110,9 +110,12 @@ final class TaskQueue {
         && nextFor(claim).isEmpty();
   }
 
+  private static boolean isAvoided(Claim claim, Requirement requirement) {
+    return TaskRow.Unfit.isAmong(requirement.avoided(), claim.worker());
+  }
+
   private static boolean accepts(Claim claim, Requirement requirement) {
-    return claim.wanted().accepts(requirement)
-        && !requirement.avoided().contains(claim.worker().peer().value());
+    return claim.wanted().accepts(requirement) && !isAvoided(claim, requirement);
   }
 
   /**
@@ -250,14 +253,13 @@ final class TaskQueue {
   /** Returns the next task for a program outside the mesh. */
   Optional<Place> nextFor(Claim claim) {
     Wanted wanted = claim.wanted();
-    String name = claim.worker().peer().value();
     if (!hasRoom()) {
       return Optional.empty();
     } else if (wanted.task().isPresent()) {
       return waitingTask(wanted.task().get())
           .filter(it -> !desk.isPaused(it.kind()) && !it.kind().equals(Wanted.VOTE_KIND))
           .filter(this::mayGetPermits)
-          .filter(it -> !Requirement.fromBytes(it.requirement()).avoided().contains(name))
+          .filter(it -> !isAvoided(claim, Requirement.fromBytes(it.requirement())))
           .flatMap(it -> it.isBehindInLane() ? it.ownTurn() : it.turn())
           .filter(it -> it.isDue(desk.stamp()));
     }

@@ -246,7 +246,9 @@ final class LedgerRules {
   private Verdict passOn(Change.PassOn change) {
     return tasks.change(
         tasks.accepting(change.id(), change.token()),
-        it -> waiting(it, Award.State.SUSPENDED, 0, 0, change.why()).unfit(entry.steady()));
+        it ->
+            waiting(it, Award.State.SUSPENDED, 0, 0, change.why())
+                .unfit(entry.has(Behaviour.UNFIT_SESSIONS), entry.steady()));
   }
 
   private TaskRow waiting(TaskRow task, Award.State how, int losses, long notBefore, String why) {

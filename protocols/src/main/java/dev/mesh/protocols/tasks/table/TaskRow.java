@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -85,6 +86,8 @@ public record TaskRow(
   /**
    * The workers whose code could not run a task, during a rolling deploy.
    *
+   * @param workers the name of each worker, or {@code NAME@SESSION} for one of the programs that
+   *     share a name, as those with one token do
    * @param until when these workers may try again
    * @param rounds how often all workers were allowed to try again
    */
@@ -94,11 +97,33 @@ public record TaskRow(
     /** How long a round takes. */
     public static final long MILLIS = 10_000;
 
+    /** After so many sessions of one name, the name counts: a program may change its session. */
+    private static final int MAX_SESSIONS = 16;
+
     static final Unfit NONE = new Unfit(List.of(), 0, 0);
 
-    Unfit plus(String worker, long now) {
-      List<String> all = Stream.concat(workers.stream(), Stream.of(worker)).sorted().toList();
-      return new Unfit(all, now + MILLIS, rounds);
+    /** Returns whether a list of {@link #workers} has this one. */
+    public static boolean isAmong(List<String> workers, WorkerId worker) {
+      return !workers.isEmpty()
+          && (workers.contains(worker.peer().value()) || workers.contains(withSession(worker)));
+    }
+
+    private static String withSession(WorkerId worker) {
+      return worker.peer().value() + worker.session().map(it -> "@" + it).orElse("");
+    }
+
+    /** Returns the names of the workers, without their sessions. */
+    public List<String> names() {
+      return workers.stream().map(it -> it.split("@", 2)[0]).distinct().toList();
+    }
+
+    Unfit plus(WorkerId worker, boolean isBySession, long now) {
+      String name = worker.peer().value();
+      long sessions = workers.stream().filter(it -> it.startsWith(name + "@")).count();
+      String added = isBySession && sessions < MAX_SESSIONS ? withSession(worker) : name;
+      List<String> all = Stream.concat(workers.stream(), Stream.of(added)).sorted().toList();
+      // Only a new name prolongs the round.
+      return new Unfit(all, sessions > 0 ? until : now + MILLIS, rounds);
     }
 
     public Unfit nextRound() {
@@ -254,9 +279,9 @@ public record TaskRow(
   }
 
   /** Returns the task after its worker has found that it cannot run it. */
-  public TaskRow unfit(long now) {
-    String worker = record.award().orElseThrow().worker().peer().value();
-    return with(waits.with(waits.unfit().plus(worker, now)));
+  public TaskRow unfit(boolean isBySession, long now) {
+    WorkerId worker = record.award().orElseThrow().worker();
+    return with(waits.with(waits.unfit().plus(worker, isBySession, now)));
   }
 
   /** Returns the task after its worker has got on with it. */

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
@@ -19,13 +21,16 @@ import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.TaskContent;
+import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -374,6 +379,37 @@ class WorkflowsTest {
     desk.end(B, desk.award(B), Outcome.WRONG_VERSION, "left out 'check'");
 
     assertEquals(Phase.FAILED, desk.view("t").phase());
+  }
+
+  /** Claims under a shared name, and reports a wrong version. Returns whether a task came. */
+  private boolean triesOldCode(String session) {
+    WorkerId worker = new WorkerId(new PeerId("app"), desk.nextCall(), Optional.of(session));
+    Call.Wanted wanted = new Call.Wanted(Set.of("outside"), Set.of(), Optional.empty(), 1);
+    desk.call(new Call.Claim(worker.incarnation(), worker, wanted, 0, false, false));
+    List<AwardedTask> claimed = desk.claimed();
+    for (AwardedTask run : claimed) {
+      desk.call(
+          new Call.Finish(
+              desk.nextCall(),
+              new WorkerReport.Result(
+                  run.id(), run.token(), 0, Outcome.WRONG_VERSION, Bytes.utf8("old"), List.of())));
+    }
+    return !claimed.isEmpty();
+  }
+
+  @Test
+  void aTaskThatOneProgramCannotRunGoesToOthersOfItsName() {
+    desk.level = Build.LEVEL_3;
+    desk.submit("t", spec().kind("outside").build(), "");
+    assertTrue(triesOldCode("first"));
+    assertFalse(triesOldCode("first"));
+    assertEquals(
+        "it waits for a worker with other code than app: old", desk.view("t").why().orElseThrow());
+    for (int other = 1; other <= 17; other++) {
+      assertEquals(other <= 16, triesOldCode("s" + other), "session " + other);
+    }
+    desk.pass(TaskRow.Unfit.MILLIS);
+    assertTrue(triesOldCode("first"));
   }
 
   @Test

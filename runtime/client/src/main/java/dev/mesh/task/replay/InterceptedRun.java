@@ -22,13 +22,22 @@ record InterceptedRun(
     ChunkSources tries)
     implements Interceptor.Run {
   <T, E extends Throwable> T callHandler(Interceptors.Work<T, E> handler) throws E {
-    return interceptors.run(this, handler);
+    if (interceptors.isEmpty()) {
+      return handler.call();
+    }
+    return interceptors.run(
+        this,
+        () -> {
+          context.noteHandler(RunThreads.guard);
+          return handler.call();
+        });
   }
 
   /** Returns the work of a step inside the interceptors, with the context of this thread. */
   Callable<byte[]> wrapStep(String step, Callable<byte[]> work) {
     return context.wrap(
         step,
+        RunThreads.guard,
         interceptors.isEmpty() || StepCalls.isDrawn(step) ? work : () -> callStep(step, work));
   }
 

@@ -1,7 +1,6 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.task.usercode.Interrupter;
-import dev.mesh.task.usercode.LogFields;
 import dev.mesh.task.usercode.ThreadContext;
 import dev.mesh.task.usercode.ThreadGuard;
 import java.net.SocketException;
@@ -84,13 +83,11 @@ final class RunThreads {
     if (has(Interrupter.ofThisThread())) {
       return handler.call();
     }
-    LogFields.Scope fields = context.logFields().enter();
-    context.enter();
+    Runnable leave = context.enter();
     try {
       return include(() -> guarded("the handler", handler));
     } finally {
-      context.clear();
-      fields.leave();
+      leave.run();
     }
   }
 

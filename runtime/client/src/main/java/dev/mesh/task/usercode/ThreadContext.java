@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -28,7 +29,10 @@ public final class ThreadContext {
     }
   }
 
+  private record Noted(LogFields fields, ThreadGuard state) {}
+
   private final Map<String, String> ofTask;
+  private volatile Optional<Noted> ofHandler = Optional.empty();
 
   public ThreadContext(String task, String kind) {
     ofTask = Map.of(LogFields.TASK, task, LogFields.KIND, kind);
@@ -67,9 +71,24 @@ public final class ThreadContext {
                 work));
   }
 
-  /** Gives a further thread of the handler the bound values, until it calls {@link #clear}. */
-  public void enter() {
+  /**
+   * Notes the context that the interceptors have given the handler's thread, for {@link #enter}.
+   */
+  public void noteHandler(ThreadGuard framework) {
+    ofHandler = Optional.of(new Noted(logFields(), framework.carrying()));
+  }
+
+  /** Gives a further thread the context of the handler, and returns the action that undoes this. */
+  public Runnable enter() {
+    Noted noted = ofHandler.orElseGet(() -> new Noted(logFields(), ThreadGuard.NONE));
+    LogFields.Scope fields = noted.fields().enter();
+    ThreadGuard.Scope state = noted.state().enter();
     bindings.forEach(this::set);
+    return () -> {
+      clear();
+      state.leave();
+      fields.leave();
+    };
   }
 
   private void set(Binding<?> binding) {
@@ -88,12 +107,24 @@ public final class ThreadContext {
   }
 
   /** Returns the work of a step with the context that this thread has now. */
-  public Callable<byte[]> wrap(String step, Callable<byte[]> work) {
+  public Callable<byte[]> wrap(String step, ThreadGuard framework, Callable<byte[]> work) {
     Callable<byte[]> wrapped = work;
     for (UnaryOperator<Callable<byte[]>> hook : hooks) {
       wrapped = hook.apply(wrapped);
     }
-    return withFields(logFields().with(LogFields.STEP, step), wrapped);
+    return withFields(
+        logFields().with(LogFields.STEP, step), guarded(framework.carrying(), wrapped));
+  }
+
+  private static Callable<byte[]> guarded(ThreadGuard guard, Callable<byte[]> work) {
+    return () -> {
+      ThreadGuard.Scope scope = guard.enter();
+      try {
+        return work.call();
+      } finally {
+        scope.leave();
+      }
+    };
   }
 
   private static Callable<byte[]> withFields(LogFields fields, Callable<byte[]> work) {

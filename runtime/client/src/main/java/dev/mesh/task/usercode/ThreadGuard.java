@@ -15,4 +15,11 @@ public interface ThreadGuard {
   }
 
   Scope enter();
+
+  /**
+   * Returns a guard that gives another thread the state that this thread has now, such as a user.
+   */
+  default ThreadGuard carrying() {
+    return NONE;
+  }
 }
