@@ -167,9 +167,10 @@ test("a bound next keeps its context in a shared queue", async () => {
   assert.equal(await kit.client.run(job, 0, { headers: { tenant: "acme" } }), "acme");
 });
 
-test("a kit shows no caller's context to a worker that has interceptors", async () => {
+test("a kit takes the interceptors of a worker, unless it has a list of its own", async () => {
   const worker = new Worker(new Client({ interceptors: [tenants] })).handle(job, () => tenant.getStore() ?? "none");
-  assert.equal(await tenant.run("caller", () => new WorkflowKit().use(worker).client.run(job, 0)), "none");
+  assert.equal(await tenant.run("caller", () => new WorkflowKit().use(worker).client.run(job, 0)), "caller");
+  assert.equal(await tenant.run("caller", () => new WorkflowKit({ interceptors: [] }).use(worker).client.run(job, 0)), "none");
 });
 
 test("a refused child fails the attempt, and the retry starts the rest", async () => {

@@ -52,6 +52,7 @@ export class WorkflowKit {
   readonly worker: Worker;
   readonly #ledger = new Ledger();
   readonly #scheduler: Scheduler;
+  readonly #hasOwnInterceptors: boolean;
 
   constructor(options: KitOptions = {}) {
     checkOptions("the test kit", options, ["replayEveryStep", "interceptors"]);
@@ -61,15 +62,17 @@ export class WorkflowKit {
     };
     this.#scheduler = new Scheduler(this.#ledger, handlerOf, options.replayEveryStep ?? false);
     // A test of interceptors must not pass because the kit shows a handler its caller's context. Other tests may rely on that.
-    this.#scheduler.isolatesRuns = options.interceptors !== undefined;
+    this.#scheduler.isolatesRuns = this.#hasOwnInterceptors = options.interceptors !== undefined;
     this.client = new Client({ transport: new Door(this.#ledger, this.#scheduler), interceptors: options.interceptors });
     this.worker = new KitWorker(this.client);
   }
 
-  /** Takes the handlers that a worker has now. They replace those of the same kinds, like a deploy. */
+  /** Takes the handlers that a worker has now. They replace those of the same kinds, like a deploy. A kit without `interceptors` takes the worker's, too. */
   use(worker: Worker): this {
     for (const [kind, handler] of worker.handlers) this.worker.handlers.set(kind, handler);
-    if (apiOf(worker.client).interceptors) this.#scheduler.isolatesRuns = true;
+    const { interceptors } = apiOf(worker.client);
+    if (interceptors) this.#scheduler.isolatesRuns = true;
+    if (interceptors && !this.#hasOwnInterceptors) apiOf(this.client).interceptors = interceptors;
     return this;
   }
 

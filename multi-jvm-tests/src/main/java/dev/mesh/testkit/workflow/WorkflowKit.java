@@ -59,7 +59,7 @@ import java.util.function.Supplier;
  *
  * <p>Not thread-safe. A kit has no threads or files, and needs no closing.
  */
-public final class WorkflowKit implements HandlerRegistry {
+public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry {
   /** The kit keeps each ended task for longer than any test looks. */
   private static final Duration RETENTION = Duration.ofDays(365_000);
 
@@ -108,6 +108,7 @@ public final class WorkflowKit implements HandlerRegistry {
   }
 
   /** Adds an interceptor inside the earlier ones, for this kit's starts, runs and replays. */
+  @Override
   public void intercept(Interceptor interceptor) {
     worker.interceptors.add(interceptor);
   }

@@ -9,6 +9,7 @@ import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.steps.Pending;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Workflows;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -120,15 +122,22 @@ class InterceptorsTest {
     workflows.handle(
         PARENT,
         (none, steps) -> {
+          AtomicReference<Pending<String>> child = new AtomicReference<>();
           FutureTask<String> who =
-              new FutureTask<>(() -> steps.step("who", String.class, () -> user.get()));
+              new FutureTask<>(
+                  () -> {
+                    user.set("of another task");
+                    child.set(steps.start("child", CHILD.task(null)));
+                    return steps.step("who", String.class, () -> user.get());
+                  });
           new Thread(who).start();
-          return user.get() + " " + who.get();
+          return user.get() + " " + who.get() + " " + child.get().get();
         });
+    workflows.handle(CHILD, (none, steps) -> user.get());
     user.set("ada");
 
-    assertEquals("bob bob", workflows.start(PARENT.task(null).header("user", "bob")).result());
-    assertEquals("ada ada", workflows.start(PARENT.task(null)).result());
+    assertEquals("bob bob bob", workflows.start(PARENT.task(null).header("user", "bob")).result());
+    assertEquals("ada ada ada", workflows.start(PARENT.task(null)).result());
   }
 
   @Test

@@ -15,6 +15,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
+import dev.mesh.client.RemoteSchedule;
 import dev.mesh.http.HttpServer;
 import dev.mesh.http.HttpSettings;
 import dev.mesh.mcp.TestAgent;
@@ -101,6 +102,12 @@ class HttpAtLevel1Test {
     assertHas(
         "'taskHeaders' is ignored: peers of 0.4", client.post("/v1/tasks", task).path("warning"));
     assertHas("peers of 0.4 cannot store", run(2, "submit --kind same --header user=ada"));
+    RemoteSchedule schedule =
+        RemoteSchedule.of("s", "@daily", Task.of("same").header("user", "ada"));
+    assertHas(
+        "peers of 0.4 cannot store",
+        assertThrows(
+            ClientException.class, () -> new RemoteMesh(client).schedules().put(schedule)));
   }
 
   @Test

@@ -32,6 +32,11 @@ public interface Interceptor {
     void run() throws Exception;
   }
 
+  /** A place for handlers that also takes interceptors, such as a test kit. */
+  interface Registry {
+    void intercept(Interceptor interceptor);
+  }
+
   /** One run of a task's handler. */
   interface Run {
     /** Returns the id of the task, see {@link TaskContext#id}. */

@@ -1,6 +1,7 @@
 package dev.mesh.spring;
 
 import dev.mesh.task.HandlerRegistry;
+import dev.mesh.task.Interceptor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.core.env.StandardEnvironment;
@@ -19,8 +20,14 @@ public final class MeshHandlers {
     register(registry, factory);
   }
 
-  /** Registers the annotated methods of a context's beans, with their advice. */
+  /**
+   * Registers the annotated methods of a context's beans, with their advice. A test kit also gets
+   * the {@link Interceptor} beans.
+   */
   public static void register(HandlerRegistry registry, ConfigurableListableBeanFactory beans) {
+    if (registry instanceof Interceptor.Registry kit) {
+      beans.getBeanProvider(Interceptor.class).orderedStream().forEach(kit::intercept);
+    }
     HandlerMethod.register(beans, registry);
   }
 }

@@ -15,10 +15,12 @@ import dev.mesh.Mesh;
 import dev.mesh.json.MeshJson;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.task.DurableSteps;
+import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Interceptor;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
+import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
@@ -42,6 +44,7 @@ import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -444,6 +447,22 @@ class StarterTest {
   @Test
   void appliesTheInterceptorsInTheirOrder() {
     assertEquals("ab", run(Task.of("signed")).as(String.class));
+  }
+
+  @Test
+  void aKitGetsTheInterceptorsWithTheHandlers() {
+    List<Interceptor> given = new ArrayList<>();
+    class Kit implements HandlerRegistry, Interceptor.Registry {
+      @Override
+      public void handle(String kind, TaskHandler handler) {}
+
+      @Override
+      public void intercept(Interceptor interceptor) {
+        given.add(interceptor);
+      }
+    }
+    MeshHandlers.register(new Kit(), context.getBeanFactory());
+    assertEquals(List.of(new Signing("a"), new Signing("b")), given);
   }
 
   @Test

@@ -12,7 +12,6 @@ import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.Fingerprint;
-import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Wire;
 import java.util.Optional;
 
@@ -23,7 +22,7 @@ final class ChildCalls {
   private final Cancellation cancels;
   private final ValueTransfers values;
   private final ChildChecks checks;
-  private final Interceptors interceptors;
+  private final InterceptedRun run;
 
   ChildCalls(
       Calls calls,
@@ -31,8 +30,8 @@ final class ChildCalls {
       Cancellation cancels,
       ValueTransfers values,
       ChildChecks checks,
-      Interceptors interceptors) {
-    this.interceptors = interceptors;
+      InterceptedRun run) {
+    this.run = run;
     this.calls = calls;
     this.history = history;
     this.cancels = cancels;
@@ -121,7 +120,7 @@ final class ChildCalls {
   private Task intercepted(Task child) {
     try {
       boolean isOfMesh = child.kind().equals(Vote.KIND) || child.kind().equals(BuiltInKinds.WINNER);
-      return isOfMesh ? child : interceptors.start(child);
+      return isOfMesh ? child : run.startChild(child);
     } catch (RuntimeException refusal) {
       throw calls.end().fail(refusal);
     }

@@ -143,12 +143,7 @@ public final class HandlerRun implements KindHandler.Run {
     waitCalls = new WaitCalls(calls, history);
     childCalls =
         new ChildCalls(
-            calls,
-            history,
-            cancels,
-            values,
-            new ChildChecks(history, host, end),
-            host.interceptors());
+            calls, history, cancels, values, new ChildChecks(history, host, end), intercepted);
     outputCalls = new OutputCalls(calls, history, unsent, steps.sources, this::isOnHandlerThread);
     report =
         new RunReport(

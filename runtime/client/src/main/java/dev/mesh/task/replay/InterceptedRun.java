@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.task.Interceptor;
+import dev.mesh.task.Task;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.task.usercode.Interceptors;
@@ -35,10 +36,14 @@ record InterceptedRun(
 
   /** Returns the work of a step inside the interceptors, with the context of this thread. */
   Callable<byte[]> wrapStep(String step, Callable<byte[]> work) {
-    return context.wrap(
-        step,
-        RunThreads.guard,
-        interceptors.isEmpty() || StepCalls.isDrawn(step) ? work : () -> callStep(step, work));
+    boolean isPlain = interceptors.isEmpty() || StepCalls.isDrawn(step);
+    Callable<byte[]> whole = isPlain ? work : () -> callStep(step, work);
+    return context.asHandler(() -> context.wrap(step, RunThreads.guard, whole));
+  }
+
+  /** Returns a new child as the interceptors pass it on. */
+  Task startChild(Task child) {
+    return context.asHandler(() -> interceptors.start(child));
   }
 
   /** An interceptor may wait through a time-out or a stop, and the handler may have gone on. */

@@ -83,11 +83,11 @@ final class RunThreads {
     if (has(Interrupter.ofThisThread())) {
       return handler.call();
     }
-    Runnable leave = context.enter();
+    context.enter();
     try {
       return include(() -> guarded("the handler", handler));
     } finally {
-      leave.run();
+      context.clear();
     }
   }
 

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** The context of a handler's thread that its steps see, on whichever thread they run. */
@@ -17,7 +18,7 @@ public final class ThreadContext {
 
   private final List<Binding<?>> bindings = new CopyOnWriteArrayList<>();
 
-  /** The threads that run the handler with the bindings, and how each gets its values back. */
+  /** The threads that have the handler's context, and how each gets its values back. */
   private final Map<Thread, Deque<Runnable>> restores = new ConcurrentHashMap<>();
 
   private record Binding<T>(ThreadLocal<T> variable, T value) {
@@ -54,45 +55,54 @@ public final class ThreadContext {
     }
   }
 
-  /**
-   * Sets a variable until {@link #clear}. A step gets the value that the handler's thread has at
-   * its call, or this value if another thread calls it.
-   */
+  /** Sets a variable until {@link #clear}, and carries it to steps. */
   public <T> void bind(ThreadLocal<T> variable, T value) {
     Binding<T> binding = new Binding<>(variable, value);
     bindings.add(binding);
-    set(binding);
-    add(
-        work ->
-            within(
-                restores.containsKey(Thread.currentThread())
-                    ? new Binding<>(variable, variable.get())
-                    : binding,
-                work));
+    restoresOfThisThread().push(binding.set());
+    add(work -> within(new Binding<>(variable, variable.get()), work));
   }
 
-  /**
-   * Notes the context that the interceptors have given the handler's thread, for {@link #enter}.
-   */
+  /** Notes the context that the interceptors have given the handler's thread. */
   public void noteHandler(ThreadGuard framework) {
+    restoresOfThisThread();
     ofHandler = Optional.of(new Noted(logFields(), framework.carrying()));
   }
 
-  /** Gives a further thread the context of the handler, and returns the action that undoes this. */
-  public Runnable enter() {
+  /** Gives a further thread the context of the handler, until it calls {@link #clear}. */
+  public void enter() {
     Noted noted = ofHandler.orElseGet(() -> new Noted(logFields(), ThreadGuard.NONE));
-    LogFields.Scope fields = noted.fields().enter();
-    ThreadGuard.Scope state = noted.state().enter();
-    bindings.forEach(this::set);
-    return () -> {
-      clear();
-      state.leave();
-      fields.leave();
-    };
+    Deque<Runnable> undo = restoresOfThisThread();
+    undo.push(noted.fields().enter()::leave);
+    undo.push(noted.state().enter()::leave);
+    bindings.forEach(it -> undo.push(it.set()));
   }
 
-  private void set(Binding<?> binding) {
-    restores.computeIfAbsent(Thread.currentThread(), any -> new ArrayDeque<>()).push(binding.set());
+  /**
+   * Makes a call in the context that the interceptors have set, also on a thread of some pool. Such
+   * a thread has no context, or that of another task.
+   */
+  public <T> T asHandler(Supplier<T> call) {
+    if (ofHandler.isEmpty() || restores.containsKey(Thread.currentThread())) {
+      return call.get();
+    }
+    enter();
+    try {
+      return call.get();
+    } finally {
+      restore();
+    }
+  }
+
+  private Deque<Runnable> restoresOfThisThread() {
+    return restores.computeIfAbsent(Thread.currentThread(), any -> new ArrayDeque<>());
+  }
+
+  private void restore() {
+    Deque<Runnable> own = restores.remove(Thread.currentThread());
+    if (own != null) {
+      own.forEach(Runnable::run);
+    }
   }
 
   private static Callable<byte[]> within(Binding<?> binding, Callable<byte[]> work) {
@@ -141,9 +151,6 @@ public final class ThreadContext {
   /** Removes the values of this thread, which will run other tasks. */
   public void clear() {
     variables.forEach(ThreadLocal::remove);
-    Deque<Runnable> own = restores.remove(Thread.currentThread());
-    if (own != null) {
-      own.forEach(Runnable::run);
-    }
+    restore();
   }
 }

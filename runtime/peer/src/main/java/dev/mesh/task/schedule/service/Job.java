@@ -58,6 +58,10 @@ public record Job(
     return JsonValues.write(this);
   }
 
+  boolean hasHeaders() {
+    return !TaskContents.restore(Bytes.utf8(metadata.orElse(""))).headers().isEmpty();
+  }
+
   Optional<String> key() {
     return TaskContents.restore(Bytes.utf8(metadata.orElse(""))).turns().key();
   }

@@ -87,12 +87,19 @@ public final class ScheduleClient implements Extension {
   /** A peer without a majority may not know the level, and refuses the write anyway. */
   private Optional<TasksException> levelRefusal(
       Environment peer, String name, Definition definition) {
-    if (Behaviour.TASK_METADATA.isAt(FeatureGate.get(system).level())
-        || peer.readOnly().get().isPresent()) {
+    int level = FeatureGate.get(system).level();
+    if (Behaviour.HEADERS.isAt(level) || peer.readOnly().get().isPresent()) {
       return Optional.empty();
     }
-    return Job.decode(definition.job())
-        .metadata()
+    Job job = Job.decode(definition.job());
+    if (job.hasHeaders()) {
+      return Optional.of(
+          new InvalidTaskException(
+              "the task of schedule '%s' has headers, which peers of 0.4 cannot store; finish the upgrade first"
+                  .formatted(name)));
+    }
+    return job.metadata()
+        .filter(any -> !Behaviour.TASK_METADATA.isAt(level))
         .map(
             it ->
                 new InvalidTaskException(
