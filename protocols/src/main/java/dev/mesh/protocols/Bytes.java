@@ -80,6 +80,11 @@ public final class Bytes {
     target.put(array, offset, length);
   }
 
+  /** Returns the same bytes, which keep no larger array in the heap. */
+  public Bytes compact() {
+    return length == array.length ? this : wrap(toArray());
+  }
+
   public String asUtf8() {
     return new String(array, offset, length, StandardCharsets.UTF_8);
   }

@@ -48,7 +48,7 @@ record PeerDoor(Tasks tasks, Interceptors interceptors, Runnable closing, Boolea
 
   @Override
   public CompletionStage<?> signal(String id, String name, String signalId, byte[] value) {
-    return tasks.queueSignal(id, name, signalId, value);
+    return tasks.postSignal(id, name, signalId, value);
   }
 
   @Override
@@ -74,7 +74,7 @@ record PeerDoor(Tasks tasks, Interceptors interceptors, Runnable closing, Boolea
 
   @Override
   public CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
-    return tasks.signalOrStart(task, name, signalId, value);
+    return tasks.postSignalOrStart(task, name, signalId, value);
   }
 
   @Override

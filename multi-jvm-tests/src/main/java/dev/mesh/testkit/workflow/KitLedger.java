@@ -21,6 +21,7 @@ import dev.mesh.protocols.tasks.spec.Moment;
 import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.cache.RunCache;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -38,6 +39,8 @@ class KitLedger {
 
   private static final long SPACE_BYTES = 1L << 40;
   private static final WorkerLiveness NO_PEERS = new WorkerLiveness(Map.of(), Map.of(), Map.of());
+
+  private static final RunCache NO_CACHE = RunCache.none();
 
   private final HeapRows rows = new HeapRows();
   private final DeskSettings settings;
@@ -78,6 +81,19 @@ class KitLedger {
   int level() {
     return Build.LATEST_LEVEL;
   }
+
+  /**
+   * Returns what the worker keeps of waiting tasks: nothing, because a handler must be right when
+   * it is replayed. Tests of the kit also choose a cache.
+   */
+  RunCache workerCache() {
+    return NO_CACHE;
+  }
+
+  /**
+   * Learns that a kept run works for the award with this token. Only tests of the kit keep runs.
+   */
+  void resumes(long token) {}
 
   final long nowMillis() {
     return nowMillis;

@@ -13,7 +13,7 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.task.TaskHandler;
-import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.cache.Turn;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunHost;
 import dev.mesh.task.replay.RunOutput;
@@ -41,7 +41,8 @@ final class KitRun implements RunHost {
   private final StepCommands commands;
   private final ReplayCheck check;
   private final Interceptors interceptors;
-  private final HandlerRun run;
+  private final Turn run;
+  private final String kind;
 
   private final Deque<Runnable> lingering = new ArrayDeque<>();
 
@@ -49,21 +50,23 @@ final class KitRun implements RunHost {
   private boolean isCutShort;
 
   KitRun(
-      AwardedTask claimed,
+      AwardedTask task,
       KitLedger ledger,
       StepCommands commands,
       ReplayCheck check,
       Interceptors interceptors) {
     this.interceptors = interceptors;
-    this.task =
-        ledger.state().awardOf(ledger.state().heldTask(claimed.id()).orElseThrow().record());
+    this.task = task;
     this.ledger = ledger;
     this.commands = commands;
     this.check = check;
-    String kind = task.content().readKind();
+    this.kind = task.content().readKind();
     long deadline = task.content().readSpec().deadline();
     this.run =
-        new HandlerRun(TaskContents.inputOf(task, kind, deadline, KitWorker.MAX_PAYLOAD), this);
+        new Turn(
+            TaskContents.inputOf(task, kind, deadline, KitWorker.MAX_PAYLOAD),
+            this,
+            ledger.workerCache());
   }
 
   /** Runs the handler and reports its end. Returns false if it must run again from its top. */
@@ -154,7 +157,7 @@ final class KitRun implements RunHost {
 
   @Override
   public LargeValue putValue(Bytes content) {
-    return ledger.putValue(task.id(), run.kind(), content);
+    return ledger.putValue(task.id(), kind, content);
   }
 
   @Override
@@ -166,7 +169,7 @@ final class KitRun implements RunHost {
   public void declareRetention(Optional<Duration> retention) {
     ledger.declare(
         new KindRetention(
-            run.kind(),
+            kind,
             retention.isPresent() ? KindRetention.Source.CODE : KindRetention.Source.TYPED,
             retention.map(Duration::toMillis).orElse(KindRetention.TYPED_MILLIS)));
   }
@@ -179,6 +182,12 @@ final class KitRun implements RunHost {
   @Override
   public void execute(Runnable work) {
     work.run();
+  }
+
+  @Override
+  public Runnable enterThread() {
+    ledger.resumes(task.token());
+    return () -> {};
   }
 
   @Override

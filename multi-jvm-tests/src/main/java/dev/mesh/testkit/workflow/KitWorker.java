@@ -123,19 +123,23 @@ final class KitWorker {
     TaskHandler handler = handlers.get(task.content().readKind());
     ReplayCheck check = new ReplayCheck(task.id(), replaysEveryStep);
     failures.remove(task.id());
-    boolean isReported = false;
-    while (!isReported) {
+    for (Optional<AwardedTask> award = Optional.of(task); award.isPresent(); ) {
       KitRun run =
-          new KitRun(task, ledger, commands, check, interceptorsOf(task.content().readKind()));
+          new KitRun(
+              award.get(), ledger, commands, check, interceptorsOf(task.content().readKind()));
       effort += EFFORT_OF_RUN + run.history().entries().size();
       runs.push(run);
       try {
-        isReported = run.run(handler);
+        award = run.run(handler) ? Optional.empty() : Optional.of(awardOf(task.id()));
       } finally {
         runs.pop();
       }
       run.failure().ifPresent(it -> failures.put(task.id(), it));
     }
+  }
+
+  private AwardedTask awardOf(String held) {
+    return ledger.state().awardOf(ledger.state().heldTask(held).orElseThrow().record());
   }
 
   /** Lets the requests leave that the calling handler has lingering, because time passes. */

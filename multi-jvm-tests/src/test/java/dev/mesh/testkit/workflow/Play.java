@@ -4,18 +4,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.tasks.data.KindRetention;
+import dev.mesh.protocols.tasks.history.CachedPart;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.testkit.workflow.Programs.Deploy;
@@ -99,10 +102,19 @@ final class Play extends KitLedger {
   final Replays replays;
   private final Audience audience = new Audience(this);
 
+  /** How many turns have resumed a kept run, and how many awards were for a cached history. */
+  int resumed;
+
+  int cached;
+
+  private final Caching caching;
   private final SplittableRandom random;
   private final Optional<Interception> interception;
   private final WorkflowKit kit;
   private final Map<Long, Run> byToken = new HashMap<>();
+
+  /** The run that has cached the history, by the token of the next award. */
+  private final Map<Long, Run> resumable = new HashMap<>();
 
   /** The runs whose end has not reached the ledger. */
   private final Set<Run> active = new HashSet<>();
@@ -122,6 +134,7 @@ final class Play extends KitLedger {
   Play(Plan plan) {
     super(START_MILLIS, plan.isForgetful() ? 2_000 : Duration.ofDays(365_000).toMillis());
     this.plan = plan;
+    this.caching = new Caching(plan);
     this.replays = new Replays(this, plan.seed());
     this.random = new SplittableRandom(plan.seed());
     this.kit = new WorkflowKit(this, plan.replaysEveryStep(), 1_000_000);
@@ -133,6 +146,11 @@ final class Play extends KitLedger {
   @Override
   int level() {
     return plan.level();
+  }
+
+  @Override
+  RunCache workerCache() {
+    return caching.cache;
   }
 
   int points() {
@@ -147,6 +165,14 @@ final class Play extends KitLedger {
    * Sends signals from time to time, and repairs and retries a failed task, until all has ended.
    */
   Story play() {
+    try {
+      return playRounds();
+    } finally {
+      caching.cache.close();
+    }
+  }
+
+  private Story playRounds() {
     begin();
     int retries = random.nextInt(3);
     for (int round = 0; round == 0 || state().kinds().openTasks() > 0; round++) {
@@ -171,6 +197,7 @@ final class Play extends KitLedger {
       }
       signal();
       rerun();
+      caching.perhapsEvict();
     }
     state().checkInvariants();
     interception.ifPresent(Interception::check);
@@ -189,6 +216,7 @@ final class Play extends KitLedger {
       Api.Policy policy = plan.typed().get();
       kinds
           .map(policy::kind)
+          .map(caching::keeping)
           .map(
               it -> keepsHistories ? it.retention(Duration.ofMillis(KindRetention.MAX_MILLIS)) : it)
           .forEach(
@@ -241,6 +269,9 @@ final class Play extends KitLedger {
             && story.runs.stream().noneMatch(it -> it.isDeployed && Oracle.hasActed(it));
     isRolledBack = isRolledBack || isNeeded;
     isDeployed = isDeployed && !isNeeded;
+    if (isNeeded) {
+      caching.cache.evictRuns();
+    }
     return isNeeded;
   }
 
@@ -413,10 +444,32 @@ final class Play extends KitLedger {
 
   // ---- reports
 
+  private void noteAward(AwardedTask award) {
+    Optional<CachedPart> part = CachedPart.in(award.entries());
+    cached += part.isPresent() ? 1 : 0;
+    part.map(it -> byToken.get(it.token())).ifPresent(it -> resumable.put(award.token(), it));
+  }
+
+  /** A kept run goes on as the same run, under the token of its new award. */
+  @Override
+  void resumes(long token) {
+    Run run = resumable.get(token);
+    if (run != null && run.thread.equals(Thread.currentThread())) {
+      resumed++;
+      run.end = Optional.empty();
+      byToken.put(token, run);
+      active.add(run);
+    }
+  }
+
   @Override
   Answer answer(Call call) {
     if (!(call instanceof Call.Finish finish)) {
-      return super.answer(call);
+      Answer answer = super.answer(call);
+      if (answer instanceof Answer.Claimed claimed) {
+        claimed.tasks().forEach(this::noteAward);
+      }
+      return answer;
     }
     Result result = finish.result();
     Run run = byToken.get(result.token());
@@ -566,6 +619,7 @@ final class Play extends KitLedger {
 
   private void deploy() {
     isDeployed = plan.deploy().isPresent() && !isRolledBack;
+    caching.cache.evictRuns();
   }
 
   private void cancel(boolean isDeadline) {

@@ -96,6 +96,7 @@ final class Story {
 
   /** One call of a handler. */
   static final class Run {
+    final Thread thread = Thread.currentThread();
     final String task;
     final String part;
     final boolean isCleanup;

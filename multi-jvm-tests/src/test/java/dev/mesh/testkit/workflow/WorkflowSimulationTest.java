@@ -60,6 +60,8 @@ class WorkflowSimulationTest {
               "resumed",
               "foreseen",
               "drawn",
+              "cached",
+              "kept",
               "repeated name"),
           drawn);
     }
@@ -89,6 +91,12 @@ class WorkflowSimulationTest {
         .flatMap(it -> it.all(Story.Saw.class))
         .anyMatch(it -> it.op().op() == Op.Verb.DRAW)) {
       drawn.add("drawn");
+    }
+    if (play.cached > play.resumed) {
+      drawn.add("cached");
+    }
+    if (play.resumed > 0) {
+      drawn.add("kept");
     }
     if (play.replays.hasWarned()) {
       drawn.add("foreseen");

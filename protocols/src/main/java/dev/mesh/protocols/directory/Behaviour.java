@@ -101,6 +101,12 @@ public enum Behaviour {
    * A result or a signal that a full history cannot hold becomes a large value. Before, it fails.
    */
   OVERFLOW_TO_LARGE_VALUES(LEVEL_3),
+  /** A long history is stored in segments. Before, a checkpoint rewrites all of it. */
+  HISTORY_SEGMENTS(LEVEL_3),
+  /** A task goes back to the worker that has cached its history. Before, any worker gets it all. */
+  CACHED_HISTORIES(LEVEL_3),
+  /** The answer to a signal can leave out the history. Before, it always has the previews. */
+  BRIEF_ANSWERS(LEVEL_3),
   /** A library stores what a value needs beside its JSON. Before, it warns of the loss. */
   VALUE_ADDITIONS(LEVEL_3),
   /** Tasks have headers, which their children inherit. Before, headers are refused. */

@@ -62,6 +62,7 @@ public final class MeshClient {
   private static final String JSON = "application/json";
   private static final String OCTETS = "application/octet-stream";
   private static final String NDJSON = "application/x-ndjson";
+  private static final Map<String, String> MINIMAL = Map.of("Prefer", "return=minimal");
 
   private final List<URI> peers;
   private final Optional<String> token;
@@ -226,16 +227,28 @@ public final class MeshClient {
    * Posts bytes without copying them at once. The peer may delay its answer for up to {@code wait}.
    */
   JsonNode post(String path, Bytes body, Duration wait) {
+    return json(send(new Call("POST", path, wait, OCTETS, publisherOf(body))));
+  }
+
+  /** Posts bytes for a caller that does not read the answer, which the peer may then shorten. */
+  void postBriefly(String path, Bytes body) {
+    send(new Call("POST", path, Duration.ZERO, OCTETS, publisherOf(body), MINIMAL, true));
+  }
+
+  void postBriefly(String path, JsonNode body) {
+    BodyPublisher content = BodyPublishers.ofString(ExactJson.text(body));
+    send(new Call("POST", path, Duration.ZERO, JSON, content, MINIMAL, true));
+  }
+
+  private static BodyPublisher publisherOf(Bytes body) {
     Iterable<byte[]> parts =
         () ->
             IntStream.iterate(0, it -> it < body.length(), it -> it + PART_BYTES)
                 .mapToObj(it -> body.slice(it, Math.min(PART_BYTES, body.length() - it)).toArray())
                 .iterator();
-    BodyPublisher content =
-        body.isEmpty()
-            ? BodyPublishers.noBody()
-            : BodyPublishers.fromPublisher(BodyPublishers.ofByteArrays(parts), body.length());
-    return json(send(new Call("POST", path, wait, OCTETS, content)));
+    return body.isEmpty()
+        ? BodyPublishers.noBody()
+        : BodyPublishers.fromPublisher(BodyPublishers.ofByteArrays(parts), body.length());
   }
 
   public JsonNode delete(String path) {

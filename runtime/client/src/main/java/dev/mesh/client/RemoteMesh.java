@@ -278,8 +278,7 @@ public record RemoteMesh(MeshClient client) {
   }
 
   /** Signals or starts a task that has passed the interceptors already. */
-  @API(status = API.Status.INTERNAL)
-  public Tasks.Submitted signalOrStartIntercepted(
+  private Tasks.Submitted signalOrStartIntercepted(
       Task task, String name, String signalId, byte[] value) {
     TransactionWarning.check(task.kind());
     return new WorkflowCalls(client)

@@ -16,14 +16,13 @@ public final class TaskWaits {
 
   private final List<String> ids = new CopyOnWriteArrayList<>();
 
-  /** Runs the work on this thread, and records its waits. */
-  public void recordDuring(Runnable work) {
+  /** Records the waits of this thread, until it calls {@link #leave}. */
+  public void enter() {
     CURRENT.set(this);
-    try {
-      work.run();
-    } finally {
-      CURRENT.remove();
-    }
+  }
+
+  public void leave() {
+    CURRENT.remove();
   }
 
   /** Records a wait of this thread, and returns the action that ends the wait. */

@@ -43,25 +43,40 @@ public record WorkflowCalls(TaskCalls tasks) {
         it -> it.reply().isPresent());
   }
 
+  /** Queues a signal, and does not ask for the task. */
+  public void postSignal(String id, String name, String signalId, byte[] value) {
+    Bytes stored = tasks.values().store(id, Optional.empty(), Bytes.wrap(value));
+    tasks.client().postBriefly(signalPath(id, name) + "?id=" + Urls.encode(signalId), stored);
+  }
+
   /** Signals a task, which is the JSON of a {@link NewTask} with an id, or starts it. */
   public Reply<Tasks.Submitted> signalOrStart(
       JsonNode task, String name, String signalId, byte[] value) {
-    String id = NewTask.idOf(task);
-    Requests.SignalOrStart body =
-        new Requests.SignalOrStart(
-            (ObjectNode) tasks.values().storePayload(task),
-            tasks.values().store(id, Optional.of(task.path("kind").asText()), Bytes.wrap(value)));
-    String query =
-        "?id="
-            + Urls.encode(signalId)
-            + (TaskCalls.anyHas(NewTask.HEADERS, List.of(task))
-                ? "&" + NewTask.WITH_HEADERS + "=true"
-                : "");
-    JsonNode answer =
-        tasks.client().post(signalPath(id, name) + "/start" + query, Wire.write(body));
+    JsonNode answer = tasks.client().post(startPath(task, name, signalId), startBody(task, value));
     return new Reply<>(
         new Tasks.Submitted(tasks.view(answer).value(), answer.path("existing").asBoolean()),
         answer);
+  }
+
+  /** Works like {@link #signalOrStart}, and does not ask for the task. */
+  public void postSignalOrStart(JsonNode task, String name, String signalId, byte[] value) {
+    tasks.client().postBriefly(startPath(task, name, signalId), startBody(task, value));
+  }
+
+  private static String startPath(JsonNode task, String name, String signalId) {
+    boolean hasHeaders = TaskCalls.anyHas(NewTask.HEADERS, List.of(task));
+    return signalPath(NewTask.idOf(task), name)
+        + "/start?id="
+        + Urls.encode(signalId)
+        + (hasHeaders ? "&" + NewTask.WITH_HEADERS + "=true" : "");
+  }
+
+  private JsonNode startBody(JsonNode task, byte[] value) {
+    Optional<String> kind = Optional.of(task.path("kind").asText());
+    return Wire.write(
+        new Requests.SignalOrStart(
+            (ObjectNode) tasks.values().storePayload(task),
+            tasks.values().store(NewTask.idOf(task), kind, Bytes.wrap(value))));
   }
 
   private static String signalPath(String id, String name) {

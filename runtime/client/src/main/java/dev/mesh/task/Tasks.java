@@ -179,6 +179,23 @@ public interface Tasks extends HandlerRegistry {
   }
 
   /**
+   * Works like {@link #queueSignal}, but does not return the task with its steps. So it costs the
+   * same however long the history is.
+   */
+  default CompletionStage<Void> postSignal(String id, String name, String signalId, byte[] value) {
+    return queueSignal(id, name, signalId, value).thenRun(() -> {});
+  }
+
+  /**
+   * Works like {@link #signalOrStart} at the cost of {@link #postSignal}. Returns whether the task
+   * was there before.
+   */
+  default CompletionStage<Boolean> postSignalOrStart(
+      Task task, String name, String signalId, byte[] value) {
+    return signalOrStart(task, name, signalId, value).thenApply(Submitted::existing);
+  }
+
+  /**
    * Returns the events of a task's stream after a number; 0 is its beginning. Waits until there are
    * any or the task has ended, for at most {@code wait}.
    */

@@ -53,6 +53,11 @@ public final class HandledKinds {
 
   private static List<Object> policyOf(Kind<?, ?> kind) {
     return List.of(
-        kind.retries(), kind.backoff(), kind.timeout(), kind.concurrency(), kind.retention());
+        kind.retries(),
+        kind.backoff(),
+        kind.timeout(),
+        kind.concurrency(),
+        kind.keepAlive(),
+        kind.retention());
   }
 }

@@ -43,6 +43,7 @@ public final class Kind<P, R> {
   private final Task policy;
 
   private final int concurrency;
+  private final int keepAlive;
   private final Optional<Duration> retention;
   private final boolean isStrict;
 
@@ -51,6 +52,7 @@ public final class Kind<P, R> {
       TypeReference<R> resultType,
       Task policy,
       int concurrency,
+      int keepAlive,
       Optional<Duration> retention,
       boolean isStrict) {
     this.isStrict = isStrict;
@@ -58,6 +60,7 @@ public final class Kind<P, R> {
     this.resultType = Objects.requireNonNull(resultType);
     this.policy = policy;
     this.concurrency = concurrency;
+    this.keepAlive = keepAlive;
     this.retention = retention;
   }
 
@@ -78,7 +81,7 @@ public final class Kind<P, R> {
         Task.of(Objects.requireNonNull(name, "the kind's name is null"))
             .retries(RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE);
-    return new Kind<>(payload, result, policy, CONCURRENCY, Optional.empty(), false);
+    return new Kind<>(payload, result, policy, CONCURRENCY, 0, Optional.empty(), false);
   }
 
   /** Sets the retries of a task, and of each step that names none: 0 to 100. */
@@ -103,7 +106,21 @@ public final class Kind<P, R> {
           "the concurrency %d of kind '%s' is not in 1 to %d"
               .formatted(count, name(), MAX_CONCURRENCY));
     }
-    return new Kind<>(payloadType, resultType, policy, count, retention, isStrict);
+    return new Kind<>(payloadType, resultType, policy, count, keepAlive, retention, isStrict);
+  }
+
+  /**
+   * Sets how many waiting runs of this kind a worker keeps alive, so that they go on without a
+   * replay: 0, the default, to 10,000. Each has a thread and no slot. The {@code finally} blocks of
+   * such a run do not run at each wait, but when it ends or the worker drops it.
+   */
+  public Kind<P, R> keepAlive(int runs) {
+    if (runs < 0 || runs > MAX_CONCURRENCY) {
+      throw new InvalidTaskException(
+          "kind '%s' cannot keep %d runs alive; give 0 to %d"
+              .formatted(name(), runs, MAX_CONCURRENCY));
+    }
+    return new Kind<>(payloadType, resultType, policy, concurrency, runs, retention, isStrict);
   }
 
   /**
@@ -117,7 +134,8 @@ public final class Kind<P, R> {
       throw new InvalidTaskException(
           "the retention %s of kind '%s' is not in 1 s to 3,650 days".formatted(time, name()));
     }
-    return new Kind<>(payloadType, resultType, policy, concurrency, Optional.of(time), isStrict);
+    return new Kind<>(
+        payloadType, resultType, policy, concurrency, keepAlive, Optional.of(time), isStrict);
   }
 
   /**
@@ -126,11 +144,11 @@ public final class Kind<P, R> {
    * good.
    */
   public Kind<P, R> strict() {
-    return new Kind<>(payloadType, resultType, policy, concurrency, retention, true);
+    return new Kind<>(payloadType, resultType, policy, concurrency, keepAlive, retention, true);
   }
 
   private Kind<P, R> with(Task next) {
-    return new Kind<>(payloadType, resultType, next, concurrency, retention, isStrict);
+    return new Kind<>(payloadType, resultType, next, concurrency, keepAlive, retention, isStrict);
   }
 
   /** Returns a task of this kind with a random id. */
@@ -177,6 +195,10 @@ public final class Kind<P, R> {
 
   public int concurrency() {
     return concurrency;
+  }
+
+  public int keepAlive() {
+    return keepAlive;
   }
 
   public boolean isStrict() {

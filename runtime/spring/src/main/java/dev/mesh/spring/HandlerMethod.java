@@ -148,6 +148,7 @@ record HandlerMethod(
         it -> JsonFields.duration("a time of " + name, resolve.apply(it));
     Kind<Void, byte[]> kind = policy.retries() == -1 ? plain : plain.retries(policy.retries());
     kind = policy.concurrency() == -1 ? kind : kind.concurrency(policy.concurrency());
+    kind = policy.keepAlive() == 0 ? kind : kind.keepAlive(policy.keepAlive());
     kind = policy.timeout().isEmpty() ? kind : kind.timeout(duration.apply(policy.timeout()));
     kind = policy.retention().isEmpty() ? kind : kind.retention(duration.apply(policy.retention()));
     kind = policy.strict() ? kind.strict() : kind;

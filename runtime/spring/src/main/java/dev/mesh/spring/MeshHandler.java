@@ -54,6 +54,9 @@ public @interface MeshHandler {
   /** How many tasks run at a time at each instance. */
   int concurrency() default -1;
 
+  /** How many waiting runs each instance keeps alive, so that they go on without a replay. */
+  int keepAlive() default 0;
+
   /** How long the mesh keeps an ended task, like {@code 7d}. */
   String retention() default "";
 

@@ -13,6 +13,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Discard;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
 import dev.mesh.protocols.tasks.messages.Call;
@@ -47,6 +48,9 @@ public final class TaskMachine implements StateMachine {
 
     Bytes apply(LedgerState state, Bytes entry, int level, List<String> discarded);
   }
+
+  /** The heap for the long histories of waiting tasks, in all ledgers of a peer together. */
+  private static final long HISTORY_CACHE_BYTES = Runtime.getRuntime().maxMemory() / 8;
 
   private final Store peersStore;
   private final LedgerRows rows;
@@ -102,7 +106,7 @@ public final class TaskMachine implements StateMachine {
 
   private void load() {
     discards.check(rows, store.appliedIndex());
-    state = new LedgerState(rows);
+    state = new LedgerState(rows, LedgerBounds.DEFAULT, HISTORY_CACHE_BYTES);
     appliedIndex = store.appliedIndex();
     storedIndex = appliedIndex;
     writing = OptionalLong.empty();

@@ -100,12 +100,13 @@ final class Claims {
   }
 
   void add(PeerId caller, Claim claim, long until) {
+    queue.asks(claim);
     if (awarding.contains(claim.worker())) {
       return; // a repeated call, which will be answered soon
     }
     List<AwardedTask> held = alreadyHeld(claim);
     if (!held.isEmpty()) {
-      answers.accept(caller, new Answer.Claimed(claim.number(), held));
+      answers.accept(caller, new Answer.Claimed(claim.number(), bounded(held)));
     } else {
       waiting.removeIf(it -> it.claim().worker().equals(claim.worker())); // a repeated call
       waiting.add(new Waiting(caller, claim, until));
@@ -230,6 +231,7 @@ final class Claims {
    * Otherwise the later tasks of peers would take every permit of a limit that they share.
    */
   void assignAheadOfPeers() {
+    waiting.forEach(it -> queue.asks(it.claim()));
     Optional<Place> ofPeers = waiting.isEmpty() ? Optional.empty() : queue.firstForPeers();
     if (ofPeers.isPresent()) {
       Predicate<Place> isAhead = it -> queue.isAhead(it, ofPeers.get());
@@ -275,7 +277,8 @@ final class Claims {
       }
       awarding.add(it.claim().worker());
       batch.uncommitted++;
-      batch.bytes += next.get().position().bytes() + largeBytesOf(next.get().position().id());
+      batch.bytes += queue.bytesFor(it.claim(), next.get().position());
+      batch.bytes += largeBytesOf(next.get().position().id());
       boolean isInTurn = it.claim().wanted().task().isEmpty() || !next.get().line().isFair();
       queue.award(
           next.get().position(), it.claim().worker(), isInTurn, task -> committed(it, batch, task));
@@ -285,7 +288,7 @@ final class Claims {
 
   private void committed(Waiting it, Batch batch, Optional<TaskRecord> awarded) {
     batch.uncommitted--;
-    awarded.map(state::awardOf).ifPresent(batch.awards::add);
+    awarded.map(queue.caches()::awardOf).ifPresent(batch.awards::add);
     if (batch.uncommitted > 0) {
       return;
     }
@@ -313,7 +316,23 @@ final class Claims {
           .flatMap(state::findBrief)
           .ifPresent(task -> recentById.add("", Set.of(task.kind()), assignedAt));
     }
-    answers.accept(it.caller(), new Answer.Claimed(claim.number(), tasks));
+    queue.asks(claim);
+    answers.accept(it.caller(), new Answer.Claimed(claim.number(), bounded(tasks)));
+  }
+
+  /**
+   * Leaves out the histories that make an answer too large, so that the program reads them itself.
+   * This happens only if the program was expected to have them in its cache.
+   */
+  private static List<AwardedTask> bounded(List<AwardedTask> tasks) {
+    List<AwardedTask> some = new ArrayList<>(tasks.size());
+    long bytes = 0;
+    for (AwardedTask task : tasks) {
+      boolean fits = bytes < 2 * MAX_ANSWER_BYTES || task.entries().isEmpty();
+      some.add(fits ? task : task.with(List.of(), true));
+      bytes += task.bytes();
+    }
+    return some;
   }
 
   /** Visits the programs that wait for tasks or have recently asked, each with the wanted kinds. */

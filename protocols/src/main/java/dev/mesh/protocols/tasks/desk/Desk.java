@@ -54,6 +54,7 @@ import java.util.function.Supplier;
  *   <li>which tasks are next: {@link Queues};
  *   <li>which worker gets a task: {@link WaitingTasks}, or {@link Claims} for programs outside the
  *       mesh;
+ *   <li>which worker has cached a history: {@link WorkerCaches}, {@link Reservations};
  *   <li>whether a failed task is retried: {@link Results}; when a run has taken too long: {@link
  *       AttemptTimeouts};
  *   <li>what happens to a dead peer's tasks: {@link Awards};
@@ -336,6 +337,10 @@ public final class Desk {
 
   Drafts drafts() {
     return drafts;
+  }
+
+  WorkerCaches caches() {
+    return queue.caches();
   }
 
   Uploads uploads() {

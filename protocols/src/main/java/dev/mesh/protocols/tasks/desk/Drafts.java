@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -34,6 +35,12 @@ final class Drafts {
   private static final long ENTRY_EVERY_NANOS = 4_000_000;
 
   private static final int MAX_UNDER_WAY = 8;
+
+  /**
+   * A change to a long history in the heap counts this many times less than its size. It still
+   * counts, because a replica that has just started must read that history.
+   */
+  private static final int APPENDS_PER_REWRITE = 64;
 
   /** Runs after a change was committed. */
   @FunctionalInterface
@@ -104,7 +111,22 @@ final class Drafts {
 
   /** Returns the entry for a change that reads and writes a task. */
   Draft latest(TaskRow task, long more) {
+    return latest(task.id(), workOf(task.id(), task.bytes()), LedgerBounds.TOUCH_BYTES + more);
+  }
+
+  /** Returns the entry for a change that goes through the whole history. */
+  Draft latestToRewrite(TaskRow task, long more) {
     return latest(task.id(), task.bytes(), LedgerBounds.TOUCH_BYTES + more);
+  }
+
+  Draft latestForAward(Position task) {
+    return latest((long) LedgerBounds.TOUCH_BYTES + workOf(task.id(), task.bytes()));
+  }
+
+  private int workOf(String id, int bytes) {
+    return bytes > LedgerBounds.TOUCH_BYTES && state.hasSegmentsInHeap(id)
+        ? Math.max(LedgerBounds.TOUCH_BYTES, bytes / APPENDS_PER_REWRITE)
+        : bytes;
   }
 
   /** Returns the entry for a change that the task's parent learns of, too. */
@@ -113,7 +135,10 @@ final class Drafts {
     return parent.isEmpty()
         ? latest(
             task.id(), task.weight() - LedgerBounds.TOUCH_BYTES, LedgerBounds.TOUCH_BYTES + more)
-        : latest(parent.get().id(), parent.get().bytes(), task.weight() + more);
+        : latest(
+            parent.get().id(),
+            workOf(parent.get().id(), parent.get().bytes()),
+            task.weight() + more);
   }
 
   /** Counts the size of a task once in an entry, however many changes concern that task. */

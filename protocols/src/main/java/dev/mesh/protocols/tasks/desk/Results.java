@@ -375,6 +375,7 @@ final class Results {
     } else if (outcome == Outcome.STEP) {
       record(task, result, noEntries(), then);
     } else if (outcome == Outcome.SUSPENDED) {
+      desk.caches().waits(task.record(), result.commands());
       suspend(task, result, Wait.fromBytes(result.output()), then);
     } else if (outcome == Outcome.FAILURE
         && failures < attemptsOf(task, result.commands()).retries()
@@ -391,7 +392,8 @@ final class Results {
       }
       Draft draft =
           desk.drafts()
-              .latest(task, result.output().length() + KeyCalls.workOfPassingOn(task, state));
+              .latestToRewrite(
+                  task, result.output().length() + KeyCalls.workOfPassingOn(task, state));
       draft.entry.add(new Change.ContinueAsNew(result.id(), result.token(), next));
       draft.then(
           verdict -> {

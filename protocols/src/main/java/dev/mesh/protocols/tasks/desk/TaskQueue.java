@@ -1,12 +1,12 @@
 package dev.mesh.protocols.tasks.desk;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.heads.LineHeads;
-import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -34,12 +34,17 @@ final class TaskQueue {
   /** The pause before a returned task is awarded again, in ms. */
   private static final long PAUSE_AFTER_RETURN = 20;
 
+  /** How many of the tasks that wait for one worker are looked at for each entry. */
+  private static final int MAX_RESERVED_AT_ONCE = 200;
+
   private final Desk desk;
   private final LedgerState state;
   private final long maxHeldBytes;
   private final LineHeads lines;
   private final WaitingTasks waiting;
   private final Timers returned = new Timers();
+  private final WorkerCaches caches;
+  private final Reservations reservations;
 
   /** The tasks that {@link #assignTo} has placed. Idle peers must not take them over. */
   private final Set<String> pinned = new HashSet<>();
@@ -57,6 +62,16 @@ final class TaskQueue {
     this.maxHeldBytes = maxHeldBytes;
     this.lines = lines;
     this.waiting = new WaitingTasks(lines, ring, desk::isPaused, desk::whyPaused);
+    this.caches = new WorkerCaches(state);
+    this.reservations = new Reservations(caches, lines, it -> presentPeer(it).isPresent());
+  }
+
+  WorkerCaches caches() {
+    return caches;
+  }
+
+  private Optional<WorkerAccount> presentPeer(WorkerId worker) {
+    return desk.presentWorker(worker.peer()).filter(it -> it.id().equals(worker));
   }
 
   /** Keeps a task that is being returned from its next award, until {@link #resumeSoon}. */
@@ -71,6 +86,7 @@ final class TaskQueue {
 
   void tick(long now) {
     returned.fire(now, lines::release);
+    reservations.tick(now);
   }
 
   void ended(TaskRecord task) {
@@ -125,19 +141,52 @@ final class TaskQueue {
   boolean shouldRecall(TaskRow task, WorkerAccount holder) {
     return !pinned.contains(task.id())
         && (holder.isOverbooked(task.kind())
-            || waiting.canStartElsewhere(task.requirement(), holder));
+            || (!caches.isFromCache(task.id())
+                && waiting.canStartElsewhere(task.requirement(), holder)));
   }
 
   /** Awards tasks to workers that have room. */
   void assign() {
+    assignReserved();
     waiting.assign(
         (task, winner) -> {
           boolean hasRoom = hasRoom();
-          if (hasRoom) {
+          if (hasRoom && !reservations.keepFrom(winner.id(), task.position().id(), desk.now())) {
             award(task, winner, true, () -> {});
           }
           return hasRoom;
         });
+    assignReserved();
+  }
+
+  private void assignReserved() {
+    for (WorkerId id : reservations.peers()) {
+      presentPeer(id).ifPresent(this::assignReserved);
+    }
+  }
+
+  private void assignReserved(WorkerAccount peer) {
+    for (String id : reservations.of(peer.id(), MAX_RESERVED_AT_ONCE)) {
+      Optional<Place> place = reserved(id, it -> waiting.mayRun(peer, it));
+      if (place.isPresent()
+          && hasRoom()
+          && peer.hasRoom(Requirement.kindOf(place.get().line().requirement()))) {
+        award(place.get(), peer, true, () -> {});
+      }
+    }
+  }
+
+  /** Returns the place of a reserved task, or gives the task up if its worker cannot have it. */
+  private Optional<Place> reserved(String id, Predicate<Bytes> isForWorker) {
+    Optional<Place> place =
+        waitingTask(id)
+            .filter(it -> !desk.isPaused(it.kind()) && state.hasPermitFor(it, desk.now()))
+            .flatMap(TaskRow::turn)
+            .filter(it -> it.isDue(desk.stamp()) && isForWorker.test(it.line().requirement()));
+    if (place.isEmpty()) {
+      reservations.giveUp(id);
+    }
+    return place;
   }
 
   /**
@@ -171,7 +220,8 @@ final class TaskQueue {
   private Optional<TaskRow> waitingTask(String id) {
     return state
         .findBrief(id)
-        .filter(it -> it.record().isOpen() && !it.record().isHeld() && !lines.isWithheld(id));
+        .filter(it -> it.record().isOpen() && !it.record().isHeld())
+        .filter(any -> !lines.isWithheld(id) || reservations.has(id));
   }
 
   /**
@@ -205,7 +255,7 @@ final class TaskQueue {
         isInTurn,
         awarded -> {
           winner.release(kind);
-          awarded.map(state::awardOf).ifPresent(winner::award);
+          awarded.map(caches::awardOf).ifPresent(winner::award);
           then.run();
         });
   }
@@ -219,10 +269,11 @@ final class TaskQueue {
    */
   void award(
       Position task, WorkerId winner, boolean isInTurn, Consumer<Optional<TaskRecord>> then) {
+    reservations.take(task.id());
     lines.withhold(task.id());
     awardingBytes += task.bytes();
     Runnable refund = lines.countStart(task.id());
-    Draft draft = desk.drafts().latest(LedgerBounds.TOUCH_BYTES + task.bytes());
+    Draft draft = desk.drafts().latestForAward(task);
     if (isInTurn) {
       draft.entry.add(new Change.Award(task.id(), winner));
     } else {
@@ -263,7 +314,37 @@ final class TaskQueue {
           .flatMap(it -> it.isBehindInLane() ? it.ownTurn() : it.turn())
           .filter(it -> it.isDue(desk.stamp()));
     }
-    return lines.firstOf(due(it -> accepts(claim, it), 1));
+    for (List<String> own = reservations.of(claim.worker(), 1);
+        !own.isEmpty();
+        own = reservations.of(claim.worker(), 1)) {
+      Optional<Place> place = reserved(own.get(0), it -> accepts(claim, Requirement.fromBytes(it)));
+      if (place.isPresent()) {
+        return place;
+      }
+    }
+    while (true) {
+      Optional<Place> first = lines.firstOf(due(it -> accepts(claim, it), 1));
+      if (first.isEmpty()
+          || !reservations.keepFrom(claim.worker(), first.get().position().id(), desk.now())) {
+        return first;
+      }
+    }
+  }
+
+  /** Notes that a program asks for tasks now, so that its cached tasks may wait for it. */
+  void asks(Claim claim) {
+    reservations.asks(claim.worker(), desk.now());
+  }
+
+  /** Returns the approximate size of a task's award to a program. */
+  long bytesFor(Claim claim, Position task) {
+    String name = WorkerCaches.nameOf(claim.worker());
+    return (long) task.bytes()
+        - caches
+            .holderOf(task.id())
+            .filter(it -> WorkerCaches.nameOf(it.worker()).equals(name))
+            .map(WorkerCaches.Holder::savedBytes)
+            .orElse(0);
   }
 
   private boolean mayGetPermits(TaskRow task) {

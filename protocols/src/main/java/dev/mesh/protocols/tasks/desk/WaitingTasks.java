@@ -83,6 +83,13 @@ final class WaitingTasks {
         : market.rule().choose(id, market.candidates());
   }
 
+  /** Returns whether the placement of a task allows a peer, which need not be the best one. */
+  boolean mayRun(WorkerAccount peer, Bytes requirement) {
+    Market market = market(requirement);
+    return market.rule() != ring
+        && market.candidates().stream().anyMatch(it -> it.bidder() == peer);
+  }
+
   /** Returns whether a worker other than {@code holder} could start a task at once. */
   boolean canStartElsewhere(Bytes requirement, WorkerAccount holder) {
     Market market = market(requirement);

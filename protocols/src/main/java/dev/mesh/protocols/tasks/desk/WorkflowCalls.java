@@ -42,7 +42,10 @@ final class WorkflowCalls {
   /** Sends a signal to its task or, after a cancel, to the clean-up that runs the same handler. */
   void signal(PeerId caller, Call.Signal call) {
     String id = state.findBrief(call.id()).isPresent() ? call.id() : receiverAfterEnd(call);
-    send(caller, new Call.Signal(call.number(), id, call.name(), call.signalId(), call.value()));
+    send(
+        caller,
+        new Call.Signal(
+            call.number(), id, call.name(), call.signalId(), call.value(), call.isBrief()));
   }
 
   void signalOrStart(PeerId caller, Call.SignalOrStart call) {
@@ -301,7 +304,10 @@ final class WorkflowCalls {
   private void answerPage(PeerId caller, Call.ReadSteps call) {
     runOf(call.id(), call.token())
         .ifPresentOrElse(
-            task -> replies.history(caller, call, task.record(), call.from()),
+            task -> {
+              desk.caches().reads(task.record(), call.from());
+              replies.history(caller, call, task.record(), call.from());
+            },
             () -> refuseRun(caller, call, call.id(), call.token()));
   }
 

@@ -97,6 +97,11 @@ public enum EntryKind {
   UNCANCELLABLE("note:uncancellable", 4 * 1024, EXACT),
   /** Says that steps of the run may still work. */
   WORKING("note:working", 270, EXACT, REQUEST),
+  /**
+   * Says how many entries the worker has cached. In an award, it stands for these entries, see
+   * {@link CachedPart}.
+   */
+  CACHED("note:cached", 10, EXACT, REQUEST),
   /** Says that no retry can end otherwise than this failed attempt. */
   LAST_ATTEMPT("note:last", 0, EXACT, REQUEST),
   /**

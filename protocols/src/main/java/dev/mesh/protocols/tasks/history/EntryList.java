@@ -1,15 +1,17 @@
 package dev.mesh.protocols.tasks.history;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind.Author;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import java.util.AbstractList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.RandomAccess;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * An immutable list of steps that is quick to extend and to search, also with 50,000 entries. A
@@ -28,16 +30,6 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
   private static final int HIDDEN_BYTES = SHOWN + 1;
   private static final int LARGE_BYTES = HIDDEN_BYTES + 1;
 
-  /**
-   * The timers that are still running.
-   *
-   * @param first no such timer is at an earlier position
-   * @param next no such timer ends before this time
-   */
-  private record Timers(int first, long next) {
-    static final Timers NONE = new Timers(Integer.MAX_VALUE, Long.MAX_VALUE);
-  }
-
   /** A step that takes the place of the one in the shared array, and the others of that kind. */
   private record Replaced(int position, HistoryEntry step, Replaced next) {
     static final Replaced NONE = new Replaced(-1, null, null);
@@ -51,11 +43,21 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
           ? new Replaced(other, replacing, next == null ? NONE : next)
           : new Replaced(position, step, next.with(other, replacing));
     }
+
+    IntStream positions() {
+      return Stream.iterate(this, it -> it.next != null, Replaced::next)
+          .mapToInt(Replaced::position);
+    }
   }
 
   static final EntryList EMPTY =
       new EntryList(
-          new HistoryEntry[0], 0, Map.of(), new int[LARGE_BYTES + 1], Timers.NONE, Replaced.NONE);
+          new HistoryEntry[0],
+          0,
+          Map.of(),
+          new int[LARGE_BYTES + 1],
+          RunningTimers.NONE,
+          Replaced.NONE);
 
   private final HistoryEntry[] items;
   private final int size;
@@ -64,7 +66,7 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
   private final Map<String, Integer> index;
 
   private final int[] totals;
-  private final Timers timers;
+  private final RunningTimers timers;
   private final Replaced replaced;
 
   private EntryList(
@@ -72,7 +74,7 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
       int size,
       Map<String, Integer> index,
       int[] totals,
-      Timers timers,
+      RunningTimers timers,
       Replaced replaced) {
     this.items = items;
     this.size = size;
@@ -92,8 +94,15 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
     int[] totals = EMPTY.totals.clone();
     steps.forEach(step -> count(step, totals));
     Map<String, Integer> index = steps.size() > SHORT ? indexOf(items, steps.size()) : Map.of();
-    return new EntryList(items, steps.size(), index, totals, new Timers(0, 0), Replaced.NONE)
-        .withoutEndedTimers();
+    EntryList all =
+        new EntryList(items, steps.size(), index, totals, RunningTimers.NONE, Replaced.NONE);
+    RunningTimers running = RunningTimers.NONE;
+    for (int i = 0; i < all.size; i++) {
+      if (Started.Timer.isStoredIn(items[i]) && !all.hasEnded(items[i])) {
+        running = running.plus(Started.Timer.of(items[i]).due(), i);
+      }
+    }
+    return all.with(running);
   }
 
   private static Map<String, Integer> indexOf(HistoryEntry[] items, int size) {
@@ -136,7 +145,24 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
     return position;
   }
 
-  EntryList plus(HistoryEntry step) {
+  /** See {@link History#changedSince}. */
+  int[] changedSince(EntryList earlier) {
+    int common = Math.min(size, earlier.size);
+    IntStream suspects =
+        items == earlier.items
+            ? IntStream.concat(replaced.positions(), earlier.replaced.positions())
+                .filter(it -> it < common)
+                .sorted()
+                .distinct()
+            : IntStream.range(0, common);
+    return IntStream.concat(
+            suspects.filter(it -> !get(it).equals(earlier.get(it))),
+            IntStream.range(common, earlier.size))
+        .toArray();
+  }
+
+  EntryList plus(HistoryEntry given) {
+    HistoryEntry step = given.compact();
     boolean isLongest = size < items.length && items[size] == null;
     HistoryEntry[] longer = items;
     if (!isLongest) {
@@ -152,12 +178,8 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
     }
     int[] sums = totals.clone();
     count(step, sums);
-    Timers running =
-        Started.Timer.isStoredIn(step)
-            ? new Timers(
-                Math.min(timers.first(), size),
-                Math.min(timers.next(), Started.Timer.of(step).due()))
-            : timers;
+    RunningTimers running =
+        Started.Timer.isStoredIn(step) ? timers.plus(Started.Timer.of(step).due(), size) : timers;
     return new EntryList(longer, size + 1, positions, sums, running, replaced);
   }
 
@@ -170,7 +192,7 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
     int[] sums = totals.clone();
     sums[BYTES + EntryKind.of(step.name()).author().ordinal()] +=
         step.bytes() - get(position).bytes();
-    return new EntryList(items, size, index, sums, timers, replaced.with(position, step));
+    return new EntryList(items, size, index, sums, timers, replaced.with(position, step.compact()));
   }
 
   int count(Author author) {
@@ -201,27 +223,31 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
   }
 
   long nextTimer() {
-    return timers.next();
+    return timers.due();
   }
 
-  /** Returns the starts of the timers that have no entry for their end, the earliest end first. */
-  List<HistoryEntry> runningTimers() {
-    return IntStream.range(timers.first(), size)
-        .mapToObj(this::get)
-        .filter(it -> Started.Timer.isStoredIn(it) && positionOf(Started.nameOf(it)) < 0)
-        .sorted(Comparator.comparingLong(it -> Started.Timer.of(it).due()))
-        .toList();
+  /** Returns the list with an entry for each timer that is over, in the order of their ends. */
+  EntryList withDueTimers(Stamp now) {
+    EntryList all = this;
+    RunningTimers left = timers;
+    for (; !left.isEmpty(); left = left.withoutFirst()) {
+      HistoryEntry start = get(left.position());
+      if (hasEnded(start)) {
+        continue;
+      } else if (left.due() > now.steady()) {
+        break;
+      }
+      all =
+          all.plus(new HistoryEntry(Started.nameOf(start), left.due() + now.offset(), Bytes.EMPTY));
+    }
+    return all.with(left);
   }
 
-  /** Returns the same list, whose {@link #nextTimer} is the end of a running timer. */
-  EntryList withoutEndedTimers() {
-    List<HistoryEntry> running = runningTimers();
-    Timers left =
-        running.isEmpty()
-            ? Timers.NONE
-            : new Timers(
-                running.stream().mapToInt(it -> positionOf(it.name())).min().orElseThrow(),
-                Started.Timer.of(running.get(0)).due());
-    return new EntryList(items, size, index, totals, left, replaced);
+  private boolean hasEnded(HistoryEntry start) {
+    return positionOf(Started.nameOf(start)) >= 0;
+  }
+
+  private EntryList with(RunningTimers running) {
+    return new EntryList(items, size, index, totals, running, replaced);
   }
 }

@@ -185,6 +185,14 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
     return list().hiddenBytes();
   }
 
+  /**
+   * Returns the positions of an earlier history at which this one has another entry, or none, in
+   * their order. That is quick if entries were only added or replaced since.
+   */
+  public int[] changedSince(History earlier) {
+    return list().changedSince(earlier.list());
+  }
+
   /** Returns the entries from a position on that fit into {@code maxBytes}. */
   public List<HistoryEntry> page(int from, int maxBytes) {
     int first = Math.min(from, entries.size());
@@ -235,6 +243,9 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
 
   /** Returns the history without the entries of a kind. */
   public History without(EntryKind kind) {
+    if (kind.has(Trait.EXACT) && !has(kind)) {
+      return this;
+    }
     List<HistoryEntry> others = entries.stream().filter(it -> !kind.matches(it.name())).toList();
     return others.size() == entries.size() ? this : new History(others, awaits, until);
   }
@@ -262,17 +273,7 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
 
   /** Returns the history with an entry for each timer that is over, in the order of their ends. */
   public History withDueTimers(Stamp now) {
-    if (!hasDueTimer(now.steady())) {
-      return this;
-    }
-    EntryList all = list();
-    for (HistoryEntry start : all.runningTimers()) {
-      long due = Started.Timer.of(start).due();
-      if (due <= now.steady()) {
-        all = all.plus(new HistoryEntry(Started.nameOf(start), due + now.offset(), Bytes.EMPTY));
-      }
-    }
-    return new History(all.withoutEndedTimers(), awaits, until);
+    return hasDueTimer(now.steady()) ? new History(list().withDueTimers(now), awaits, until) : this;
   }
 
   /** Returns the history for the next run, which ends the wait. */
@@ -358,11 +359,6 @@ public record History(List<HistoryEntry> entries, Optional<Wait> awaits, long un
     }
     int least = Started.Timer.isStoredIn(step) ? Started.Timer.timeBytes(step) : 0;
     return step.withResult(step.result().slice(0, Math.max(bytes, least)));
-  }
-
-  /** Returns a copy that does not share its bytes with a larger array. */
-  public History copy() {
-    return map(step -> step.withResult(Bytes.wrap(step.result().toArray())));
   }
 
   /** Returns the history with each entry changed. */

@@ -74,6 +74,11 @@ public record HistoryEntry(String name, long at, Bytes result, String peer) {
     return new HistoryEntry(name, at, other, peer);
   }
 
+  /** Returns an equal entry that keeps no larger array in the heap, such as a log entry. */
+  HistoryEntry compact() {
+    return withResult(result.compact());
+  }
+
   public void writeTo(BinaryWriter out) {
     out.text(name).i64(at).bytes(result).text(peer);
   }

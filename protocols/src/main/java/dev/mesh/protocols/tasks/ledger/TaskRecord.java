@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -184,6 +185,27 @@ public record TaskRecord(
             .toList();
   }
 
+  /**
+   * Returns the large values of an open task without those of the entries that another version of
+   * it has in the same places.
+   *
+   * @param changed the result of {@link History#changedSince} for the two
+   */
+  public List<LargeValue> largeValuesBeside(TaskRecord other, int[] changed) {
+    List<HistoryEntry> all = history.entries();
+    int common = Math.min(all.size(), other.history.entries().size());
+    Stream<Bytes> own =
+        IntStream.concat(
+                IntStream.of(changed).filter(it -> it < common),
+                IntStream.range(common, all.size()))
+            .mapToObj(all::get)
+            .filter(it -> it.largeBytes() > 0)
+            .map(HistoryEntry::result);
+    return Stream.concat(Stream.of(content.payload()), own)
+        .flatMap(it -> LargeValue.referredBy(it).stream())
+        .toList();
+  }
+
   private Bytes result() {
     return end.isEmpty() || hasFailed() ? Bytes.EMPTY : end.get().output();
   }
@@ -278,8 +300,7 @@ public record TaskRecord(
 
   /** Returns a copy that does not share its bytes with a larger array. */
   public TaskRecord copy() {
-    return new TaskRecord(
-        id, content.copy(), order, submittedAt, award, tries, history.copy(), end);
+    return new TaskRecord(id, content.copy(), order, submittedAt, award, tries, history, end);
   }
 
   /**

@@ -194,10 +194,16 @@ public sealed interface Call {
    * effect; another value under the same name and id is refused.
    *
    * @param signalId queues the signal behind the others of its name; empty for the first signal
+   * @param isBrief whether the answer leaves out the history of an open task; needs level 3
    */
   @Code(10)
-  record Signal(long number, String id, String name, Optional<String> signalId, Bytes value)
-      implements SealedChange {}
+  record Signal(
+      long number, String id, String name, Optional<String> signalId, Bytes value, boolean isBrief)
+      implements SealedChange {
+    public Signal(long number, String id, String name, Optional<String> signalId, Bytes value) {
+      this(number, id, name, signalId, value, false);
+    }
+  }
 
   /** Asks for the history of a task from a position on, for the run with this fencing token. */
   @Code(19)

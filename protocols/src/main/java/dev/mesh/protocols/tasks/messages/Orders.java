@@ -67,7 +67,8 @@ public record Orders(
    * A task to run.
    *
    * @param at when the task was awarded, by the ledger's clock
-   * @param entries the task's history, or its beginning
+   * @param entries the task's history, or its beginning; see also {@link
+   *     dev.mesh.protocols.tasks.history.CachedPart}
    * @param isCut whether the history has more entries, see {@link Call.ReadSteps}
    */
   public record AwardedTask(
@@ -85,6 +86,10 @@ public record Orders(
       boolean isCut = first.size() < task.history().entries().size();
       return new AwardedTask(
           task.id(), latest.token(), latest.attempt(), latest.at(), task.content(), first, isCut);
+    }
+
+    public AwardedTask with(List<HistoryEntry> first, boolean hasMore) {
+      return new AwardedTask(id, token, attempt, at, content, first, hasMore);
     }
 
     /** Returns the approximate size of the binary form. */

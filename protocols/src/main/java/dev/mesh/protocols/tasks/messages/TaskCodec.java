@@ -52,6 +52,9 @@ public final class TaskCodec {
    */
   private static final String OFFERS = "+";
 
+  /** The prefix of the name in a brief {@link Call.Signal}. No signal begins with it. */
+  private static final String BRIEF = "+";
+
   /** The flags for the optional parts of a worker's report. */
   private static final int HAS_BID = 1;
 
@@ -78,6 +81,7 @@ public final class TaskCodec {
     Forms forms =
         new Forms()
             .with(Call.SubmitAfterCall.class, TaskCodec::write, TaskCodec::readSubmitAfterCall)
+            .with(Call.Signal.class, TaskCodec::write, TaskCodec::readSignal)
             .with(Call.ListReady.class, TaskCodec::write, TaskCodec::readListReady)
             .with(Call.FindTasks.class, TaskCodec::write, TaskCodec::readFindTasks);
     return new Family<>(Call.class, forms, code -> unknown("call", code));
@@ -94,6 +98,20 @@ public final class TaskCodec {
     long previousCall = in.i64();
     Call.Submit submit = new Call.Submit(number, in.text(), TaskContent.readFrom(in), in.flag());
     return new Call.SubmitAfterCall(new Call.SubmitAfter(submit, in.text()), previousCall);
+  }
+
+  private static void write(Call.Signal call, BinaryWriter out) {
+    out.i64(call.number()).text(call.id()).text((call.isBrief() ? BRIEF : "") + call.name());
+    out.optional(call.signalId(), (it, to) -> to.text(it)).bytes(call.value());
+  }
+
+  private static Call.Signal readSignal(BinaryReader in) {
+    long number = in.i64();
+    String id = in.text();
+    String name = in.text();
+    boolean isBrief = name.startsWith(BRIEF);
+    String own = isBrief ? name.substring(BRIEF.length()) : name;
+    return new Call.Signal(number, id, own, in.optional(BinaryReader::text), in.bytes(), isBrief);
   }
 
   private static void write(Call.FindTasks call, BinaryWriter out) {

@@ -14,7 +14,7 @@ public enum Table {
   WAITING(20),
   /** By id: the failed tasks. */
   FAILED(21),
-  /** By id: the payload and the steps of a task, if they are large. */
+  /** By id: the payload and the steps of a task, if they are large; but see {@link #SEGMENTS}. */
   DATA(22),
   /** By line, due time, order and id: what the leader has to do next. */
   LINES(23),
@@ -131,7 +131,9 @@ public enum Table {
   /** By kind and name: how often such heads use a large value. */
   BLOCKED_VALUES(83),
   /** By kind: the space of such heads. */
-  BLOCKED_BYTES(84);
+  BLOCKED_BYTES(84),
+  /** By id and number: the segments of a long history. */
+  SEGMENTS(90);
 
   private final byte code;
 

@@ -101,6 +101,8 @@ public final class LedgerState {
   private static final int MAX_UNSTORED_ROWS = 10_000;
   private static final long MAX_UNSTORED_BYTES = 16 << 20;
 
+  private static final long DEFAULT_CACHE_BYTES = 16 << 20;
+
   final CurrentEntry entry = new CurrentEntry();
   final SortedSet<String> paused = new TreeSet<>();
   final KindTable kinds = new KindTable();
@@ -154,6 +156,13 @@ public final class LedgerState {
   }
 
   public LedgerState(Rows stored, LedgerBounds bounds) {
+    this(stored, bounds, DEFAULT_CACHE_BYTES);
+  }
+
+  /**
+   * @param cacheBytes the heap for the long histories of waiting tasks, in all ledgers together
+   */
+  public LedgerState(Rows stored, LedgerBounds bounds, long cacheBytes) {
     this.bounds = bounds;
     rows = new BufferedRows(stored);
     ended =
@@ -163,7 +172,7 @@ public final class LedgerState {
             bounds.pageWeight());
     rows.get(LEVEL).ifPresent(it -> entry.raiseLevel(new BinaryReader(it).i32()));
     lines = new Lines(rows);
-    table = new TaskTable(rows, lines);
+    table = new TaskTable(rows, lines, entry, cacheBytes);
     kinds.load(rows);
     groups = new TaskGroups(rows, ended);
     failures = new Failures(rows);
@@ -289,6 +298,11 @@ public final class LedgerState {
   /** Returns the tasks that workers hold, in no particular order. */
   public List<TaskRecord> heldTasks() {
     return table.inHeap().map(TaskRow::record).filter(TaskRecord::isHeld).toList();
+  }
+
+  /** See {@link TaskTable#hasSegmentsInHeap}. */
+  public boolean hasSegmentsInHeap(String id) {
+    return table.hasSegmentsInHeap(id);
   }
 
   /** Returns the approximate heap size of the tasks that workers hold. */
@@ -455,8 +469,14 @@ public final class LedgerState {
     table.inHeap().forEach(task -> task.places().forEach(listener::added));
   }
 
+  /** Sets who learns of each task that is replaced, or is no longer open or failed. */
+  public void listenToTasks(BiConsumer<TaskRow, Optional<TaskRow>> listener) {
+    table.setListener(listener);
+  }
+
   public void stopListening() {
     lines.setListener(Optional.empty());
+    table.setListener((before, after) -> {});
   }
 
   /** Reads the whole ledger, and throws {@link IllegalStateException} if its parts disagree. */
@@ -470,8 +490,8 @@ public final class LedgerState {
   public double checkpointUrgency() {
     double bytes = (double) (table.unstoredBytes() + rows.pendingBytes()) / MAX_UNSTORED_BYTES;
     double changedRows = (double) rows.pendingRows() / MAX_UNSTORED_ROWS;
-    return Math.max(
-        (double) table.unstoredTasks() / MAX_UNSTORED_TASKS, Math.max(bytes, changedRows));
+    double tasks = (double) table.unstoredTasks() / MAX_UNSTORED_TASKS;
+    return Math.max(Math.max(tasks, table.segmentLoad()), Math.max(bytes, changedRows));
   }
 
   /**

@@ -41,7 +41,8 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
         List<String> awaitedBy = state.watchers.first(row.get(), MAX_AWAITED_BY);
         return of(new Answer.Found(call.number(), view, true, awaitedBy));
       }
-      return of(task.isOpen() ? found(call, view) : ended(call, task));
+      boolean isBrief = call instanceof Call.Signal signal && signal.isBrief();
+      return of(task.isOpen() ? found(call, isBrief ? view.brief() : view) : ended(call, task));
     }
     if (!state.ended().isKnown(id)) {
       return state.isKnown(id) ? of(gone(call, id)) : unknown(state, call, id);

@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 
 /**
  * The binary form of a {@link TaskRow}. A large payload and large steps are a second row, so that
- * lists need not read them. The last two parts of the first row are optional: the size of the
- * second row, which only guides the leader, and the fields of later levels.
+ * lists need not read them; see {@link DataRows}. The last two parts of the first row are optional:
+ * the size of the second row, which only guides the leader, and the fields of later levels.
  */
 final class TaskRowCodec {
   private static final int MAX_INLINE_BYTES = 1024;
@@ -71,18 +71,12 @@ final class TaskRowCodec {
     return out.done();
   }
 
-  static Bytes dataToBytes(TaskRecord task) {
-    BinaryWriter out = new BinaryWriter(task.bytes()).bytes(task.content().payload());
-    new History(task.history().entries(), Optional.empty(), 0).writeTo(out);
-    return out.done();
-  }
-
   /**
    * Reads a task.
    *
    * @param data reads the second row; if it returns nothing, the task lacks payload and steps
    */
-  static TaskRow fromBytes(Bytes bytes, Supplier<Optional<Bytes>> data) {
+  static TaskRow fromBytes(Bytes bytes, Supplier<Optional<DataRows.Data>> data) {
     BinaryReader in = new BinaryReader(bytes);
     TaskRecord head = TaskRecord.fromBytes(in.bytes());
     long since = in.i64();
@@ -110,7 +104,7 @@ final class TaskRowCodec {
     if (!hasDataRow) {
       return row;
     }
-    Optional<Bytes> second = data.get();
+    Optional<DataRows.Data> second = data.get();
     return row.with(withData(head, stillWaits, second)).without(second.isEmpty() ? dataBytes : 0);
   }
 
@@ -119,15 +113,14 @@ final class TaskRowCodec {
         .orElse(Unfit.NONE);
   }
 
-  private static TaskRecord withData(TaskRecord head, boolean stillWaits, Optional<Bytes> data) {
+  private static TaskRecord withData(
+      TaskRecord head, boolean stillWaits, Optional<DataRows.Data> data) {
     History history = head.history();
     if (data.isEmpty()) {
       boolean waitsForTask = history.awaits().flatMap(Wait::task).isPresent();
       return stillWaits || waitsForTask ? head : head.withData(Bytes.EMPTY, History.NONE);
     }
-    BinaryReader in = new BinaryReader(data.get());
-    Bytes payload = in.bytes();
     return head.withData(
-        payload, new History(History.readFrom(in).entries(), history.awaits(), history.until()));
+        data.get().payload(), new History(data.get().entries(), history.awaits(), history.until()));
   }
 }

@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.table;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -25,6 +27,7 @@ import java.util.stream.Stream;
  */
 public final class TaskTable {
   private static final Key SIZES = Table.COUNTERS.key().plus("tasks");
+  private static final long MIN_SEGMENT_BYTES = 16 << 20;
 
   /** A task in the heap. */
   private static final class Slot {
@@ -35,6 +38,9 @@ public final class TaskTable {
 
     /** The record from which the task's second row was written, if there is such a row. */
     Optional<TaskRecord> data = Optional.empty();
+
+    /** The stored history that the next checkpoint only extends, as the task was counted. */
+    History inSegments = History.NONE;
 
     Slot(TaskRow row) {
       this.row = row;
@@ -57,6 +63,8 @@ public final class TaskTable {
 
   private final BufferedRows rows;
   private final Lines lines;
+  private final DataRows data;
+  private BiConsumer<TaskRow, Optional<TaskRow>> listener = (before, after) -> {};
 
   /** In the order of arrival, in which the store is quickest to write the rows of a queue. */
   private final Map<String, Slot> inHeap = new LinkedHashMap<>();
@@ -68,8 +76,16 @@ public final class TaskTable {
   private long heldBytes;
   private long otherBytes;
 
-  /** Reads the tasks that workers hold. */
-  public TaskTable(BufferedRows rows, Lines lines) {
+  /** The heap of the changed tasks' long histories, as far as the rows have them already. */
+  private long segmentBytes;
+
+  /**
+   * Reads the tasks that workers hold.
+   *
+   * @param cacheBytes the heap for the long histories of all ledgers together
+   */
+  public TaskTable(BufferedRows rows, Lines lines, CurrentEntry entry, long cacheBytes) {
+    this.data = new DataRows(rows, entry, cacheBytes);
     this.rows = rows;
     this.lines = lines;
     Optional<BinaryReader> stored = rows.get(SIZES).map(BinaryReader::new);
@@ -81,7 +97,7 @@ public final class TaskTable {
       Slot slot = new Slot(decode(row.key().endingAfter(held, 0), row.value()));
       slot.markStored();
       inHeap.put(slot.row.id(), slot);
-      count(slot.row, 1);
+      count(slot);
     }
   }
 
@@ -115,11 +131,13 @@ public final class TaskTable {
   }
 
   private TaskRow decode(String id, Bytes value) {
-    return TaskRowCodec.fromBytes(value, () -> Optional.of(rows.get(dataKey(id)).orElseThrow()));
+    return TaskRowCodec.fromBytes(value, () -> Optional.of(data.read(id)));
   }
 
-  private static Key dataKey(String id) {
-    return Table.DATA.key().endingIn(id);
+  /** Returns whether a task has a long history that a change need neither read nor write whole. */
+  public boolean hasSegmentsInHeap(String id) {
+    Slot slot = inHeap.get(id);
+    return slot == null ? data.isCached(id) : data.needsSegments(slot.row.record().history());
   }
 
   public long size(Table table) {
@@ -154,15 +172,27 @@ public final class TaskTable {
     return inHeap.size() - heldTasks;
   }
 
+  /** Returns how much the next checkpoint writes for these tasks. */
   public long unstoredBytes() {
     return otherBytes;
   }
 
+  /** Returns how full the heap is with the stored segments of these tasks; it is full at 1. */
+  public double segmentLoad() {
+    return (double) segmentBytes / Math.max(MIN_SEGMENT_BYTES, data.maxCachedBytes());
+  }
+
   // ---- changing
 
+  /** Sets who learns of each task that is replaced or removed, while an entry is applied. */
+  public void setListener(BiConsumer<TaskRow, Optional<TaskRow>> next) {
+    listener = next;
+  }
+
   public void add(TaskRow task) {
-    inHeap.put(task.id(), new Slot(task));
-    count(task, 1);
+    Slot slot = new Slot(task);
+    inHeap.put(task.id(), slot);
+    count(slot);
     lines.announce(Optional.empty(), Optional.of(task));
   }
 
@@ -178,17 +208,17 @@ public final class TaskTable {
       store(slot);
     } else {
       inHeap.put(after.id(), slot);
-      count(after, 1);
+      count(slot);
     }
     lines.announce(Optional.of(before), Optional.of(after));
+    listener.accept(before, Optional.of(after));
   }
 
   /** Removes a task that {@link #find} has returned. */
   public void remove(TaskRow task) {
-    if (takeOut(task).data.isPresent()) {
-      rows.delete(dataKey(task.id()));
-    }
+    takeOut(task).data.ifPresent(data::delete);
     inHeap.remove(task.id());
+    listener.accept(task, Optional.empty());
     lines.announce(Optional.of(task), Optional.empty());
   }
 
@@ -199,7 +229,7 @@ public final class TaskTable {
       slot = new Slot(task);
       slot.markStored();
     } else {
-      count(task, -1);
+      count(slot, -1);
     }
     if (slot.isStored) {
       slot.isStored = false;
@@ -211,13 +241,24 @@ public final class TaskTable {
     return slot;
   }
 
-  private void count(TaskRow task, int sign) {
-    long bytes = (long) sign * task.bytes();
-    if (task.record().isHeld()) {
+  private void count(Slot slot) {
+    History history = slot.row.record().history();
+    slot.inSegments =
+        slot.data
+            .map(TaskRecord::history)
+            .filter(it -> data.needsSegments(it) && it.entries().size() <= history.entries().size())
+            .orElse(History.NONE);
+    count(slot, 1);
+  }
+
+  private void count(Slot slot, int sign) {
+    long bytes = (long) sign * slot.row.bytes();
+    if (slot.row.record().isHeld()) {
       heldTasks += sign;
       heldBytes += bytes;
     } else {
-      otherBytes += bytes;
+      otherBytes += bytes - (long) sign * slot.inSegments.bytes();
+      segmentBytes += sign * DataRows.heapBytesOf(slot.inSegments);
     }
   }
 
@@ -226,6 +267,7 @@ public final class TaskTable {
     inHeap.values().stream().filter(slot -> !slot.isStored).forEach(this::store);
     inHeap.values().removeIf(slot -> !slot.row.record().isHeld());
     otherBytes = 0;
+    segmentBytes = 0;
     BinaryWriter out = new BinaryWriter(32);
     sizes.values().forEach(out::i64);
     rows.put(SIZES, out.done());
@@ -236,9 +278,9 @@ public final class TaskTable {
     rows.put(task.table().key().endingIn(task.id()), TaskRowCodec.toBytes(task));
     sizes.merge(task.table(), 1L, Long::sum);
     if (!TaskRowCodec.hasDataRow(task.record())) {
-      slot.data.ifPresent(any -> rows.delete(dataKey(task.id())));
+      slot.data.ifPresent(data::delete);
     } else if (!slot.isDataStored()) {
-      rows.put(dataKey(task.id()), TaskRowCodec.dataToBytes(task.record()));
+      data.write(task.record(), slot.data);
     }
     ListIndex.keysOf(task).forEach(key -> rows.put(key, Bytes.EMPTY));
     task.places().forEach(lines::write);

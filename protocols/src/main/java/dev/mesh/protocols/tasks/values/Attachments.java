@@ -122,8 +122,11 @@ public final class Attachments {
     if (entry.ledgerHas(Behaviour.LARGE_VALUES)
         && before.record().largeBytes() + after.record().largeBytes() > 0) {
       Map<LargeValue, Integer> more = new LinkedHashMap<>();
-      after.record().largeValues().forEach(it -> more.merge(it, 1, Integer::sum));
-      before.record().largeValues().forEach(it -> more.merge(it, -1, Integer::sum));
+      TaskRecord was = before.record();
+      TaskRecord is = after.record();
+      int[] changed = is.history().changedSince(was.history());
+      is.largeValuesBeside(was, changed).forEach(it -> more.merge(it, 1, Integer::sum));
+      was.largeValuesBeside(is, changed).forEach(it -> more.merge(it, -1, Integer::sum));
       more.values().removeIf(it -> it == 0);
       more.forEach((value, count) -> values.use(value, accountOf(after), count));
     }

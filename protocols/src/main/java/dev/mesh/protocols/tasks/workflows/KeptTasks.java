@@ -164,6 +164,14 @@ public final class KeptTasks {
     companions.forEach(it -> deleteOne(it, false));
   }
 
+  /** Keeps the ended clean-up and notification of a forgotten task under other ids. */
+  void keepCompanions(String id) {
+    for (String companion : List.of(Cleanups.idFor(id), notificationOf(id))) {
+      findEnded(companion)
+          .ifPresent(it -> keepAs(it, tasks.freeId(EarlierTasks.idFor(companion, it.order()))));
+    }
+  }
+
   private String keepUnderFreeId(TaskRecord task) {
     String id = tasks.freeId(EarlierTasks.idFor(task.id(), task.order()));
     Optional<String> cleanup =

@@ -70,6 +70,9 @@ public final class NextTasks {
     if (known.isPresent() && entry.has(Behaviour.EARLIER_TASKS)) {
       rules.kept.moveAside(known.get());
     } else {
+      if (entry.has(Behaviour.EARLIER_TASKS)) {
+        rules.kept.keepCompanions(id);
+      }
       rules.kept.delete(id, /* keepsStreams= */ true);
     }
     accept(

@@ -68,7 +68,8 @@ final class Handler {
   private final Set<String> done = new HashSet<>();
 
   private List<StepCommand> unstored = new ArrayList<>();
-  private int entriesRead;
+  private final List<HistoryEntry> entriesRead = new ArrayList<>();
+  private Optional<Caches.Copy> copy = Optional.empty();
   private int position;
   private int signalsTaken;
   private int chunks;
@@ -107,18 +108,27 @@ final class Handler {
     }
     assertEquals(award.generation.payload, received.content().payload());
     world.coverage.addIf(received.isCut(), Coverage.Situation.PAGED_AWARD);
-    read(received.entries(), received.isCut());
+    if (!Caches.isBrief(received)) {
+      read(received.entries(), received.isCut());
+      return;
+    }
+    world.coverage.add(Coverage.Situation.CACHED_HISTORY);
+    copy = Optional.of(world.caches.copyFor(award.worker, received));
+    boolean hasLostCopy = award.token % 7 == 0;
+    read(
+        hasLostCopy ? List.of() : Caches.joined(copy.get(), received),
+        hasLostCopy || received.isCut());
   }
 
   private void read(List<HistoryEntry> page, boolean isCut) {
     page.forEach(step -> history.put(step.name(), world.values.asSent(step.result())));
     page.forEach(step -> asStored.add(step.result()));
-    entriesRead += page.size();
+    entriesRead.addAll(page);
     if (isCut) {
       world.callers.call(
           peer,
           world.ledgerOf(received.id()),
-          number -> new Call.ReadSteps(number, received.id(), received.token(), entriesRead),
+          number -> new Call.ReadSteps(number, received.id(), received.token(), entriesRead.size()),
           answer -> {
             if (answer instanceof Answer.History it && !isOver) {
               read(it.entries(), it.isCut());
@@ -128,6 +138,7 @@ final class Handler {
           });
     } else {
       HistoryChecks.check(world, award, history);
+      copy.ifPresent(it -> it.checkStored(history));
       world.values.download(received.id(), received.content().payload(), award::isCurrent);
       asStored.forEach(it -> world.values.download(received.id(), it, award::isCurrent));
       begin();
@@ -481,6 +492,9 @@ final class Handler {
   /** Ends the run with a wait. Returns false, because the action is not done. */
   private boolean await(List<String> entries) {
     setKeyState();
+    if (world.ledgerOf(received.id()).isAtLevel3() && (plan.number + award.token) % 5 > 0) {
+      unstored.add(world.caches.put(award.worker, received, entriesRead, unstored));
+    }
     end(Outcome.SUSPENDED, Wait.forAny(entries).toBytes());
     return false;
   }

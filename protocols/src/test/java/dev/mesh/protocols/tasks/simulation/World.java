@@ -27,6 +27,7 @@ final class World {
 
   final Scenario scenario;
   final SeededRandom draws;
+  final Caches caches = new Caches();
   final Coverage coverage;
   final EventQueue events = new EventQueue();
   final Model model = new Model();

@@ -65,6 +65,12 @@ final class BenchPeerCommand extends UpCommand {
       description = "At a second port, add a waiting task for each request.")
   private Optional<Backlog> backlog = Optional.empty();
 
+  @Option(
+      names = "--loops",
+      paramLabel = "N",
+      description = "Run the workflows of mesh bench loops, and keep N of them alive.")
+  private Optional<Integer> loops = Optional.empty();
+
   @Option(names = "--puts", description = "For each request, write a value to the shared memory.")
   private boolean puts;
 
@@ -88,6 +94,7 @@ final class BenchPeerCommand extends UpCommand {
   @Override
   protected void onStarted(MeshNode node) {
     Mesh mesh = node.mesh().orElseThrow();
+    loops.ifPresent(kept -> BenchLoop.handle(mesh.workflows(), kept));
     Store store = StoreExtension.get(mesh.system()).store();
     mesh.ready()
         .thenCompose(ready -> ready.replicate(GROUP, BenchCounter::new, protocol))

@@ -16,14 +16,13 @@ public final class HeldLocks {
     return Optional.ofNullable(CURRENT.get());
   }
 
-  /** Runs the work on this thread, and records the leases that the work acquires. */
-  public void recordDuring(Runnable work) {
+  /** Records the leases that this thread acquires, until it calls {@link #leave}. */
+  public void enter() {
     CURRENT.set(this);
-    try {
-      work.run();
-    } finally {
-      CURRENT.remove();
-    }
+  }
+
+  public void leave() {
+    CURRENT.remove();
   }
 
   /** Returns the name of a lock whose lease is open, if there is one. */

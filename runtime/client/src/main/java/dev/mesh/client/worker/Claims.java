@@ -9,6 +9,7 @@ import dev.mesh.client.Reply;
 import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.json.runs.RunReport;
 import dev.mesh.task.replay.RunInput;
@@ -41,6 +42,7 @@ final class Claims {
   private final Slots slots;
   private final Sessions sessions;
   private final Strays strays;
+  private final RunCache cache = new RunCache();
   private final Reports reports;
   private final Declarations declarations;
   private final Executor pool;
@@ -103,6 +105,7 @@ final class Claims {
   /** Claims no more, and waits for the thread for at most {@code limit}. */
   void stop(Duration limit) throws InterruptedException {
     slots.close();
+    cache.close();
     replaceClaim();
     thread.join(limit.toMillis());
   }
@@ -233,6 +236,7 @@ final class Claims {
               reports,
               declarations,
               slots,
+              cache,
               pool,
               instruments);
       slots.add(run);

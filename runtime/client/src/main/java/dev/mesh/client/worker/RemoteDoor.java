@@ -18,6 +18,8 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.json.NewTask;
+import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.telemetry.TraceHeaders;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.wire.Refusal;
@@ -141,14 +143,25 @@ record RemoteDoor(
 
   @Override
   public CompletionStage<?> signal(String id, String name, String signalId, byte[] value) {
-    return inOrder(Optional.of(id), () -> mesh.queueSignal(id, name, signalId, value));
+    return inOrder(
+        Optional.of(id),
+        () -> {
+          new WorkflowCalls(mesh.client()).postSignal(id, name, signalId, value);
+          return id;
+        });
   }
 
   @Override
   public CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
     Task traced = TraceHeaders.traced(task); // on the caller's thread
     return inOrder(
-        Optional.of(task.id()), () -> mesh.signalOrStartIntercepted(traced, name, signalId, value));
+        Optional.of(task.id()),
+        () -> {
+          TransactionWarning.check(task.kind());
+          new WorkflowCalls(mesh.client())
+              .postSignalOrStart(NewTask.write(traced), name, signalId, value);
+          return task.id();
+        });
   }
 
   @Override

@@ -16,10 +16,11 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.cache.RunCache;
+import dev.mesh.task.cache.Turn;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.json.runs.NewSteps;
 import dev.mesh.task.json.runs.RunReport;
-import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunHost;
 import dev.mesh.task.replay.RunInput;
@@ -45,7 +46,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-/** Hosts one {@link HandlerRun}, and sends its steps and its end to the mesh. Thread-safe. */
+/** Hosts one {@link Turn}, and sends its steps and its end to the mesh. Thread-safe. */
 final class RemoteRun implements RunHost, RunRoom.Host {
   private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
   private static final long PAUSE_MILLIS = 200;
@@ -70,7 +71,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   private final Executor pool;
   private final Instruments instruments;
   private final Optional<RunRoom> room;
-  private final HandlerRun handlerRun;
+  private final Turn turn;
   private final long startNanos = System.nanoTime();
   private final HeldLocks locks = new HeldLocks();
   private final TaskWaits waits = new TaskWaits();
@@ -99,6 +100,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
       Reports reports,
       Declarations declarations,
       Slots slots,
+      RunCache cache,
       Executor pool,
       Instruments instruments) {
     this.task = task;
@@ -111,7 +113,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     this.pool = pool;
     this.instruments = instruments;
     this.room = Optional.of(new RunRoom(slots.windowOf(task.kind()), this));
-    this.handlerRun = new HandlerRun(task, this);
+    this.turn = new Turn(task, this, cache);
   }
 
   String id() {
@@ -137,11 +139,11 @@ final class RemoteRun implements RunHost, RunRoom.Host {
 
   /** Returns whether the handler has returned, or should have. */
   boolean isOver() {
-    return isEnded.get() || handlerRun.isStopped();
+    return isEnded.get() || turn.isStopped();
   }
 
   void stop() {
-    handlerRun.stop();
+    turn.stop();
   }
 
   /** Returns whether none of the handler's threads works. */
@@ -172,7 +174,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     AtomicReference<RunOutput> own = new AtomicReference<>();
     try {
       spans = instruments.startSpans(task);
-      inHandler(() -> own.set(spans.inAttempt(() -> traced(handlerRun.run(handler)))));
+      inHandler(() -> own.set(spans.inAttempt(() -> traced(turn.run(handler)))));
     } finally {
       Thread.interrupted();
       end(
@@ -199,22 +201,36 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   }
 
   private void inHandler(Runnable work) {
-    threads.add(Thread.currentThread());
+    Runnable leave = enterThread();
     try {
-      locks.recordDuring(() -> waits.recordDuring(work));
+      work.run();
     } finally {
-      threads.remove(Thread.currentThread());
-      slots.threadLeft(this);
-      if (isStopReported && threads.isEmpty()) {
-        giveBack();
-      }
+      leave.run();
+    }
+  }
+
+  @Override
+  public Runnable enterThread() {
+    threads.add(Thread.currentThread());
+    locks.enter();
+    waits.enter();
+    return this::leaveThread;
+  }
+
+  private void leaveThread() {
+    locks.leave();
+    waits.leave();
+    threads.remove(Thread.currentThread());
+    slots.threadLeft(this);
+    if (isStopReported && threads.isEmpty()) {
+      giveBack();
     }
   }
 
   /** Ends a stopped run without waiting for its handler. */
   void abandon() {
     room.ifPresent(RunRoom::close);
-    end(refusal.orElseGet(handlerRun::stoppedReport));
+    end(refusal.orElseGet(turn::stoppedReport));
   }
 
   private void end(RunOutput report) {
@@ -274,7 +290,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   }
 
   private void sendLateResults() {
-    List<StepRequest> late = handlerRun.lateResults();
+    List<StepRequest> late = turn.lateResults();
     try {
       if (!late.isEmpty()) {
         client.post(path("steps"), Wire.write(NewSteps.of(token(), late)));
@@ -462,6 +478,11 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   @Override
   public void execute(Runnable work) {
     pool.execute(() -> inHandler(work));
+  }
+
+  @Override
+  public void executeKept(Runnable run) {
+    pool.execute(spans.withAttempt(run));
   }
 
   @Override

@@ -50,7 +50,7 @@ import java.util.function.UnaryOperator;
  *   <li>large values: {@link ValueTransfers}, with {@link RunRoom};
  *   <li>what typed kinds do differently: {@link HandlerRules};
  *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
- *   <li>waits and notes: {@link Waits}; cancels: {@link Cancellation};
+ *   <li>waits and notes: {@link Waits}, with {@link Parking}; cancels: {@link Cancellation};
  *   <li>when a request leaves: {@link UnsentRequests};
  *   <li>parallel steps and their retries: {@link StepRunner}, with {@link UnseenFailures};
  *   <li>the handler's threads: {@link RunThreads}; its futures: {@link ReturnedWork};
@@ -62,8 +62,8 @@ import java.util.function.UnaryOperator;
  */
 public final class HandlerRun implements KindHandler.Run {
 
-  private final RunInput task;
   private final RunHost host;
+  private final Parking parking;
   private final RunEnd end = new RunEnd();
   private final UnsentRequests unsent;
   private final RunHistory history;
@@ -90,6 +90,9 @@ public final class HandlerRun implements KindHandler.Run {
   private final ReturnedWork returned;
   private final InterceptedRun intercepted;
 
+  /** The latest award of the task. */
+  private volatile RunInput task;
+
   private volatile HandlerRules rules = HandlerRules.UNTYPED;
 
   /** The task that this one cleans up after, or else this task. */
@@ -98,25 +101,32 @@ public final class HandlerRun implements KindHandler.Run {
   private volatile boolean isCleanup;
 
   public HandlerRun(RunInput task, RunHost host) {
+    this(task, host, Parking.NONE);
+  }
+
+  public HandlerRun(RunInput task, RunHost host, Parking parking) {
     this.task = task;
+    this.parking = parking;
     this.host = host;
     this.id = task.id();
     Supplier<HandlerRules> present = () -> rules;
 
     unsent = new UnsentRequests(host);
     history = new RunHistory(task.history(), host, unsent);
-    values = new ValueTransfers(host, host.room(), end::workerFailed);
+    values = new ValueTransfers(host, host::room, end::workerFailed);
     warnings = new RunWarnings(task.kind(), host, unsent);
     failures = new StoredFailures(end, host, present, warnings);
     FailureLog log = new FailureLog(host, history, unsent);
     context = new ThreadContext(task.id(), task.kind());
     threads = new RunThreads(end, warnings, context);
     steps = new StepRunner(history, unsent, host, failures, end, values, log, threads);
-    intercepted = new InterceptedRun(task, () -> id, context, host.interceptors(), steps.sources);
+    intercepted =
+        new InterceptedRun(() -> this.task, () -> id, context, host.interceptors(), steps.sources);
     cancels = new Cancellation(history, steps, end, present);
     ReadTypes types = new ReadTypes(history);
     namesakes = new Namesakes(history, host, end, warnings);
-    Waits waits = new Waits(task, host, history, unsent, steps, end, cancels, types, namesakes);
+    Waits waits =
+        new Waits(task, host, history, unsent, steps, end, cancels, types, namesakes, this::park);
     flow = new Flow(history, steps, end, failures, cancels, waits, host);
 
     gate = new CallGate(end, history, steps, failures, host);
@@ -147,7 +157,17 @@ public final class HandlerRun implements KindHandler.Run {
     outputCalls = new OutputCalls(calls, history, unsent, steps.sources, this::isOnHandlerThread);
     report =
         new RunReport(
-            task, host, calls, history, unsent, steps, failures, waits, keyState, log, warnings,
+            () -> this.task,
+            host,
+            calls,
+            history,
+            unsent,
+            steps,
+            failures,
+            waits,
+            keyState,
+            log,
+            warnings,
             present);
   }
 
@@ -216,6 +236,31 @@ public final class HandlerRun implements KindHandler.Run {
     } catch (InterruptedException e) {
       throw end.workerFailed("wait for room in the heap", e);
     }
+  }
+
+  /** Stays in a wait until the task is awarded again. Returns false if the run must end. */
+  private boolean park(Bytes wait) throws InterruptedException {
+    if (!parking.isOffered() || steps.hasThreads()) {
+      return false;
+    } else if (unsent.hasChunksOutsideSteps() || !isOnHandlerThread()) {
+      warnings.add(
+          isOnHandlerThread()
+              ? "the run is not kept alive, because it emits outside steps; emit inside a step"
+              : "the run is not kept alive, because it waits on another thread than its own; wait on the handler's thread");
+      return false;
+    }
+    RunOutput output = report.ofWait(wait);
+    host.room().ifPresent(RunRoom::close);
+    Optional<RunInput> next = parking.park(output);
+    if (next.isPresent()) {
+      task = next.get();
+      end.checkGoesOn();
+      unsent.reopen(output.requests());
+      history.resume(task.history());
+      rules.policy().ifPresent(it -> it.announce(history, unsent));
+      awaitRoom();
+    }
+    return next.isPresent();
   }
 
   private byte[] await(CompletionStage<byte[]> stage) throws Throwable {

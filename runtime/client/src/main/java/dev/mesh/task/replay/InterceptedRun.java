@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * or go while tasks are open.
  */
 record InterceptedRun(
-    RunInput task,
+    Supplier<RunInput> task,
     Supplier<String> shownId,
     ThreadContext context,
     Interceptors interceptors,
@@ -69,17 +69,17 @@ record InterceptedRun(
 
   @Override
   public String kind() {
-    return task.kind();
+    return task.get().kind();
   }
 
   @Override
   public int attempt() {
-    return task.attempt();
+    return task.get().attempt();
   }
 
   @Override
   public TaskMetadata metadata() {
-    return task.metadata();
+    return task.get().metadata();
   }
 
   @Override

@@ -60,6 +60,9 @@ final class Namesakes {
   private int noteBytes;
   private boolean isChanged;
 
+  /** Whether a wait lies between the latest call and the previous one of its name. */
+  private boolean isInSequence;
+
   Namesakes(RunHistory history, RunHost host, RunEnd end, RunWarnings warnings) {
     this.warnings = warnings;
     this.history = history;
@@ -99,7 +102,7 @@ final class Namesakes {
    */
   String take(String name, String print, boolean isExact) {
     Uses uses = byName.computeIfAbsent(name, any -> new Uses());
-    boolean isInSequence = !isExact && !uses.taken.isEmpty() && uses.waits != waits;
+    isInSequence = !isExact && !uses.taken.isEmpty() && uses.waits != waits;
     uses.waits = waits;
     int next = uses.taken.nextClearBit(0);
     if (isInSequence) {
@@ -209,7 +212,10 @@ final class Namesakes {
       own.set(use, word);
       noteBytes += growth;
       isChanged = true;
-    } else if (!word.equals(old) && use > 0 && Behaviour.FINGERPRINTS.isAt(host.level())) {
+    } else if (!word.equals(old)
+        && use > 0
+        && !isInSequence
+        && Behaviour.FINGERPRINTS.isAt(host.level())) {
       warnings.add(
           "the task has too many calls to note their arguments, so only their order tells the later ones named '%s' apart; keep that order the same in each run, or continue the task as new"
               .formatted(name));

@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Tags;
+import dev.mesh.protocols.tasks.history.CachedPart;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
@@ -62,6 +63,8 @@ public final class ReportChecks {
           Behaviour.LATE_RESULTS,
           EntryKind.UNCANCELLABLE,
           Behaviour.CAREFUL_REPAIRS,
+          EntryKind.CACHED,
+          Behaviour.CACHED_HISTORIES,
           EntryKind.STATE_COUNTS,
           Behaviour.STATE_OF_CLEANUP);
 
@@ -174,6 +177,12 @@ public final class ReportChecks {
         needed.level());
     if (note.kind() == EntryKind.UNCANCELLABLE) {
       checkName(note.value().asUtf8(), true, "a step or a child");
+    } else if (note.kind() == EntryKind.CACHED) {
+      require(
+          CachedPart.sizeIn(note.value()).isPresent(),
+          "the value '%.100s' of '%s' is no number; send how many entries of the history the worker has",
+          note.value().asUtf8(),
+          note.name());
     } else if (note.isTag()) {
       require(
           Bytes.utf8(note.value().asUtf8()).equals(note.value()),

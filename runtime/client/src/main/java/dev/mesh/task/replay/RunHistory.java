@@ -96,6 +96,14 @@ final class RunHistory {
     } while (next.isCut());
   }
 
+  /** Takes what has happened while the run was parked, and reads on if that page is cut. */
+  void resume(HistoryPage news) throws InterruptedException {
+    take(news, false);
+    if (news.isCut()) {
+      refresh();
+    }
+  }
+
   private void take(HistoryPage page, boolean isOfEarlierRuns) {
     for (HistoryEntry step : page.entries()) {
       String name = step.name();

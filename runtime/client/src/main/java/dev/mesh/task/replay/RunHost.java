@@ -46,6 +46,18 @@ public interface RunHost extends ValueTransfers.Store {
   /** Runs work that may block, such as a parallel step, on another thread. */
   void execute(Runnable work);
 
+  /** Runs a handler that may outlive this host on another thread, see {@link Parking}. */
+  default void executeKept(Runnable run) {
+    Thread thread = new Thread(run, "mesh-kept-run");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** Counts the thread of such a handler as this host's, until it runs the returned action. */
+  default Runnable enterThread() {
+    return () -> {};
+  }
+
   /** Runs a short action after a time. */
   default void later(long millis, Runnable action) {
     Delays.run(millis, action);

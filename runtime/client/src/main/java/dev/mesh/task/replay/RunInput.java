@@ -20,4 +20,8 @@ public record RunInput(
     Optional<Instant> deadline,
     TaskMetadata metadata,
     HistoryPage history,
-    int maxResult) {}
+    int maxResult) {
+  public RunInput with(HistoryPage other) {
+    return new RunInput(id, kind, payload, attempt, token, deadline, metadata, other, maxResult);
+  }
+}

@@ -23,7 +23,7 @@ final class RunReport {
   private static final List<StepRequest> BEGUN =
       List.of(new StepRequest.Plain(StepCommand.Store.BEGUN));
 
-  private final RunInput task;
+  private final Supplier<RunInput> task;
   private final RunHost host;
   private final RunHistory history;
   private final UnsentRequests unsent;
@@ -39,7 +39,7 @@ final class RunReport {
   private final RunWarnings warnings;
 
   RunReport(
-      RunInput task,
+      Supplier<RunInput> task,
       RunHost host,
       Calls calls,
       RunHistory history,
@@ -69,6 +69,13 @@ final class RunReport {
 
   RunOutput ofResult(Bytes result) {
     return logged(report(Outcome.SUCCESS, result, Optional.empty()), Optional.empty());
+  }
+
+  /** Returns the report of a wait after which the run may go on. */
+  RunOutput ofWait(Bytes wait) throws InterruptedException {
+    Thread.interrupted(); // as at the end of a run
+    end.checkGoesOn();
+    return new RunOutput(Outcome.SUSPENDED, wait, lastRequests(Outcome.SUSPENDED, wait));
   }
 
   /** Returns the report of a handler that has thrown. A clean-up that throws its cancel is done. */
@@ -185,7 +192,7 @@ final class RunReport {
       host.warn("peers of 0.3 know only the task's own retries, and not those of its kind");
       return;
     }
-    for (StepRequest note : rules.get().policy().orElseThrow().notesFor(task, thrown)) {
+    for (StepRequest note : rules.get().policy().orElseThrow().notesFor(task.get(), thrown)) {
       unsent.add(note);
     }
   }

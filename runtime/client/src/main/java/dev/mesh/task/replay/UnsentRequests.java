@@ -56,6 +56,7 @@ final class UnsentRequests {
   private final List<StepRequest> gathered = new ArrayList<>();
 
   private long chunks;
+  private boolean hasChunksOutsideSteps;
 
   /** The requests that say that the first step has begun. The step does not wait for them. */
   private List<StepRequest> start = List.of();
@@ -147,11 +148,17 @@ final class UnsentRequests {
       throw new CancellationException("this run of the handler has ended, and emits nothing more");
     }
     StepRequest chunk = store(EntryNames.chunk(++chunks, step), data);
+    hasChunksOutsideSteps = hasChunksOutsideSteps || step.isEmpty();
     gathered.add(chunk);
     bytes += chunk.bytes();
     if (gathered.size() == 1) {
       lingerChunks();
     }
+  }
+
+  /** The ledger withdraws such chunks when the next award emits, because it expects a replay. */
+  synchronized boolean hasChunksOutsideSteps() {
+    return hasChunksOutsideSteps;
   }
 
   private void lingerChunks() {
@@ -365,6 +372,17 @@ final class UnsentRequests {
           .forEach(rest::add);
       return rest;
     }
+  }
+
+  /** Begins again for the next award of a kept run, after the ledger has stored the rest. */
+  synchronized void reopen(List<StepRequest> rest) {
+    forget(rest);
+    results.clear();
+    others.clear();
+    bytes = 0;
+    start = List.of();
+    chunks = 0;
+    isClosed = false;
   }
 
   /** Lets nothing leave by itself any more. */

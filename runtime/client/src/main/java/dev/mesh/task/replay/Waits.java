@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * What a run does while its handler waits: it notes where the handler stands and runs the steps
- * that are due. If no step works, the run ends. Used by one thread at a time.
+ * that are due. If no step works, the run parks or ends. Used by one thread at a time.
  */
 final class Waits {
   /** The pauses between two looks at the ledger while steps work and other events are awaited. */
@@ -21,7 +21,13 @@ final class Waits {
 
   private static final long LONGEST_POLL_MILLIS = 500;
 
+  /** Keeps the run alive through a wait, and returns false if it must end. */
+  interface Keeper {
+    boolean park(Bytes wait) throws InterruptedException;
+  }
+
   private final RunInput task;
+  private final Keeper keeper;
   private final RunHost host;
   private final RunHistory history;
   private final UnsentRequests unsent;
@@ -45,7 +51,9 @@ final class Waits {
       RunEnd end,
       Cancellation cancels,
       ReadTypes types,
-      Namesakes namesakes) {
+      Namesakes namesakes,
+      Keeper keeper) {
+    this.keeper = keeper;
     this.namesakes = namesakes;
     this.task = task;
     this.host = host;
@@ -95,7 +103,8 @@ final class Waits {
     List<StepWork> due =
         steps.takeDue(it -> !cancels.isPending() || it.isShielded || awaited.contains(it));
     if (!steps.isWorking()) {
-      throw suspend(awaited);
+      suspend(awaited);
+      return;
     } else if (!due.isEmpty() || !call.equals(noted)) {
       noted = call;
       history.awaits(awaited);
@@ -153,7 +162,7 @@ final class Waits {
     }
   }
 
-  private Error suspend(List<Awaitable> awaited) {
+  private void suspend(List<Awaitable> awaited) throws InterruptedException {
     host.obstacleToWait()
         .ifPresent(
             why -> {
@@ -174,6 +183,11 @@ final class Waits {
             .distinct()
             .limit(Wait.MAX_ENTRIES)
             .toList();
-    return end.leave(Outcome.SUSPENDED, Wait.forAny(entries).toBytes());
+    Bytes wait = Wait.forAny(entries).toBytes();
+    if (!keeper.park(wait)) {
+      throw end.leave(Outcome.SUSPENDED, wait);
+    }
+    noted = "";
+    hasRunStep = false;
   }
 }

@@ -70,6 +70,11 @@ record RecordedSpans(Tracer tracer, Span attempt) implements TaskSpans {
   }
 
   @Override
+  public Runnable withAttempt(Runnable work) {
+    return Context.root().with(attempt).wrap(work);
+  }
+
+  @Override
   public <T> T inStep(String name, Callable<T> work, Function<Throwable, String> describe)
       throws Exception {
     Span step = child(tracer, "step " + name, attempt).startSpan();

@@ -42,6 +42,11 @@ public interface TaskSpans {
     return handler.get();
   }
 
+  /** Returns work for another thread that runs inside the attempt's span. */
+  default Runnable withAttempt(Runnable work) {
+    return work;
+  }
+
   /** Calls the work of a step inside a span. {@code describe} explains the step's failure. */
   default <T> T inStep(String name, Callable<T> work, Function<Throwable, String> describe)
       throws Exception {

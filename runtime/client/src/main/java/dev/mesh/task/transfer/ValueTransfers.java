@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import java.lang.ref.WeakReference;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /** Turns the large values of one run into references, and back. Thread-safe. */
 public final class ValueTransfers {
@@ -29,19 +30,19 @@ public final class ValueTransfers {
   private record Known(LargeValue value, Bytes content) {}
 
   private final Store store;
-  private final Optional<RunRoom> room;
+  private final Supplier<Optional<RunRoom>> rooms;
   private final BiFunction<String, Exception, Error> endRun;
 
   /** Spares the transfer of a value that the handler asks for at once, such as a step's result. */
   private volatile Optional<WeakReference<Known>> latest = Optional.empty();
 
   /**
-   * @param room empty if the run never waits for room
+   * @param rooms returns the run's present room; empty if the run never waits for room
    * @param endRun gets what has failed and why, and returns what to throw
    */
   public ValueTransfers(
-      Store store, Optional<RunRoom> room, BiFunction<String, Exception, Error> endRun) {
-    this.room = room;
+      Store store, Supplier<Optional<RunRoom>> rooms, BiFunction<String, Exception, Error> endRun) {
+    this.rooms = rooms;
     this.store = store;
     this.endRun = endRun;
   }
@@ -63,7 +64,9 @@ public final class ValueTransfers {
     if (!LargeValue.isNeededFor(content) || !store.takesNotes()) {
       return content;
     }
-    return room.filter(any -> content.length() > LargeValue.PIECE_BYTES)
+    return rooms
+        .get()
+        .filter(any -> content.length() > LargeValue.PIECE_BYTES)
         .map(it -> it.whileStoring(content.length(), () -> put(content)))
         .orElseGet(() -> put(content));
   }
@@ -89,6 +92,7 @@ public final class ValueTransfers {
 
   private Bytes read(LargeValue value) {
     try {
+      Optional<RunRoom> room = rooms.get();
       if (room.isPresent()) {
         room.get().take(value);
       }

@@ -89,8 +89,8 @@ class HeapAccountTest {
             return content;
           }
         };
-    ValueTransfers values =
-        new ValueTransfers(store, Optional.of(rooms.run().room), AssertionError::new);
+    Optional<RunRoom> room = Optional.of(rooms.run().room);
+    ValueTransfers values = new ValueTransfers(store, () -> room, AssertionError::new);
     Bytes reference = values.pack(content);
     assertEquals(0, rooms.account.usedBytes());
     assertEquals(values.unpack(reference), values.unpack(reference));

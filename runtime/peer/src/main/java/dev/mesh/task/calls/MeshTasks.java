@@ -285,6 +285,17 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
   }
 
   @Override
+  public CompletionStage<Void> postSignal(String id, String name, String signalId, byte[] value) {
+    return signals.post(id, name, Task.checkSignalId(signalId), value);
+  }
+
+  @Override
+  public CompletionStage<Boolean> postSignalOrStart(
+      Task task, String name, String signalId, byte[] value) {
+    return signals.postOrStart(task, name, Task.checkSignalId(signalId), value);
+  }
+
+  @Override
   public CompletionStage<TaskRepair.Plan> planRepair(String id, TaskRepair repair) {
     return repairs.plan(id, repair);
   }

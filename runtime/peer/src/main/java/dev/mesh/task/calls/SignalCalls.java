@@ -37,9 +37,20 @@ public final class SignalCalls {
   }
 
   CompletionStage<TaskView> send(String id, String name, Optional<String> signalId, byte[] value) {
-    return deliver(id, name, signalId, value)
+    return deliver(id, name, signalId, value, false)
         .thenCompose(
             answer -> values.shown(TaskViews.signalled((Answer.Found) answer, name, signalId)));
+  }
+
+  /** Queues a signal at a cost that does not grow with the history. */
+  CompletionStage<Void> post(String id, String name, String signalId, byte[] value) {
+    Optional<String> queued = Optional.of(signalId);
+    return deliver(id, name, queued, value, mayBeBrief())
+        .thenAccept(answer -> TaskViews.signalled((Answer.Found) answer, name, queued));
+  }
+
+  private boolean mayBeBrief() {
+    return Behaviour.BRIEF_ANSWERS.isAt(ledgers.level());
   }
 
   /** Asks for the reply even if the task has ended, because the request may be a repeated one. */
@@ -47,7 +58,9 @@ public final class SignalCalls {
       String id, String name, String requestId, byte[] value, Duration wait) {
     return ledgers
         .needing(
-            Behaviour.REQUESTS, "replies", () -> deliver(id, name, Optional.of(requestId), value))
+            Behaviour.REQUESTS,
+            "replies",
+            () -> deliver(id, name, Optional.of(requestId), value, mayBeBrief()))
         .thenCompose(
             sent ->
                 ledgers.call(
@@ -75,6 +88,22 @@ public final class SignalCalls {
 
   CompletionStage<Tasks.Submitted> signalOrStart(
       Task task, String name, String signalId, byte[] value) {
+    return signalOrStart(task, name, signalId, value, false)
+        .thenCompose(
+            found ->
+                values
+                    .shown(TaskViews.found(found))
+                    .thenApply(view -> new Tasks.Submitted(view, found.existing())));
+  }
+
+  /** Works like {@link #post}, and returns whether the task was there before. */
+  CompletionStage<Boolean> postOrStart(Task task, String name, String signalId, byte[] value) {
+    return signalOrStart(task, name, signalId, value, mayBeBrief())
+        .thenApply(Answer.Found::existing);
+  }
+
+  private CompletionStage<Answer.Found> signalOrStart(
+      Task task, String name, String signalId, byte[] value, boolean isBrief) {
     TransactionWarning.check(task.kind());
     Optional<TasksException> refusal =
         refusal(name, value)
@@ -87,13 +116,8 @@ public final class SignalCalls {
         .needing(
             Behaviour.REQUESTS,
             "signals that start a task",
-            () -> start(task, name, signalId, Bytes.wrap(value.clone())))
-        .thenApply(Answer.Found.class::cast)
-        .thenCompose(
-            found ->
-                values
-                    .shown(TaskViews.found(found))
-                    .thenApply(view -> new Tasks.Submitted(view, found.existing())));
+            () -> start(task, name, signalId, Bytes.wrap(value.clone()), isBrief))
+        .thenApply(Answer.Found.class::cast);
   }
 
   public static Optional<TasksException> obstacleToStart(Task task) {
@@ -110,7 +134,8 @@ public final class SignalCalls {
                     .formatted(task.id())));
   }
 
-  private CompletionStage<Answer> start(Task task, String name, String signalId, Bytes value) {
+  private CompletionStage<Answer> start(
+      Task task, String name, String signalId, Bytes value, boolean isBrief) {
     String id = task.id();
     Optional<Trace> trace = TraceHeaders.traceOf(task); // of the caller's thread
     Function<List<Bytes>, CompletionStage<Answer>> call =
@@ -119,7 +144,8 @@ public final class SignalCalls {
                 ledgers.ledgerOf(id),
                 number ->
                     new Call.SignalOrStart(
-                        new Call.Signal(number, id, name, Optional.of(signalId), stored.get(1)),
+                        new Call.Signal(
+                            number, id, name, Optional.of(signalId), stored.get(1), isBrief),
                         TaskContents.of(task.payload(stored.get(0)), trace)),
                 Duration.ZERO);
     List<Bytes> both = List.of(task.payload(), value);
@@ -144,7 +170,7 @@ public final class SignalCalls {
   }
 
   private CompletionStage<Answer> deliver(
-      String id, String name, Optional<String> signalId, byte[] value) {
+      String id, String name, Optional<String> signalId, byte[] value, boolean isBrief) {
     int ledger = ledgers.ledgerOf(Task.checkId(id));
     Optional<TasksException> refusal = refusal(name, value);
     return refusal.isPresent()
@@ -163,7 +189,9 @@ public final class SignalCalls {
                             stored ->
                                 ledgers.call(
                                     ledger,
-                                    number -> new Call.Signal(number, id, name, signalId, stored),
+                                    number ->
+                                        new Call.Signal(
+                                            number, id, name, signalId, stored, isBrief),
                                     Duration.ZERO))));
   }
 

@@ -14,7 +14,7 @@ import dev.mesh.protocols.tasks.spec.Trace;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
-import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.cache.Turn;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunHost;
 import dev.mesh.task.replay.RunOutput;
@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts one {@link HandlerRun} at this peer. The run waits for a slot first, and then occupies the
- * slot's thread until the handler's stage completes. {@link Slots} has the exceptions. Thread-safe.
+ * Hosts one {@link Turn} at this peer. The run waits for a slot first, and then occupies the slot's
+ * thread until the handler's stage completes. {@link Slots} has the exceptions. Thread-safe.
  */
 final class Execution implements RunHost, Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Execution.class);
@@ -59,7 +59,7 @@ final class Execution implements RunHost, Runnable {
   private final Executions executions;
   final Slots slots;
   private final Executions.Listener listener;
-  private final HandlerRun handlerRun;
+  private final Turn turn;
   private final int level;
   private final RunValues values;
   private final Optional<RunRoom> room;
@@ -100,9 +100,11 @@ final class Execution implements RunHost, Runnable {
     this.values = new RunValues(this, run.kind(), executions);
     this.room = Optional.of(new RunRoom(executions.windowOf(run.kind()), values));
     this.level = executions.commands().level().getAsInt();
-    this.handlerRun =
-        new HandlerRun(
-            TaskContents.inputOf(run.award(), run.kind(), run.deadline(), maxResult), this);
+    this.turn =
+        new Turn(
+            TaskContents.inputOf(run.award(), run.kind(), run.deadline(), maxResult),
+            this,
+            executions.cache);
   }
 
   String id() {
@@ -123,7 +125,7 @@ final class Execution implements RunHost, Runnable {
     Result result;
     enter();
     try {
-      result = handlerRun.isStopped() ? resultOf(handlerRun.stoppedReport()) : runHandler();
+      result = turn.isStopped() ? resultOf(turn.stoppedReport()) : runHandler();
     } catch (Exception failure) {
       Bytes error = Bytes.utf8(RunTexts.shortenError(describe(failure)));
       result = resultOf(new RunOutput(Outcome.FAILURE, error, List.of()));
@@ -162,8 +164,8 @@ final class Execution implements RunHost, Runnable {
 
   /** Lets a clean-up begin when nothing of a stopped run works any more. */
   private void reportIfLeft() {
-    if (handlerRun.isStopped() && isReported() && threads().isEmpty()) {
-      List<StepRequest> late = handlerRun.lateResults();
+    if (turn.isStopped() && isReported() && threads().isEmpty()) {
+      List<StepRequest> late = turn.lateResults();
       if (!late.isEmpty()) {
         listener.stepped(run.id(), executions.commands().of(id(), late));
       }
@@ -177,7 +179,7 @@ final class Execution implements RunHost, Runnable {
     listener.started(run.id());
     spans = run.award().content().readTrace().map(this::startSpans).orElse(TaskSpans.NONE);
     // The children in the report belong to the attempt's span, too.
-    return spans.inAttempt(() -> resultOf(handlerRun.run(handler)));
+    return spans.inAttempt(() -> resultOf(turn.run(handler)));
   }
 
   /** The first attempt waits from the task's submission on, and a later one from its award. */
@@ -201,14 +203,13 @@ final class Execution implements RunHost, Runnable {
 
   /** Interrupts the handler, because its result is no longer wanted. */
   void cancel() {
-    handlerRun.stop();
+    turn.stop();
     stored();
   }
 
   /** Returns the state of the handler; empty if it is not running. */
   synchronized Optional<RunningHandler> inspect() {
-    return handlerRun
-        .thread()
+    return turn.thread()
         .map(Execution::stackOf)
         // Encoding as UTF-8 and back replaces unpaired surrogates, which cannot be sent.
         .map(stack -> new RunningHandler(stack, Bytes.utf8(printed.toString()).asUtf8()));
@@ -226,7 +227,7 @@ final class Execution implements RunHost, Runnable {
   // ---- for the slots
 
   boolean isInHandler() {
-    return handlerRun.thread().isPresent();
+    return turn.thread().isPresent();
   }
 
   boolean isReported() {
@@ -239,7 +240,7 @@ final class Execution implements RunHost, Runnable {
 
   /** Returns the threads that are in the handler or in one of its parallel steps. */
   synchronized List<Thread> threads() {
-    return Stream.concat(handlerRun.thread().stream(), stepThreads.stream()).toList();
+    return Stream.concat(turn.thread().stream(), stepThreads.stream()).toList();
   }
 
   /** Returns the id of a task that the handler waits for, if none of its threads works. */
@@ -266,10 +267,10 @@ final class Execution implements RunHost, Runnable {
    */
   boolean abandon() {
     if (withdraw()) {
-      report(resultOf(handlerRun.stoppedReport()), 0);
+      report(resultOf(turn.stoppedReport()), 0);
     } else if (isInHandler()) {
       loseSlot();
-      report(resultOf(handlerRun.stoppedReport()), System.nanoTime() - startedAtNanos);
+      report(resultOf(turn.stoppedReport()), System.nanoTime() - startedAtNanos);
     }
     return isReported();
   }
@@ -288,7 +289,7 @@ final class Execution implements RunHost, Runnable {
   }
 
   void checkWanted() {
-    if (handlerRun.isStopped()) {
+    if (turn.isStopped()) {
       throw new CancellationException("the result of the task is no longer wanted");
     }
   }
@@ -331,6 +332,17 @@ final class Execution implements RunHost, Runnable {
   @Override
   public void execute(Runnable work) {
     slots.executeStep(() -> runStep(work));
+  }
+
+  @Override
+  public void executeKept(Runnable handlerRun) {
+    slots.executeStep(spans.withAttempt(handlerRun));
+  }
+
+  @Override
+  public Runnable enterThread() {
+    enter();
+    return this::leave;
   }
 
   private void runStep(Runnable work) {

@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.StartWindow;
 import io.opentelemetry.api.OpenTelemetry;
@@ -49,6 +50,7 @@ public final class Executions implements AutoCloseable {
   private static final int TYPED_SLOW_SECONDS = 5;
 
   private final Map<String, StartWindow> windows = new ConcurrentHashMap<>();
+  final RunCache cache = new RunCache();
   final DeclaredRetentions retentions;
   final Handlers handlers;
   private final Slots slots;
@@ -230,6 +232,7 @@ public final class Executions implements AutoCloseable {
   @Override
   public void close() {
     open.values().forEach(Execution::cancel);
+    cache.close();
     slots.close();
     ownSlots.values().forEach(Slots::close);
     log.ifPresent(ExecutionLog::close);

@@ -105,7 +105,7 @@ public final class Slots {
     threads.execute(run);
   }
 
-  /** Runs a parallel step. Each run bounds the number of its own. */
+  /** Runs a parallel step or a kept run. Each run and each kind bounds the number of its own. */
   void executeStep(Runnable work) {
     stepThreads.execute(work);
   }

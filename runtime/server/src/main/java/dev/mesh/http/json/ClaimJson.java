@@ -5,6 +5,7 @@ import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.history.CachedPart;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.TaskClaims;
@@ -102,6 +103,7 @@ public final class ClaimJson {
   /** Predecessors end before the first run, so they come before every entry of the handler. */
   private static boolean mayLackPredecessors(HistoryPage history) {
     return history.isCut()
+        && CachedPart.in(history.entries()).isEmpty()
         && history.entries().stream()
             .noneMatch(it -> EntryKind.of(it.name()).author() == EntryKind.Author.HANDLER);
   }

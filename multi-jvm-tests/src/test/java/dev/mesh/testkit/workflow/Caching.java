@@ -1,0 +1,38 @@
+package dev.mesh.testkit.workflow;
+
+import dev.mesh.task.cache.RunCache;
+import dev.mesh.workflow.Kind;
+import java.util.SplittableRandom;
+
+/**
+ * What the worker of a {@link Play} keeps of waiting tasks: nothing, all histories, or only a few
+ * short ones; and none, one or many runs. The oracle judges all of these alike.
+ */
+final class Caching {
+  private static final long[] BYTES = {0, 3_000, 1 << 30, 1 << 30};
+  private static final int[] RUNS = {0, 1, 100};
+
+  final RunCache cache;
+
+  private final SplittableRandom random;
+  private final int runs;
+
+  Caching(Play.Plan plan) {
+    random = new SplittableRandom(31 * plan.seed() + plan.disturbances().keySet().hashCode());
+    runs = RUNS[random.nextInt(RUNS.length)];
+    cache =
+        plan.replaysEveryStep()
+            ? RunCache.none()
+            : new RunCache(0, BYTES[random.nextInt(BYTES.length)]);
+  }
+
+  <P, R> Kind<P, R> keeping(Kind<P, R> kind) {
+    return kind.keepAlive(runs);
+  }
+
+  void perhapsEvict() {
+    if (random.nextInt(4) == 0) {
+      cache.evictRuns();
+    }
+  }
+}

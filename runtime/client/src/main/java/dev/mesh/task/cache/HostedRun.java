@@ -1,0 +1,210 @@
+package dev.mesh.task.cache;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.task.TaskHandler;
+import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.HistoryPage;
+import dev.mesh.task.replay.Parking;
+import dev.mesh.task.replay.RunHost;
+import dev.mesh.task.replay.RunInput;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.StepRequest;
+import dev.mesh.workflow.KindHandler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * A run with its copy of the history, through one {@link Turn} or several. A run that may be kept
+ * has a thread of its own, which <i>parks</i> in each wait. The next turn resumes a parked run, or
+ * it is <i>evicted</i>: its handler then leaves the wait as that of any other run does, and the
+ * ledger hears nothing more of it. Thread-safe.
+ */
+final class HostedRun extends ForwardingHost implements Parking {
+  /** After this time, a parked run is evicted. Its task may have gone elsewhere, or have ended. */
+  private static final long PARKED_MINUTES = 10;
+
+  /** How long a new run waits for the {@code finally} blocks of an evicted one. */
+  private static final long LEAVE_MILLIS = 1_000;
+
+  final HistoryCopy history;
+
+  private final RunCache cache;
+  private final TaskHandler handler;
+  private final HandlerRun run;
+  private final boolean mayCache;
+
+  /** Whoever changes this from true decides how the parked run goes on. */
+  private final AtomicBoolean isParked = new AtomicBoolean();
+
+  /** Gets the beginning of the next turn, or empty for an eviction. */
+  private final BlockingQueue<Optional<RunInput>> wakeUps = new ArrayBlockingQueue<>(1);
+
+  private final CountDownLatch left = new CountDownLatch(1);
+  private volatile Turn turn;
+  private volatile boolean isInTurn = true;
+
+  // Only for the run's own thread.
+  private int maxKept;
+  private Runnable leaveTurn = () -> {};
+
+  HostedRun(RunCache cache, Turn first, TaskHandler handler, HistoryCopy history, boolean isCut) {
+    this.cache = cache;
+    this.turn = first;
+    this.handler = handler;
+    this.history = history;
+    this.mayCache = !cache.isClosed() && Behaviour.CACHED_HISTORIES.isAt(first.host.level());
+    this.run = new HandlerRun(first.task.with(history.toPage(isCut)), this, this);
+  }
+
+  void start() {
+    turn.begin(run);
+    maxKept = mayCache && handler instanceof KindHandler<?, ?> it ? it.kind().keepAlive() : 0;
+    if (maxKept > 0) {
+      try {
+        turn.host.executeKept(this::runKept);
+        return;
+      } catch (RejectedExecutionException closing) {
+        maxKept = 0;
+      }
+    }
+    end(run.run(handler));
+  }
+
+  private void runKept() {
+    RunOutput report =
+        new RunOutput(Outcome.FAILURE, Bytes.utf8("the worker has failed; see its log"), List.of());
+    try {
+      leaveTurn = turn.host.enterThread();
+      report = run.run(handler);
+    } finally {
+      if (isInTurn) {
+        leaveTurn.run();
+        end(report);
+      }
+      left.countDown();
+    }
+  }
+
+  private void end(RunOutput report) {
+    boolean mayReturn = mayCache && report.outcome() == Outcome.SUSPENDED;
+    RunOutput noted = mayReturn ? withNote(report) : report;
+    turn.end(mayReturn && cache.putHistory(turn.task.id(), history) ? noted : report);
+  }
+
+  private RunOutput withNote(RunOutput wait) {
+    history.token = turn.task.token();
+    List<StepRequest> requests = new ArrayList<>(wait.requests());
+    requests.add(
+        new StepRequest.Plain(
+            new StepCommand.Store(EntryKind.CACHED.entry(), Bytes.utf8("" + history.size()))));
+    return new RunOutput(wait.outcome(), wait.output(), requests);
+  }
+
+  // ---- parking
+
+  @Override
+  public boolean isOffered() {
+    return maxKept > 0;
+  }
+
+  @Override
+  public Optional<RunInput> park(RunOutput wait) {
+    Turn last = turn;
+    RunInput task = last.task;
+    if (!last.release()) {
+      throw new CancellationException("the result of the task is no longer wanted");
+    }
+    RunOutput noted = withNote(wait);
+    leaveTurn.run();
+    isInTurn = false;
+    isParked.set(true);
+    cache.putHistory(task.id(), history);
+    cache.putRun(task.kind(), task.id(), this, maxKept);
+    last.end(noted);
+
+    Optional<RunInput> next = awaitWakeUp();
+    if (next.isPresent()) {
+      leaveTurn = turn.host.enterThread();
+    } else {
+      cache.forgetRun(task.kind(), task.id(), this);
+    }
+    return next;
+  }
+
+  /** Only the stop of the next turn has a right to interrupt, and the run asks for that itself. */
+  private Optional<RunInput> awaitWakeUp() {
+    Optional<RunInput> next = null;
+    while (next == null) {
+      try {
+        next = wakeUps.poll(PARKED_MINUTES, TimeUnit.MINUTES);
+        if (next == null) {
+          evict();
+        }
+      } catch (InterruptedException e) {
+        // The wait goes on.
+      }
+    }
+    return next;
+  }
+
+  /** Lets the parked run go on in a turn. Returns false if that turn needs a new run. */
+  boolean resume(Turn next, TaskHandler wanted, HistoryCopy known, HistoryPage news) {
+    if (!known.equals(history) || !wanted.equals(handler) || !isParked.compareAndSet(true, false)) {
+      return false;
+    }
+    turn = next;
+    isInTurn = true;
+    next.begin(run);
+    wakeUps.add(Optional.of(next.task.with(news)));
+    return true;
+  }
+
+  void evict() {
+    if (isParked.compareAndSet(true, false)) {
+      wakeUps.add(Optional.empty());
+    }
+  }
+
+  void evictAndWait() {
+    evict();
+    try {
+      boolean unused = left.await(LEAVE_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  // ---- as the run's host
+
+  @Override
+  RunHost host() {
+    return turn.host;
+  }
+
+  @Override
+  RunHost hostInTurn() {
+    if (!isInTurn) {
+      throw new CancellationException("the run has ended with its wait");
+    }
+    return turn.host;
+  }
+
+  @Override
+  public HistoryPage read(int from) throws InterruptedException {
+    HistoryPage page = hostInTurn().read(from);
+    history.append(page);
+    return page;
+  }
+}

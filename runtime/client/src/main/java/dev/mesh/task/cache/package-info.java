@@ -1,0 +1,7 @@
+/**
+ * What a worker keeps of a task while that task waits: its history, and if its kind asks for that,
+ * the run itself.
+ *
+ * <p>Begin with {@link dev.mesh.task.cache.Turn}. The ledger's side is {@code WorkerCaches}.
+ */
+package dev.mesh.task.cache;
