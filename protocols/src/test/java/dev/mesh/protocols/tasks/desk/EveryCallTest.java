@@ -93,6 +93,14 @@ class EveryCallTest {
   }
 
   @Test
+  void aSignalStaysBrief() {
+    Call call = (Call) filledRecord(Call.Signal.class);
+    assertEquals(
+        call,
+        BinaryReader.readWhole(bytes(out -> TaskCodec.write(call, out)), TaskCodec::readCall));
+  }
+
+  @Test
   void aReportAndItsOrdersKeepTheirForms() throws IOException {
     WorkerReport report = (WorkerReport) filled(WorkerReport.class);
     Orders orders = (Orders) filled(Orders.class);
@@ -231,6 +239,9 @@ class EveryCallTest {
       RepairPlan it = (RepairPlan) filledRecord(plain);
       return new RepairPlan(
           it.task(), it.again(), it.cancels(), it.unlisted(), it.stopsRun(), it.check(), List.of());
+    } else if (plain == Call.Signal.class) { // and so does a brief answer
+      Call.Signal it = (Call.Signal) filledRecord(plain);
+      return new Call.Signal(it.number(), it.id(), it.name(), it.signalId(), it.value());
     } else if (plain == Letter.class) {
       return filled(Letter.Watch.class);
     } else if (plain == StepCommand.class) {
