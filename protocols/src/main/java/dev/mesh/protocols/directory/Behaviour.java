@@ -157,6 +157,8 @@ public enum Behaviour {
   DELAYS_IN_KEY_ORDER(LEVEL_3),
   /** Only a task that has run sets the time to live of its key. Before, any head does. */
   TTL_OF_RUN(LEVEL_3),
+  /** A worker may complete several tasks of a key in one report. Before, each needs its own. */
+  KEY_BATCHES(LEVEL_3),
   /** A task that a bulk cancel includes cannot start with its key. Before, it may. */
   NO_START_IN_BULK_CANCEL(LEVEL_3),
   /** A debounced task has the rank of the one that it replaces. Before, it goes to the back. */

@@ -33,7 +33,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -86,6 +88,36 @@ abstract class KeyCases extends RemoteFixture {
 
     mesh.result(tasks.get(29).id(), LONG);
     assertEquals(Optional.of(String.join("", parts)), mesh.key("batch").stateAs(String.class));
+  }
+
+  @Test
+  void tasksThatChangeOnlyTheStateShareAClaim() {
+    countInBatches(workflows(), "counted-embedded");
+    try (Workflows remote = RemoteWorkflows.at(url())) {
+      countInBatches(remote, "counted-outside");
+    }
+  }
+
+  private static void countInBatches(Workflows door, String name) {
+    Kind<Integer, Integer> kind = Kind.of(name, Integer.class, Integer.class).onlyState();
+    List<Task> tasks =
+        IntStream.rangeClosed(1, 100).mapToObj(i -> kind.task(i).key(name).untyped()).toList();
+    assertEquals(Map.of(), mesh.submitAll(tasks));
+    Set<Long> tokens = ConcurrentHashMap.newKeySet();
+
+    door.handle(
+        kind,
+        (number, steps) -> {
+          tokens.add(steps.token());
+          int sum = steps.keyState(Integer.class).orElse(0) + number;
+          steps.setKeyState(sum);
+          return sum;
+        });
+
+    assertEquals(5050, mesh.result(tasks.get(99).id(), LONG).as(Integer.class));
+    assertEquals(1275, mesh.result(tasks.get(49).id(), LONG).as(Integer.class));
+    assertEquals(Optional.of(5050), mesh.key(name).stateAs(Integer.class));
+    assertTrue(tokens.size() < tasks.size(), name);
   }
 
   /** Handles a kind that appends the first letter of its payload to the state of its key. */

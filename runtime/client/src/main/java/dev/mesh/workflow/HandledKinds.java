@@ -58,6 +58,7 @@ public final class HandledKinds {
         kind.timeout(),
         kind.concurrency(),
         kind.keepAlive(),
-        kind.retention());
+        kind.retention(),
+        kind.isOnlyState());
   }
 }

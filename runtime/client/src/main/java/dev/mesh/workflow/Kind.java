@@ -46,6 +46,7 @@ public final class Kind<P, R> {
   private final int keepAlive;
   private final Optional<Duration> retention;
   private final boolean isStrict;
+  private final boolean isOnlyState;
 
   private Kind(
       TypeReference<P> payloadType,
@@ -54,8 +55,10 @@ public final class Kind<P, R> {
       int concurrency,
       int keepAlive,
       Optional<Duration> retention,
-      boolean isStrict) {
+      boolean isStrict,
+      boolean isOnlyState) {
     this.isStrict = isStrict;
+    this.isOnlyState = isOnlyState;
     this.payloadType = Objects.requireNonNull(payloadType);
     this.resultType = Objects.requireNonNull(resultType);
     this.policy = policy;
@@ -81,7 +84,7 @@ public final class Kind<P, R> {
         Task.of(Objects.requireNonNull(name, "the kind's name is null"))
             .retries(RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE);
-    return new Kind<>(payload, result, policy, CONCURRENCY, 0, Optional.empty(), false);
+    return new Kind<>(payload, result, policy, CONCURRENCY, 0, Optional.empty(), false, false);
   }
 
   /** Sets the retries of a task, and of each step that names none: 0 to 100. */
@@ -106,7 +109,8 @@ public final class Kind<P, R> {
           "the concurrency %d of kind '%s' is not in 1 to %d"
               .formatted(count, name(), MAX_CONCURRENCY));
     }
-    return new Kind<>(payloadType, resultType, policy, count, keepAlive, retention, isStrict);
+    return new Kind<>(
+        payloadType, resultType, policy, count, keepAlive, retention, isStrict, isOnlyState);
   }
 
   /**
@@ -120,7 +124,8 @@ public final class Kind<P, R> {
           "kind '%s' cannot keep %d runs alive; give 0 to %d"
               .formatted(name(), runs, MAX_CONCURRENCY));
     }
-    return new Kind<>(payloadType, resultType, policy, concurrency, runs, retention, isStrict);
+    return new Kind<>(
+        payloadType, resultType, policy, concurrency, runs, retention, isStrict, isOnlyState);
   }
 
   /**
@@ -135,7 +140,14 @@ public final class Kind<P, R> {
           "the retention %s of kind '%s' is not in 1 s to 3,650 days".formatted(time, name()));
     }
     return new Kind<>(
-        payloadType, resultType, policy, concurrency, keepAlive, Optional.of(time), isStrict);
+        payloadType,
+        resultType,
+        policy,
+        concurrency,
+        keepAlive,
+        Optional.of(time),
+        isStrict,
+        isOnlyState);
   }
 
   /**
@@ -144,11 +156,23 @@ public final class Kind<P, R> {
    * good.
    */
   public Kind<P, R> strict() {
-    return new Kind<>(payloadType, resultType, policy, concurrency, keepAlive, retention, true);
+    return new Kind<>(
+        payloadType, resultType, policy, concurrency, keepAlive, retention, true, isOnlyState);
+  }
+
+  /**
+   * Promises that the handler changes nothing but the state of its task's key. A worker may then
+   * run several tasks of a key in a row and report them together, which makes a busy key many times
+   * faster. Such a run may be dropped and repeated, also for a task that is then cancelled.
+   */
+  public Kind<P, R> onlyState() {
+    return new Kind<>(
+        payloadType, resultType, policy, concurrency, keepAlive, retention, isStrict, true);
   }
 
   private Kind<P, R> with(Task next) {
-    return new Kind<>(payloadType, resultType, next, concurrency, keepAlive, retention, isStrict);
+    return new Kind<>(
+        payloadType, resultType, next, concurrency, keepAlive, retention, isStrict, isOnlyState);
   }
 
   /** Returns a task of this kind with a random id. */
@@ -203,6 +227,10 @@ public final class Kind<P, R> {
 
   public boolean isStrict() {
     return isStrict;
+  }
+
+  public boolean isOnlyState() {
+    return isOnlyState;
   }
 
   @Override

@@ -62,4 +62,10 @@ public @interface MeshHandler {
 
   /** Whether a value of the handler that would not arrive as it was fails the task. */
   boolean strict() default false;
+
+  /**
+   * Whether the handler changes nothing but the state of its task's key, see {@link
+   * dev.mesh.workflow.Kind#onlyState}.
+   */
+  boolean onlyState() default false;
 }

@@ -215,6 +215,13 @@ class StarterTest {
       return Map.of("line", new Line(1));
     }
 
+    /** Returns the token of its run, which the tasks of a batch share. */
+    @MeshHandler(value = "count", onlyState = true)
+    long count(Steps steps) {
+      steps.setKeyState(steps.keyState(Integer.class).orElse(0) + 1);
+      return steps.token();
+    }
+
     @MeshHandler("bytes")
     byte[] append(TaskContext task, byte[] payload) {
       return new byte[] {payload[0], (byte) task.id().length()};
@@ -286,6 +293,20 @@ class StarterTest {
     String error =
         assertThrows(CompletionException.class, () -> run(Task.of("loose"))).getMessage();
     assertTrue(error.contains("at 'line', the class Line would arrive as"), error);
+  }
+
+  @Test
+  void aHandlerThatChangesOnlyTheStateRunsInBatches() {
+    Kind<Void, Long> kind = Kind.of("count", Void.class, Long.class);
+    Workflows workflows = context.getBean(Workflows.class);
+    List<CompletionStage<TaskHandle<Long>>> tasks =
+        Stream.generate(() -> workflows.startAsync(kind.task(null).key("k"))).limit(100).toList();
+
+    long claims =
+        tasks.stream().map(it -> it.toCompletableFuture().join().result()).distinct().count();
+
+    assertTrue(claims < tasks.size());
+    assertEquals(100, workflows.key("k").stateAs(Integer.class).orElseThrow());
   }
 
   @Test

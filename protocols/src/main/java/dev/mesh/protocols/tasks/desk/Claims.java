@@ -301,8 +301,20 @@ final class Claims {
           .session()
           .filter(any -> it.claim().ownsSession())
           .ifPresent(ownSessions::add);
-      answer(it, batch.awards);
+      answer(it, withKeyBatches(batch));
     }
+  }
+
+  /** Fills the room that an answer has left with the next tasks of its keys. */
+  private List<AwardedTask> withKeyBatches(Batch answer) {
+    List<AwardedTask> all = new ArrayList<>(answer.awards.size());
+    long room = MAX_ANSWER_BYTES - answer.bytes;
+    for (AwardedTask award : answer.awards) {
+      AwardedTask whole = queue.withBatch(award, room);
+      room -= whole.entries().size() == award.entries().size() ? 0 : whole.bytes() - award.bytes();
+      all.add(whole);
+    }
+    return all;
   }
 
   private void answer(Waiting it, List<AwardedTask> tasks) {

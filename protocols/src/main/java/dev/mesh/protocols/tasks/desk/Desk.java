@@ -50,7 +50,8 @@ import java.util.function.Supplier;
  *
  * <ul>
  *   <li>what a call does: {@link CallHandler};
- *   <li>whether a new task is accepted: {@link Submissions}; keys: {@link KeyCalls};
+ *   <li>whether a new task is accepted: {@link Submissions}; keys: {@link KeyCalls}, {@link
+ *       KeyBatches};
  *   <li>which tasks are next: {@link Queues};
  *   <li>which worker gets a task: {@link WaitingTasks}, or {@link Claims} for programs outside the
  *       mesh;
@@ -139,6 +140,7 @@ public final class Desk {
   private final WorkerAccounts workers = new WorkerAccounts();
   private final Drafts drafts;
   private final Endings endings;
+  private final KeyBatches batches;
   private final Uploads uploads;
   private final Readers readers;
   private HashPlacement ring;
@@ -165,6 +167,7 @@ public final class Desk {
     this.ring = ring;
     drafts = new Drafts(state);
     endings = new Endings(this, state);
+    batches = new KeyBatches(this, state);
     clock = new LedgerClock(state.stamp(), now);
     queues = new Queues(state, clock);
     long maxHeldBytes = settings.maxHeldBytes() / ledger.count();
@@ -351,6 +354,10 @@ public final class Desk {
     return readers;
   }
 
+  KeyBatches batches() {
+    return batches;
+  }
+
   Endings endings() {
     return endings;
   }
@@ -478,9 +485,9 @@ public final class Desk {
     return workers.present().size() < ring.peers();
   }
 
-  /** See {@link TaskQueue#awardNext}. */
-  void awardNext(TaskRow head) {
-    queue.awardNext(head.spec().serial().orElseThrow().key(), head.bytes(), calls.claims());
+  /** Writes what follows the end of a head: the ends of its batch, and the next award. */
+  void headCompleted(TaskRow head, WorkerReport.Result report) {
+    batches.write(head, report).ifPresent(it -> queue.awardNext(it, head.bytes(), calls.claims()));
   }
 
   /** Notes the start of a held task's run, by the wall clock. */

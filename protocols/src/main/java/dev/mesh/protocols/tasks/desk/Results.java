@@ -139,7 +139,8 @@ final class Results {
             any -> then.run(Verdict.STALE));
   }
 
-  private void decide(Result result, AfterCommit then) {
+  private void decide(Result report, AfterCommit then) {
+    Result result = KeyBatches.withoutBatch(report);
     TaskRow task = accepting(result).orElse(null);
     boolean usesSteps =
         result.outcome() == Outcome.SUSPENDED
@@ -167,6 +168,9 @@ final class Results {
       conclude(task, result, then);
     } else {
       writeWithCommands(task, result, then);
+    }
+    if (task != null && task.isHead() && result.outcome() == Outcome.SUCCESS && missing.isEmpty()) {
+      desk.headCompleted(task, report);
     }
   }
 
@@ -413,9 +417,6 @@ final class Results {
     boolean isPermanent = result.outcome() == Outcome.PERMANENT_FAILURE;
     End end = new End(how, output, result.startedAt(), desk.wall(), isPermanent);
     desk.endings().end(task, result.token(), end, !result.commands().isEmpty(), then);
-    if (task.isHead() && how == Status.COMPLETED) {
-      desk.awardNext(task);
-    }
   }
 
   private void suspend(TaskRow task, Result result, Wait wait, AfterCommit then) {

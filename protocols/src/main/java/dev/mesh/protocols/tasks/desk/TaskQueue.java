@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
 import dev.mesh.protocols.tasks.messages.Call.Claim;
 import dev.mesh.protocols.tasks.messages.Call.Wanted;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
@@ -228,8 +229,8 @@ final class TaskQueue {
    * Awards the next task of a key in the entry that ends the key's head, which saves one commit for
    * each task. The state refuses the award if that end does not count.
    */
-  void awardNext(String key, int stateBytes, Claims claims) {
-    TaskRow next = state.keys().next(key).flatMap(this::waitingTask).orElse(null);
+  void awardNext(String id, int stateBytes, Claims claims) {
+    TaskRow next = waitingTask(id).orElse(null);
     Optional<Place> place = next == null ? Optional.empty() : next.ownTurn();
     if (place.isEmpty()) {
       return;
@@ -255,7 +256,10 @@ final class TaskQueue {
         isInTurn,
         awarded -> {
           winner.release(kind);
-          awarded.map(caches::awardOf).ifPresent(winner::award);
+          awarded
+              .map(caches::awardOf)
+              .map(it -> withBatch(it, KeyBatches.MAX_BYTES))
+              .ifPresent(winner::award);
           then.run();
         });
   }
@@ -294,6 +298,11 @@ final class TaskQueue {
                   .map(TaskRow::record)
                   .filter(any -> verdict == Verdict.DONE));
         });
+  }
+
+  /** See {@link KeyBatches#offer}. */
+  AwardedTask withBatch(AwardedTask award, long maxBytes) {
+    return desk.batches().offer(award, maxBytes);
   }
 
   /** Returns the first due task that a peer can run, also if all such peers are busy. */

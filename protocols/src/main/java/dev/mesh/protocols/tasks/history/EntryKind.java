@@ -109,6 +109,12 @@ public enum EntryKind {
    * of a stopped run. The value is empty if the same report has the entry {@code NAME}.
    */
   LATE_RESULT("note:late:", History.MAX_VALUE_BYTES, REQUEST),
+  /** Says that the handler changes only the state of its key, so that its worker takes batches. */
+  BATCH("note:batch", 0, EXACT, REQUEST),
+  /** {@code note:batch:key:TICKET} has the state that a task of the batch has set. */
+  BATCH_STATE("note:batch:key:", History.MAX_VALUE_BYTES, REQUEST),
+  /** {@code note:batch:result:TICKET} has the result of a task of the batch. */
+  BATCH_RESULT("note:batch:result:", History.MAX_VALUE_BYTES, REQUEST),
   /** Removes the entry {@code failed:VALUE}, and the pauses after it. */
   UNDO("note:undo", 270, EXACT, REQUEST),
   /** {@code note:tag:NAME} sets a tag of the task. Tags have bounds of their own. */

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.ledger;
 
+import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
@@ -258,6 +259,18 @@ public sealed interface Change {
   /** Deletes the state of a key that has no head, if that state has this version. */
   @Code(50)
   record DeleteKeyState(String key, long version) implements Change {}
+
+  /**
+   * Awards and completes a task that a worker has run in a batch, if that task is now the head of
+   * its key, has this {@link TaskRecord#order}, and has nothing but its key in its history.
+   *
+   * @param seen the digest of the state that the run has seen, which the key must have
+   * @param next the state that the run has set
+   */
+  @Code(54)
+  record EndInBatch(
+      String id, long order, WorkerId worker, LargeValue seen, Optional<Bytes> next, Bytes result)
+      implements OfTask {}
 
   // ---- only in the logs and backups of release 0.2
 

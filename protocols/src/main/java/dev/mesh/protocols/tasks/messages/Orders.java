@@ -1,10 +1,12 @@
 package dev.mesh.protocols.tasks.messages;
 
+import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -68,7 +70,7 @@ public record Orders(
    *
    * @param at when the task was awarded, by the ledger's clock
    * @param entries the task's history, or its beginning; see also {@link
-   *     dev.mesh.protocols.tasks.history.CachedPart}
+   *     dev.mesh.protocols.tasks.history.CachedPart} and {@link #batch}
    * @param isCut whether the history has more entries, see {@link Call.ReadSteps}
    */
   public record AwardedTask(
@@ -90,6 +92,32 @@ public record Orders(
 
     public AwardedTask with(List<HistoryEntry> first, boolean hasMore) {
       return new AwardedTask(id, token, attempt, at, content, first, hasMore);
+    }
+
+    /** Returns the award of a key's head with the next tasks of that key. */
+    public AwardedTask withBatch(List<BatchedTask> tasks) {
+      if (tasks.isEmpty()) {
+        return this;
+      }
+      List<HistoryEntry> all = new ArrayList<>(entries);
+      all.add(new HistoryEntry(EntryKind.BATCH, 0, BatchedTask.toBytes(tasks)));
+      return with(all, isCut);
+    }
+
+    private boolean hasBatch() {
+      return !entries.isEmpty() && EntryKind.BATCH.matches(entries.get(entries.size() - 1).name());
+    }
+
+    /** Returns the tasks that the worker may run behind this one. */
+    public List<BatchedTask> batch() {
+      return hasBatch()
+          ? BatchedTask.fromBytes(entries.get(entries.size() - 1).result())
+          : List.of();
+    }
+
+    /** Returns the {@link #entries} that belong to the history. */
+    public List<HistoryEntry> history() {
+      return hasBatch() ? entries.subList(0, entries.size() - 1) : entries;
     }
 
     /** Returns the approximate size of the binary form. */

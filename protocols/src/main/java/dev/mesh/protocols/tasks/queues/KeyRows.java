@@ -54,6 +54,11 @@ public final class KeyRows {
     return queued(key, read(key), 1).stream().findFirst();
   }
 
+  /** Returns the ids of the first tasks behind the head of a key. */
+  public List<String> next(String key, int limit) {
+    return queued(key, read(key), limit);
+  }
+
   public long waiting(String key) {
     return read(key).waiting();
   }

@@ -4,6 +4,7 @@ import static dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict.doneIf;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.ended.PageSummary;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
@@ -46,6 +47,7 @@ import java.util.function.UnaryOperator;
  *   <tr><td>held</td><td>{@link #retry}, {@link #giveBack}, {@link #passOn}, {@link #suspend},
  *       {@link #continueAsNew}</td><td>waiting</td></tr>
  *   <tr><td>waiting, held</td><td>{@link #end}</td><td>failed, or ended on a page</td></tr>
+ *   <tr><td>waiting</td><td>{@link #endInBatch}</td><td>ended on a page</td></tr>
  *   <tr><td>failed</td><td>{@link #reopen}</td><td>waiting</td></tr>
  *   <tr><td>failed</td><td>{@link #cancelFailed}</td><td>ended on a page</td></tr>
  *   <tr><td>failed</td><td>{@link #dropFailed}</td><td>known by its id, or unknown</td></tr>
@@ -91,6 +93,7 @@ final class LedgerRules {
         .on(Change.Reopen.class, this::reopen)
         .on(Change.Revisit.class, this::revisit)
         .on(Change.Skip.class, this::skip)
+        .on(Change.EndInBatch.class, this::endInBatch)
         // workflows
         .on(Change.CarryOut.class, this::carryOut)
         .on(Change.Suspend.class, it -> suspend(it, task -> state.workflows.begun(task.fit())))
@@ -318,6 +321,28 @@ final class LedgerRules {
             : Optional.of(change.end());
     actual.ifPresent(it -> end(task, change.token(), it));
     return doneIf(actual.isPresent());
+  }
+
+  /** The run has had no other effect, so its result counts whenever it rests on the right state. */
+  private Verdict endInBatch(Change.EndInBatch change) {
+    String id = change.id();
+    boolean hasSameInput =
+        tasks
+            .open(id)
+            .filter(it -> it.record().order() == change.order() && it.record().award().isEmpty())
+            .flatMap(Keys::soleInputOf)
+            .filter(it -> LargeValue.of(it).equals(change.seen()))
+            .isPresent();
+    if (!hasSameInput || award(new Change.Award(id, change.worker())) != Verdict.DONE) {
+      return Verdict.STALE;
+    }
+    long token = state.token;
+    change
+        .next()
+        .map(it -> new StepCommand.Store(EntryKind.NEXT_KEY_STATE.entry(), it))
+        .ifPresent(it -> carryOut(new Change.CarryOut(id, token, List.of(it))));
+    End end = new End(Status.COMPLETED, change.result(), entry.wall(), entry.wall());
+    return end(new Change.End(id, token, end));
   }
 
   private void end(TaskRow task, long token, End end) {

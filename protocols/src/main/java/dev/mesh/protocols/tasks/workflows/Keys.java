@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.workflows;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
@@ -70,6 +71,14 @@ public final class Keys {
 
   TaskRow noting(TaskRow task, EntryKind kind, Bytes value) {
     return task.with(task.record().history().with(new HistoryEntry(kind, entry.wall(), value)));
+  }
+
+  /** Returns the state that a head has got, if its history has nothing else. */
+  public static Optional<Bytes> soleInputOf(TaskRow task) {
+    History history = task.record().history();
+    return task.isHead() && history.entries().size() == 1
+        ? history.find(EntryKind.KEY).map(HistoryEntry::result)
+        : Optional.empty();
   }
 
   // ---- joining

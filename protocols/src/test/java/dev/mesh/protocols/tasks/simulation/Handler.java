@@ -109,7 +109,7 @@ final class Handler {
     assertEquals(award.generation.payload, received.content().payload());
     world.coverage.addIf(received.isCut(), Coverage.Situation.PAGED_AWARD);
     if (!Caches.isBrief(received)) {
-      read(received.entries(), received.isCut());
+      read(received.history(), received.isCut());
       return;
     }
     world.coverage.add(Coverage.Situation.CACHED_HISTORY);
@@ -415,6 +415,7 @@ final class Handler {
     } else {
       String padding = String.valueOf(RESULT_PADDING).repeat(plan.resultBytes);
       Bytes result = Bytes.utf8(plan.number + "@" + award.token + padding);
+      runBatch();
       end(Outcome.SUCCESS, world.values.inlineOrLarge(result));
     }
   }
@@ -424,6 +425,16 @@ final class Handler {
    */
   private boolean mayMissCancel() {
     return plan.key.isEmpty() || (plan.number + award.token) % 2 == 0;
+  }
+
+  private void runBatch() {
+    Bytes state = history.get("key:");
+    for (StepCommand command : unstored) {
+      state = command.name().equals("note:key") ? ((StepCommand.Store) command).value() : state;
+    }
+    if (state != null) {
+      unstored.addAll(world.batches.run(received, state));
+    }
   }
 
   /** Sets the next state of the key. Runs whose state must not count send one, too. */

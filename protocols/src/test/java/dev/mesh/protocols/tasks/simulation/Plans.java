@@ -79,6 +79,19 @@ final class Plans {
     return plan;
   }
 
+  /** Draws a task with the key of another one, which can mostly be in a batch with it. */
+  Plan like(Plan first) {
+    rootKeys.add(first.key);
+    Plan plan = addRoot(rootKeys.size() - 1);
+    if (draws.chance(8)) {
+      workflow(plan, List.of());
+    } else {
+      plan.spec = specs.draw(plan, List.of());
+    }
+    plan.spec = specs.like(first.spec, plan.spec);
+    return plan;
+  }
+
   /** Draws a task without steps, predecessors and key. */
   Plan bystander() {
     Plan plan = add(0, 0);

@@ -56,6 +56,7 @@ final class RunChecks {
     log.on(Change.ContinueAsNew.class, this::continueAsNew);
     log.on(Change.RunEnded.class, this::runEnded);
     log.on(Change.End.class, this::end);
+    log.on(Change.EndInBatch.class, this::endInBatch);
     log.on(Change.CancelFailed.class, it -> cancelFailed(it.id()));
   }
 
@@ -212,6 +213,18 @@ final class RunChecks {
           tasks.checkEnd(task, change.token() != 0, change.end());
           ended(task, change.end());
         });
+  }
+
+  private void endInBatch(Change.EndInBatch change) {
+    assertTrue(ledger.isAtLevel3());
+    world.coverage.addIf(log.verdict != Verdict.DONE, Situation.DROPPED_RUN_OF_BATCH);
+    if (log.verdict == Verdict.DONE) {
+      ModelTask task = log.open(change.id()).orElseThrow();
+      world.batches.check(task, change);
+      award(task, change.worker());
+      task.award.nextKeyState = change.next();
+      ended(task, new End(Status.COMPLETED, change.result(), 0, log.stamp.wall()));
+    }
   }
 
   private void cancelFailed(String id) {

@@ -96,6 +96,31 @@ final class Specs {
         new Headers(headers()));
   }
 
+  /** Returns a spec that mostly needs the worker of another one, and no limit or tenant. */
+  TaskSpec like(TaskSpec other, TaskSpec own) {
+    boolean isPlain = draws.chance(90);
+    return new TaskSpec(
+        draws.chance(95) ? other.requirement() : own.requirement(),
+        own.priority(),
+        own.attempts(),
+        own.notBefore(),
+        own.deadline(),
+        own.after(),
+        own.limit().filter(any -> !isPlain),
+        own.group(),
+        own.metadata(),
+        isPlain
+            ? new Queueing(
+                own.serial().map(Specs::queued), Optional.empty(), List.of(), Optional.empty())
+            : own.queueing(),
+        own.tags(),
+        own.headers());
+  }
+
+  private static Serial queued(Serial it) {
+    return new Serial(it.key(), Serial.Mode.QUEUE, it.ttlMillis(), it.waitMillis(), it.caller());
+  }
+
   private Requirement requirement() {
     String kind = draws.chance(70) ? Plan.WORK : Plan.OTHER;
     return new Requirement(

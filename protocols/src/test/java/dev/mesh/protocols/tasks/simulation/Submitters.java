@@ -58,6 +58,10 @@ final class Submitters {
     if (world.scenario.has(Feature.FAN_OUTS)) {
       world.events.after(draws.between(0, world.scenario.faultMillis() / 2), this::fanOut);
     }
+    if (world.batches.areDrawn()) {
+      world.batches.cancel = operator::cancel;
+      world.events.after(draws.between(0, world.scenario.level3At() + 50), this::crowdKey);
+    }
     if (world.scenario.has(Feature.HELD_MAIL) && world.chance(Feature.PREDECESSORS, 70)) {
       failTwoPredecessors();
     }
@@ -149,6 +153,17 @@ final class Submitters {
         assertTrue(
             before == null || before.acceptedAt <= task.acceptedAt,
             () -> task + " is accepted before " + before);
+      }
+    }
+  }
+
+  /** Submits many tasks with one key in a short time. */
+  private void crowdKey() {
+    if (world.offers(Feature.KEYS)) {
+      Plan first = plans.successor(plans.nextRoot(100), List.of());
+      submitRoot(first);
+      for (int left = 8 + draws.below(12); left > 0; left--) {
+        world.events.after(draws.below(100), () -> submitRoot(plans.like(first)));
       }
     }
   }

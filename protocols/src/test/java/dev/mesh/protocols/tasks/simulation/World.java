@@ -38,6 +38,7 @@ final class World {
   final StaleReports staleReports;
   final Values values;
   final KeyChecks keys;
+  final Batches batches = new Batches(this);
   final List<SimulatedPeer> peers;
 
   /** The present ledgers, which a restore replaces. */

@@ -258,7 +258,8 @@ final class Claims {
         task.deadline(),
         task.metadata(),
         new Claiming.History(run.steps(), run.moreSteps()).toPage(),
-        Integer.MAX_VALUE); // only the peers know the largest result, and they refuse a larger one
+        Integer.MAX_VALUE, // only the peers know the largest result, and they refuse a larger one
+        run.batch());
   }
 
   private void deliverSingly(List<Slots.Result> results) {

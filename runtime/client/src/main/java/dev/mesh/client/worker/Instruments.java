@@ -19,18 +19,6 @@ record Instruments(Supplier<Optional<OpenTelemetry>> telemetry, RunCounts counts
 
   /** A claim does not tell when its task began to wait, so the wait gets no span. */
   TaskSpans startSpans(RunInput task) {
-    return task.metadata()
-        .traceparent()
-        .map(
-            parent ->
-                new TaskSpans.Attempt(
-                    task.id(),
-                    task.kind(),
-                    task.attempt(),
-                    parent,
-                    task.metadata().tracestate(),
-                    Optional.empty()))
-        .map(attempt -> TaskSpans.start(attempt, telemetry))
-        .orElse(TaskSpans.NONE);
+    return TaskSpans.start(task.id(), task.kind(), task.attempt(), task.metadata(), telemetry);
   }
 }

@@ -491,6 +491,14 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   }
 
   @Override
+  public RunOutput inBatch(RunInput other, Supplier<RunOutput> work) {
+    TaskSpans own = instruments.startSpans(other);
+    RunOutput end = own.inAttempt(work);
+    own.end(end.outcome(), end.output());
+    return end;
+  }
+
+  @Override
   public Optional<String> obstacleToWait() {
     return locks
         .any()

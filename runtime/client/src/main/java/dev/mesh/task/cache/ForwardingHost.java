@@ -3,6 +3,8 @@ package dev.mesh.task.cache;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.replay.RunHost;
+import dev.mesh.task.replay.RunInput;
+import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.usercode.Interceptors;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /** Passes the calls of a run on to the host of its latest turn. */
 abstract class ForwardingHost implements RunHost {
@@ -78,6 +81,11 @@ abstract class ForwardingHost implements RunHost {
   @Override
   public byte[] inStep(String name, Callable<byte[]> work) throws Exception {
     return host().inStep(name, work);
+  }
+
+  @Override
+  public RunOutput inBatch(RunInput task, Supplier<RunOutput> run) {
+    return host().inBatch(task, run);
   }
 
   @Override

@@ -43,7 +43,7 @@ import java.util.function.UnaryOperator;
  *
  * <ul>
  *   <li>which entries each call has: {@link StepCalls}, {@link WaitCalls}, {@link ChildCalls},
- *       {@link OutputCalls}; the state of a key: {@link KeyState};
+ *       {@link OutputCalls}; the state of a key: {@link KeyState}, {@link KeyBatch};
  *   <li>which use of a repeated name a call is: {@link CallNames}, with {@link Namesakes};
  *   <li>typed values: {@link RunValues}, with {@link PayloadCalls}, {@link StoredDefaults} and
  *       {@link RunWarnings};
@@ -173,6 +173,13 @@ public final class HandlerRun implements KindHandler.Run {
 
   /** Calls the handler on this thread, and waits for its stage. */
   public RunOutput run(TaskHandler handler) {
+    Instant start = host.now();
+    RunOutput own = runAlone(handler);
+    boolean isOnlyState = rules.policy().filter(it -> it.kind().isOnlyState()).isPresent();
+    return isOnlyState ? new KeyBatch(task, host, handler, start).addTo(own) : own;
+  }
+
+  RunOutput runAlone(TaskHandler handler) {
     LogFields.Scope fields = context.logFields().enter();
     threads.enter();
     try {

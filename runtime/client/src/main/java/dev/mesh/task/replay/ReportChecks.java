@@ -169,7 +169,10 @@ public final class ReportChecks {
         Behaviour.NOTES.isAt(level),
         "'%s' is a note, which peers of 0.3 cannot store; send notes only if the claimed task has 'notes'",
         note.name());
-    Behaviour needed = LATER_NOTES.getOrDefault(note.kind(), Behaviour.NOTES);
+    Behaviour needed =
+        note.name().startsWith(EntryKind.BATCH.entry())
+            ? Behaviour.KEY_BATCHES
+            : LATER_NOTES.getOrDefault(note.kind(), Behaviour.NOTES);
     require(
         needed.isAt(level),
         "'%s' is a note that peers of 0.4 cannot store; send it only if the claimed task has a 'level' of at least %s",

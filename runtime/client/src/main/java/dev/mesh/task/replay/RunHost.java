@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /** What a {@link HandlerRun} needs from its worker. */
 public interface RunHost extends ValueTransfers.Store {
@@ -76,6 +77,13 @@ public interface RunHost extends ValueTransfers.Store {
   /** Calls the work of a step, on whichever thread it runs. */
   default byte[] inStep(String name, Callable<byte[]> work) throws Exception {
     return work.call();
+  }
+
+  /**
+   * Does the run of a task in the {@link KeyBatch} of this one, so that the worker can trace it.
+   */
+  default RunOutput inBatch(RunInput task, Supplier<RunOutput> run) {
+    return run.get();
   }
 
   /**

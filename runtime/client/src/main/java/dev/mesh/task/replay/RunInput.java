@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.TaskMetadata;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -10,6 +11,7 @@ import java.util.Optional;
  *
  * @param history the beginning of its history
  * @param maxResult the maximum size of a result, in bytes
+ * @param batch the next tasks of its key, see {@link KeyBatch}
  */
 public record RunInput(
     String id,
@@ -20,8 +22,25 @@ public record RunInput(
     Optional<Instant> deadline,
     TaskMetadata metadata,
     HistoryPage history,
-    int maxResult) {
+    int maxResult,
+    List<StepClaims.Batched> batch) {
+
+  /** Creates a task without a batch. */
+  public RunInput(
+      String id,
+      String kind,
+      Bytes payload,
+      int attempt,
+      long token,
+      Optional<Instant> deadline,
+      TaskMetadata metadata,
+      HistoryPage history,
+      int maxResult) {
+    this(id, kind, payload, attempt, token, deadline, metadata, history, maxResult, List.of());
+  }
+
   public RunInput with(HistoryPage other) {
-    return new RunInput(id, kind, payload, attempt, token, deadline, metadata, other, maxResult);
+    return new RunInput(
+        id, kind, payload, attempt, token, deadline, metadata, other, maxResult, batch);
   }
 }

@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.tasks.messages.Call.Claim;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskView;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -14,7 +15,16 @@ public interface StepClaims extends TaskClaims {
    *
    * @param level the feature level of the mesh
    */
-  record Run(Claimed task, HistoryPage history, int level) {}
+  record Run(Claimed task, HistoryPage history, int level, List<Batched> batch) {}
+
+  /**
+   * A queued task that a worker may run behind the head of its key, see {@link KeyBatch}.
+   *
+   * @param task has the token of the head
+   * @param ticket names the task in the head's report
+   */
+  @Wire.Sparse
+  record Batched(@Wire.Flat Claimed task, String ticket) {}
 
   /**
    * Asks for waiting tasks, like {@link #claim(Claim, CompletionStage)}.

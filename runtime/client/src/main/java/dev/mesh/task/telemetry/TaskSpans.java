@@ -2,6 +2,7 @@ package dev.mesh.task.telemetry;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.task.TaskMetadata;
 import io.opentelemetry.api.OpenTelemetry;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -32,6 +33,19 @@ public interface TaskSpans {
   /** Records a span for the time that the task has waited, and starts the attempt's span. */
   static TaskSpans start(Attempt attempt, Supplier<Optional<OpenTelemetry>> ofApplication) {
     return TraceHeaders.hasOpenTelemetry() ? RecordedSpans.start(attempt, ofApplication) : NONE;
+  }
+
+  /** Starts the span of an attempt whose wait is not known, if its task has a trace. */
+  static TaskSpans start(
+      String id,
+      String kind,
+      int attempt,
+      TaskMetadata task,
+      Supplier<Optional<OpenTelemetry>> ofApplication) {
+    return task.traceparent()
+        .map(parent -> new Attempt(id, kind, attempt, parent, task.tracestate(), Optional.empty()))
+        .map(it -> start(it, ofApplication))
+        .orElse(NONE);
   }
 
   /**

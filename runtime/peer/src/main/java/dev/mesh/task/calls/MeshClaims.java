@@ -8,20 +8,19 @@ import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
-import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskClaims.Claim;
 import dev.mesh.task.TaskClaims.Claimed;
 import dev.mesh.task.TaskClaims.Preview;
-import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
@@ -32,12 +31,12 @@ import dev.mesh.task.replay.ReportChecks;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepClaims;
+import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.schedule.rules.Run;
 import dev.mesh.task.service.StepCommands;
 import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.service.TaskSettings;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -50,6 +49,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Implements {@link TaskClaims} with calls to the mesh's ledgers. */
 final class MeshClaims implements StepClaims {
@@ -181,7 +181,11 @@ final class MeshClaims implements StepClaims {
 
   private Run runOf(AwardedTask award, String session) {
     runs.add(award.id(), award.token(), session, MeshClock.monotonicMillis());
-    return new Run(task(award), new HistoryPage(award.entries(), award.isCut()), ledgers.level());
+    return new Run(
+        TaskContents.claimed(award.id(), award.content(), award.attempt(), award.token()),
+        new HistoryPage(award.history(), award.isCut()),
+        ledgers.level(),
+        TaskContents.batchOf(award));
   }
 
   private CompletionStage<KeptSession> openSession(Claim claim) {
@@ -227,23 +231,6 @@ final class MeshClaims implements StepClaims {
           case TOO_MUCH -> new TasksException(Code.TOO_MUCH, cause.getMessage());
           case UNAVAILABLE -> new TasksException(Code.UNAVAILABLE, cause.getMessage());
         });
-  }
-
-  private static Claimed task(AwardedTask award) {
-    TaskSpec spec = award.content().readSpec();
-    TaskMetadata metadata = TaskContents.metadataOf(award.content());
-    return new Claimed(
-        award.id(),
-        Requirement.kindOf(spec.requirement()),
-        award.content().payload(),
-        award.attempt(),
-        award.token(),
-        spec.deadline() == Long.MAX_VALUE
-            ? Optional.empty()
-            : Optional.of(Instant.ofEpochMilli(spec.deadline())),
-        metadata.traceparent(),
-        metadata.tracestate(),
-        metadata);
   }
 
   @Override
@@ -348,7 +335,7 @@ final class MeshClaims implements StepClaims {
   }
 
   private CompletionStage<Optional<TaskView>> send(String id, long token, RunOutput report) {
-    RunOutput checked = ReportChecks.check(report, ledgers.level());
+    RunOutput checked = withinMaxResult(ReportChecks.check(report, ledgers.level()));
     List<Result> parts = commands.resultOf(Task.checkId(id), token, checked).parts();
     CompletionStage<?> stored = CompletableFuture.completedStage(null);
     for (Result part : parts.subList(0, parts.size() - 1)) {
@@ -361,6 +348,18 @@ final class MeshClaims implements StepClaims {
                       Duration.ZERO));
     }
     return stored.thenCompose(any -> finish(parts.get(parts.size() - 1)));
+  }
+
+  /** Drops a result of the batch that is too large, so that its task fails in a run of its own. */
+  private RunOutput withinMaxResult(RunOutput report) {
+    Predicate<StepRequest> fits =
+        request ->
+            !(request instanceof StepRequest.Plain plain
+                && plain.command() instanceof StepCommand.Store it
+                && EntryKind.BATCH_RESULT.matches(it.name())
+                && it.value().length() > settings.maxPayload());
+    return new RunOutput(
+        report.outcome(), report.output(), report.requests().stream().filter(fits).toList());
   }
 
   private CompletionStage<Optional<TaskView>> finish(Result result) {

@@ -17,6 +17,7 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.cache.Turn;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunHost;
+import dev.mesh.task.replay.RunInput;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.RunTexts;
 import dev.mesh.task.replay.StepRequest;
@@ -31,6 +32,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -374,6 +376,20 @@ final class Execution implements RunHost, Runnable {
   @Override
   public byte[] inStep(String name, Callable<byte[]> work) throws Exception {
     return spans.inStep(name, work, this::describe);
+  }
+
+  @Override
+  public RunOutput inBatch(RunInput task, Supplier<RunOutput> work) {
+    TaskSpans own =
+        TaskSpans.start(
+            task.id(),
+            task.kind(),
+            1,
+            task.metadata(),
+            () -> Optional.of(executions.telemetry.get()));
+    RunOutput end = own.inAttempt(work);
+    own.end(end.outcome(), end.output());
+    return end;
   }
 
   @Override

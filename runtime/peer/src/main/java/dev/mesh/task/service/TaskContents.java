@@ -9,6 +9,7 @@ import dev.mesh.protocols.placement.Requirement.Way;
 import dev.mesh.protocols.tasks.data.Headers;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
+import dev.mesh.protocols.tasks.messages.BatchedTask;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.protocols.tasks.spec.Limit;
@@ -21,10 +22,12 @@ import dev.mesh.protocols.tasks.spec.Tenant;
 import dev.mesh.protocols.tasks.spec.Trace;
 import dev.mesh.task.Relations;
 import dev.mesh.task.Task;
+import dev.mesh.task.TaskClaims.Claimed;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.Turns;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunInput;
+import dev.mesh.task.replay.StepClaims;
 import dev.mesh.task.telemetry.TraceHeaders;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
@@ -169,8 +172,40 @@ public final class TaskContents {
         award.token(),
         Optional.of(deadline).filter(it -> it != Long.MAX_VALUE).map(Instant::ofEpochMilli),
         metadataOf(award.content()),
-        new HistoryPage(award.entries(), award.isCut()),
-        maxResult);
+        new HistoryPage(award.history(), award.isCut()),
+        maxResult,
+        batchOf(award));
+  }
+
+  /** Returns the tasks that the worker of an award may run behind it. */
+  public static List<StepClaims.Batched> batchOf(AwardedTask head) {
+    List<BatchedTask> batch = head.batch();
+    return batch.isEmpty()
+        ? List.of()
+        : batch.stream()
+            .map(
+                it ->
+                    new StepClaims.Batched(
+                        claimed(it.id(), it.content(), 1, head.token()), it.ticket()))
+            .toList();
+  }
+
+  /** Returns a task as a program claims it. */
+  public static Claimed claimed(String id, TaskContent content, int attempt, long token) {
+    TaskSpec spec = content.readSpec();
+    TaskMetadata metadata = metadataOf(content);
+    return new Claimed(
+        id,
+        Requirement.kindOf(spec.requirement()),
+        content.payload(),
+        attempt,
+        token,
+        spec.deadline() == Long.MAX_VALUE
+            ? Optional.empty()
+            : Optional.of(Instant.ofEpochMilli(spec.deadline())),
+        metadata.traceparent(),
+        metadata.tracestate(),
+        metadata);
   }
 
   private static Limit limit(Task.Limit limit) {

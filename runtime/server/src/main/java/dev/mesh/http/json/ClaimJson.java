@@ -97,7 +97,8 @@ public final class ClaimJson {
             predecessors(known),
             mayLackPredecessors(known),
             Behaviour.NOTES.isAt(run.level()),
-            Optional.of(run.level())));
+            Optional.of(run.level()),
+            run.batch()));
   }
 
   /** Predecessors end before the first run, so they come before every entry of the handler. */

@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.replay.HistoryPage;
+import dev.mesh.task.replay.StepClaims;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -57,7 +58,20 @@ public final class Claiming {
       List<Predecessor> predecessors,
       boolean morePredecessors,
       boolean notes,
-      Optional<Integer> level) {
+      Optional<Integer> level,
+      List<StepClaims.Batched> batch) {
+    /** Creates a task without a batch. */
+    public Run(
+        TaskClaims.Claimed task,
+        List<Entry> steps,
+        boolean moreSteps,
+        List<Predecessor> predecessors,
+        boolean morePredecessors,
+        boolean notes,
+        Optional<Integer> level) {
+      this(task, steps, moreSteps, predecessors, morePredecessors, notes, level, List.of());
+    }
+
     /** Returns the level of the mesh. Peers before 0.5 tell only whether it takes notes. */
     public int featureLevel() {
       return level.orElse(notes ? Behaviour.NOTES.level() : Build.BASE_LEVEL);
