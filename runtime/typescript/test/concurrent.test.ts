@@ -1,5 +1,6 @@
 /**
  * Draws concurrent programs, and runs them with random timing, crashes, cancels and interceptors. SEED=N repeats one, SEEDS=N draws more.
+ * After a wait, the run is kept or evicted, and its history is cached, lost or sent again.
  *
  * The oracle is the same program on plain promises, run once. It takes only the order of the outcomes from the task.
  * All steps share one name, so an order that differs between two runs also hands out wrong values.
@@ -10,6 +11,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
 import { Cancelled, type Interceptor, kind, type Task } from "../src/workflow/index.js";
+import { WaitingTasks } from "../src/workflow/waiting-tasks.js";
 import { Ledger } from "./ledger.js";
 
 const LEAVES = ["step", "step", "step", "step", "child", "sleep", "signal", "within", "first", "both"] as const;
@@ -140,6 +142,55 @@ class Watchers {
   }
 }
 
+/** Decides what the worker and the mesh keep over each wait, and knows how the next run must begin. */
+class Fates {
+  readonly keepAlive: number;
+  /** Whether a run is alive in its wait. */
+  isParked = false;
+  private isCached = false;
+  private readonly cacheBytes: number;
+
+  constructor(private readonly ledger: Ledger, private readonly random: Random) {
+    this.keepAlive = random(3);
+    this.cacheBytes = [0, 5_000, 1 << 20, 1 << 20][random(4)]!;
+    if (random(4) === 0) return;
+    Object.assign(ledger, { level: 3, waiting: new WaitingTasks(this.cacheBytes), pageLength: random(2) ? Infinity : 1 + random(20) });
+    if (random(2)) ledger.entries.push({ name: "handled:", value: "-".repeat(4096) });
+  }
+
+  /** Checks the beginning of a run that has not crashed. */
+  checkBegin(hasCalledHandler: boolean): void {
+    assert.equal(hasCalledHandler, !this.isParked, "a run begins at the top unless it was kept");
+    if (this.isCached) assert.ok(!this.ledger.hasSentAll, "a cached history is not read again");
+  }
+
+  noteEnd(isWait: boolean): void {
+    const { cached, waiting } = this.ledger;
+    this.isParked = isWait && this.keepAlive > 0 && waiting !== undefined;
+    const isLarge = isWait && this.cacheBytes > 5_000 && this.ledger.has("handled:");
+    if (this.isParked || isLarge) assert.ok(cached, "the mesh learns of the cache");
+    if (!isWait || !waiting) assert.ok(!cached, "only a wait is cached");
+    this.isCached = !!cached?.length && (this.isParked || isLarge);
+  }
+
+  async draw(): Promise<void> {
+    const { ledger } = this;
+    const fate = ledger.waiting && (["evicted", "restarted", "sent again"] as const)[this.random(9)];
+    if (!fate) return;
+    if (fate === "sent again") return this.forget();
+    await (fate === "evicted" ? ledger.waiting?.evict("t") : ledger.waiting?.close());
+    if (fate === "restarted") ledger.waiting = new WaitingTasks(this.cacheBytes);
+    this.isCached &&= fate === "evicted" && this.cacheBytes > 5_000;
+    this.isParked = false;
+  }
+
+  /** Lets the next claim have the whole history, as that of a clean-up or of a new leader has. */
+  forget(): void {
+    this.ledger.cached = undefined;
+    this.isParked = this.isCached = false;
+  }
+}
+
 async function check(seed: number): Promise<void> {
   const random = seeded(seed);
   const program = draw(random, "n", 1 + random(4));
@@ -186,15 +237,30 @@ async function check(seed: number): Promise<void> {
   };
   const cancelledRun = random(3) === 0 ? 1 + random(4) : -1;
   const atTop = cancelledRun < 0 && random(2) ? undefined : textOf;
+  const fates = new Fates(ledger, random);
+  const declared = kind("program", { keepAlive: fates.keepAlive });
+  let [tops, hasParked] = [0, false];
+  const handler = (_: unknown, task: Task): Promise<string> => {
+    tops++;
+    return interpret(program, (log = []), (it) => durable(task, it, work)).catch(atTop);
+  };
   for (let runs = 0, attempts = 3; ; runs++) {
     assert.ok(runs < 1000, "the task ends");
-    if (runs === cancelledRun) ledger.entries.push({ name: "cancel:", value: "t" });
-    const own: string[] = (log = []);
-    const report = await ledger.run(kind("program"), (_, task) => interpret(program, own, (it) => durable(task, it, work)).catch(atTop));
+    await fates.draw();
+    if (runs === cancelledRun) {
+      ledger.entries.push({ name: "cancel:", value: "t" });
+      fates.forget();
+    }
+    const [earlierTops, evicted] = [tops, hasParked && !fates.isParked ? ["waiting"] : []];
+    const report = await ledger.run(declared, handler);
+    if (report) fates.checkBegin(tops > earlierTops);
+    fates.noteEnd(report?.waitFor !== undefined);
+    hasParked = fates.isParked;
     if (letters) {
-      for (let ticks = 0; watchers.open > 0; await tick()) assert.ok(++ticks < 1000, "each interceptor ends");
-      const [outcome, ...more] = watchers.outcomes.splice(0);
-      assert.deepEqual([outcome, ...more], [report ? (report.error ? "failed" : report.waitFor ? "waiting" : "completed") : (outcome ?? "an end")]);
+      for (let ticks = 0; watchers.open > (hasParked ? letters.length : 0); await tick()) assert.ok(++ticks < 1000, "each interceptor ends");
+      const outcomes = watchers.outcomes.splice(0);
+      const own = report ? [report.error ? "failed" : report.waitFor ? "waiting" : "completed"] : outcomes.slice(evicted.length, evicted.length + 1);
+      assert.deepEqual(outcomes, [...evicted, ...(hasParked ? [] : own)]);
     }
     const cutShort = cut.splice(0);
     if (report?.error === "Error: refused") {

@@ -2,6 +2,7 @@ import { execute } from "../src/workflow/execution.js";
 import type { ContextHandler, Kind, TaskHeaders } from "../src/workflow/index.js";
 import { type Interceptor, Interceptors } from "../src/workflow/interceptors.js";
 import type { Execution, Report, StepRequest, WireEntry } from "../src/workflow/run.js";
+import type { WaitingTasks } from "../src/workflow/waiting-tasks.js";
 
 /** The history of one task, in which a test decides when each event happens. */
 export class Ledger {
@@ -20,14 +21,52 @@ export class Ledger {
   headers: TaskHeaders | undefined;
   /** The fields of the children that have started, by their entries. */
   readonly children = new Map<string, Readonly<Record<string, unknown>>>();
+  /** What the worker keeps of its waiting tasks. */
+  waiting: WaitingTasks | undefined;
+  /** The last run's `note:cached`. Without it, the next claim has the whole history. */
+  cached: { readonly token: number; readonly length: number } | undefined;
+  /** The most entries in an answer, besides the replaced ones. */
+  pageLength = Infinity;
+  /** Whether the latest run has got the history from its start. */
+  hasSentAll = false;
+  /** The names of all requests. */
+  readonly requests: string[] = [];
+  private token = 0;
   private note = "";
+  /** The number of entries before each note. */
+  private readonly places = new Map<string, number>();
 
   has(name: string): boolean {
     return this.entries.some((it) => it.name === name);
   }
 
+  /** Returns the entries and the notes. A note keeps the place at which a worker has first read it. */
+  private history(): WireEntry[] {
+    const all = [...this.entries];
+    const notes = new Map(all.length + this.notes.size > 0 ? [...this.notes, ["note:", this.note]] : []);
+    for (const name of notes.keys()) if (!this.places.has(name)) this.places.set(name, all.length);
+    for (const [name, place] of [...this.places].reverse()) all.splice(place, 0, { name, value: notes.get(name) });
+    return all;
+  }
+
+  private page(from: number): { steps: WireEntry[]; moreSteps: boolean } {
+    const all = this.history();
+    this.hasSentAll ||= from === 0;
+    return { steps: all.slice(from, from + this.pageLength), moreSteps: from + this.pageLength < all.length };
+  }
+
+  private firstPage(): ReturnType<Ledger["page"]> {
+    const { cached } = this;
+    [this.cached, this.hasSentAll] = [undefined, false];
+    if (!cached) return this.page(0);
+    const notes = [...this.history().slice(0, cached.length).entries()].filter(([, it]) => it.name.startsWith("note:"));
+    const head = { name: "note:cached", value: [cached.token, cached.length, ...notes.map(([position]) => position)].join(" ") };
+    const { steps, moreSteps } = this.page(cached.length);
+    return { steps: [head, ...notes.map(([, it]) => it), ...steps], moreSteps };
+  }
+
   start(kind: Kind, handler: ContextHandler, payload = ""): Execution {
-    const steps = [...this.entries, ...Array.from(this.notes, ([name, value]) => ({ name, value })), { name: "note:", value: this.note }];
+    const token = ++this.token;
     const overWire = async <T>(request: () => T): Promise<T> => {
       await this.onWire();
       const answer = request();
@@ -37,13 +76,13 @@ export class Ledger {
     const unused = (): never => {
       throw new Error("this ledger has no such route");
     };
-    const noted = this.entries.length + this.notes.size > 0 ? 1 + this.notes.size : 0;
     return execute(
       {
-        claimed: { id: "t", kind: kind.name, token: 1, attempt: 1, notes: this.takesNotes, level: this.level, payload, taskHeaders: this.headers, steps: noted ? steps : [] },
+        claimed: { id: "t", kind: kind.name, token, attempt: token, notes: this.takesNotes, level: this.level, payload, taskHeaders: this.headers, ...this.firstPage() },
+        waiting: this.waiting,
         interceptors: Interceptors.of(this.interceptors),
         store: (requests) => overWire(() => this.apply(requests)),
-        read: (from) => overWire(() => ({ steps: this.entries.slice(from - noted) })),
+        read: (from) => overWire(() => this.page(from)),
         upload: unused,
         download: unused,
         progress: unused,
@@ -68,6 +107,8 @@ export class Ledger {
   private apply(requests: readonly StepRequest[]): void {
     for (const { name, value = "", timerMillis, task, check } of requests) {
       const entry = task || timerMillis !== undefined ? `start:${name}` : name;
+      this.requests.push(name);
+      if (name === "note:cached") this.cached = { token: this.token, length: Number(value) };
       if (name === "note:") this.note = value;
       if (/^note:(calls|checkpoints|stack|warnings)$/.test(name)) this.notes.set(name, value);
       if (name.startsWith("note:") || this.has(entry)) continue;

@@ -1,14 +1,20 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { Lock } from "./lock.js";
 
-/** Tells a worker that one of its runs waits for a task of a kind. Returns what to call after the wait. */
-export type Block = (kind: string) => () => void;
+/** A handler's run, as the calls of a client see it. */
+export interface CallingRun {
+  /** The locks that the run has taken. */
+  readonly locks: Set<Lock>;
+  /** Tells the worker that the run waits for a task of a kind. Returns what to call after the wait. */
+  block(kind: string): () => void;
+}
 
 /** Set for the code of a worker's run. */
-export const blockOfRun = new AsyncLocalStorage<Block>();
+export const callingRun = new AsyncLocalStorage<CallingRun>();
 
 /** Waits for a task. If a run does so, its worker learns of that, because the task may need the run's slot. */
 export async function blocking<T>(kindOfTask: () => string | Promise<string>, wait: () => Promise<T>): Promise<T> {
-  const unblock = blockOfRun.getStore()?.(await kindOfTask());
+  const unblock = callingRun.getStore()?.block(await kindOfTask());
   try {
     return await wait();
   } finally {

@@ -1,5 +1,4 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { AsyncLocalStorage } from "node:async_hooks";
 import { hostname } from "node:os";
 import type { Api } from "../http/api.js";
 import { route } from "../http/routes.js";
@@ -8,12 +7,10 @@ import { Session } from "../session/session.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
 import { type Abortable, checked } from "./arguments.js";
+import { callingRun } from "./blocking.js";
 
 /** A request is replaced while it still waits, so that the session keeps its place in the line. */
 const ASK_AGAIN_MILLIS = 4_000;
-
-/** The locks that the present run of a handler has taken. */
-export const locksOfRun = new AsyncLocalStorage<Set<Lock>>();
 
 export interface LockOptions extends Abortable {
   /** Shares the lock with other readers. */
@@ -29,7 +26,7 @@ export interface LockOptions extends Abortable {
 /** A lock that was granted. Release it in a `finally`, or declare it with `await using`. It is not re-entrant. */
 export class Lock implements AsyncDisposable {
   readonly #session: Session;
-  readonly #locksOfRun = locksOfRun.getStore()?.add(this);
+  readonly #locksOfRun = callingRun.getStore()?.locks.add(this);
 
   /** @param token the fencing token: a later holder has a greater one */
   constructor(readonly name: string, readonly token: number, session: Session) {

@@ -11,6 +11,7 @@ import { durationText } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";
 import { MeshError, OutcomeUnknown } from "../workflow/errors.js";
 import type { Claimed } from "../workflow/run.js";
+import type { WaitingTasks } from "../workflow/waiting-tasks.js";
 import { type Host, type Registered, RemoteRun } from "./remote-run.js";
 import { Reports } from "./reports.js";
 import { CHECK_MILLIS, Runs } from "./runs.js";
@@ -26,6 +27,7 @@ export interface Settings {
   readonly concurrency: number;
   readonly leaseMillis: number;
   readonly graceMillis: number;
+  readonly cacheBytes: number;
   readonly handlers: ReadonlyMap<string, Registered>;
 }
 
@@ -52,12 +54,12 @@ export class Claims {
   #wasAccepted = false;
   #searchedAt = -Infinity;
 
-  constructor(private readonly api: Api, private readonly settings: Settings) {
+  constructor(private readonly api: Api, private readonly settings: Settings, waiting: WaitingTasks) {
     const { signal } = this.#stopped;
     this.#name = settings.name ?? `${hostname().replace(/[^\w.-]/g, "-").slice(0, 60)}-${randomUUID().slice(0, 8)}`;
     this.#runs = new Runs(api, settings.concurrency);
     const block: Host["block"] = (run, kind) => (settings.handlers.has(kind) ? this.#runs.block(run, kind) : () => undefined);
-    this.#host = { api, signal, block, reports: new Reports(api, signal) };
+    this.#host = { api, signal, block, waiting, reports: new Reports(api, signal) };
     this.ended = this.#claimAll().finally(() => this.#shutDown());
     void this.#supervise();
   }

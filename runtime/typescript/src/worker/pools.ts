@@ -1,4 +1,5 @@
 import type { Api } from "../http/api.js";
+import { WaitingTasks } from "../workflow/waiting-tasks.js";
 import { Claims, type Settings } from "./claims.js";
 import type { Registered } from "./remote-run.js";
 
@@ -10,10 +11,12 @@ export class Pools {
   /** Settles when all pools have stopped. A pool that the mesh refuses stops the others. */
   readonly ended: Promise<void>;
   readonly #pools = new Map<string, { readonly claims: Claims; readonly handlers: Map<string, Registered> }>();
+  readonly #waiting: WaitingTasks;
   #isStopping = false;
   #onStop = (): void => undefined;
 
   constructor(private readonly api: Api, private readonly settings: Omit<Settings, "handlers">) {
+    this.#waiting = new WaitingTasks(settings.cacheBytes);
     this.ended = new Promise<void>((resolve) => (this.#onStop = resolve)).then(() => this.#awaitAll());
   }
 
@@ -34,7 +37,7 @@ export class Pools {
 
   #open(name: string, concurrency = this.settings.concurrency): { claims: Claims; handlers: Map<string, Registered> } {
     const handlers = new Map<string, Registered>();
-    const pool = { handlers, claims: new Claims(this.api, { ...this.settings, concurrency, handlers }) };
+    const pool = { handlers, claims: new Claims(this.api, { ...this.settings, concurrency, handlers }, this.#waiting) };
     pool.claims.ended.catch(() => this.stop());
     this.#pools.set(name, pool);
     return pool;
@@ -42,7 +45,7 @@ export class Pools {
 
   async #awaitAll(): Promise<void> {
     const ends = Array.from(this.#pools.values(), (it) => it.claims.ended);
-    await Promise.allSettled(ends);
+    await Promise.allSettled([...ends, this.#waiting.close()]);
     await Promise.all(ends);
   }
 }

@@ -1,5 +1,5 @@
-import { blockOfRun } from "../client/blocking.js";
-import { type Lock, locksOfRun } from "../client/lock.js";
+import { type CallingRun, callingRun } from "../client/blocking.js";
+import type { Lock } from "../client/lock.js";
 import type { Api } from "../http/api.js";
 import { pause } from "../http/peers.js";
 import { route } from "../http/routes.js";
@@ -9,10 +9,12 @@ import { messageOf } from "../values/errors.js";
 import { outsideCaller } from "../workflow/contexts.js";
 import { describe, MeshError } from "../workflow/errors.js";
 import { execute } from "../workflow/execution.js";
+import { CACHED } from "../workflow/history-cache.js";
 import type { Interceptors } from "../workflow/interceptors.js";
 import type { Kind } from "../workflow/kinds.js";
 import type { Claimed, Execution, HistoryPage, Report, Run, StepRequest } from "../workflow/run.js";
 import type { Handler } from "../workflow/task.js";
+import type { WaitingTasks } from "../workflow/waiting-tasks.js";
 import type { Reports } from "./reports.js";
 
 /** The tries of an upload, a second apart, while the kind's share of the disk is full. */
@@ -30,30 +32,52 @@ export interface Registered {
 export interface Host {
   readonly api: Api;
   readonly reports: Reports;
+  readonly waiting: WaitingTasks;
   /** Aborts when the worker has stopped. */
   readonly signal: AbortSignal;
   /** Notes that a run waits for a task of a kind, until the returned function is called. */
   readonly block: (run: RemoteRun, kind: string) => () => void;
 }
 
+/** The async context of a handler. A kept run takes it from one claim to the next. */
+class Caller implements CallingRun {
+  readonly locks = new Set<Lock>();
+
+  constructor(public run: RemoteRun, private readonly host: Host) {}
+
+  block(kind: string): () => void {
+    return this.host.block(this.run, kind);
+  }
+}
+
 /** One run of a claimed task, and its requests. */
 export class RemoteRun implements Run {
   readonly startedAt = performance.now();
   readonly execution: Execution;
-  readonly #locks = new Set<Lock>();
+  #caller: Caller;
   #unsentProgress: string | undefined;
   #returned: Promise<void> | undefined;
   /** Whether the mesh may still count the task as held, although this run sends nothing more. */
   isDropped = false;
 
   constructor(readonly claimed: Claimed, readonly session: Session, private readonly host: Host, { kind, handler }: Registered) {
-    const begin = (): Execution => locksOfRun.run(this.#locks, () => blockOfRun.run((awaited) => host.block(this, awaited), execute, this, kind, handler));
+    this.#caller = new Caller(this, host);
+    const begin = (): Execution => callingRun.run(this.#caller, execute, this, kind, handler);
     // Without interceptors, a program has only the start of its worker to give the handlers a context.
     this.execution = this.interceptors ? outsideCaller(begin) : begin();
   }
 
   get interceptors(): Interceptors | undefined {
     return this.host.api.interceptors;
+  }
+
+  get waiting(): WaitingTasks {
+    return this.host.waiting;
+  }
+
+  takeOver(earlier: RemoteRun): void {
+    this.#caller = earlier.#caller;
+    this.#caller.run = this;
   }
 
   async store(steps: readonly StepRequest[]): Promise<void> {
@@ -120,27 +144,36 @@ export class RemoteRun implements Run {
     try {
       await this.#report("result", this.#checkLocks(report)).catch(async (refusal: unknown) => {
         if (!isInvalid(refusal)) throw refusal;
+        const steps = this.#withoutWait(report);
         // Finished steps must not run again when somebody retries the task.
-        if (report.steps.length > 0) await this.#tell("steps", { steps: report.steps });
+        if (steps.length > 0) await this.#tell("steps", { steps });
         await this.#report("result", { error: messageOf(refusal), permanent: true });
       });
       return true;
     } catch (error) {
+      this.#withoutWait(report);
       this.#noteFailure(error);
       return false;
     }
   }
 
   #checkLocks(report: Report): Report {
-    const [lock] = this.#locks;
+    const [lock] = this.#caller.locks;
     if (!lock || !report.waitFor) return report;
     const error = `the handler waits while it holds lock '${lock.name}', but a wait ends the run; take and release the lock inside one step`;
-    return { steps: report.steps, error, permanent: true };
+    return { steps: this.#withoutWait(report), error, permanent: true };
+  }
+
+  /** Evicts a run whose wait the mesh may lack. Returns the other requests of its report. */
+  #withoutWait({ steps }: Report): StepRequest[] {
+    this.execution.evict?.();
+    return steps.filter((it) => it.name !== CACHED);
   }
 
   /** Releases the locks that the handler has left, because a run may end without its `finally`. */
   releaseLocks(): void {
-    for (const lock of this.#locks) {
+    if (this.#caller.run !== this) return;
+    for (const lock of this.#caller.locks) {
       this.warn(`the run has ended with lock '${lock.name}', which is now released`);
       void lock.release();
     }

@@ -18,6 +18,8 @@ export interface WorkerOptions {
   readonly lease?: Duration;
   /** How long a stop waits for running handlers; 20 s by default. */
   readonly grace?: Duration;
+  /** The memory for the histories of waiting tasks, of which the mesh then sends only the new entries. 256 MiB by default, and 0 for none. */
+  readonly historyCacheBytes?: number;
 }
 
 /**
@@ -40,14 +42,15 @@ export class Worker implements AsyncDisposable {
 
   constructor(readonly client: Client = new Client(), options: WorkerOptions = {}) {
     if (!(client instanceof Client)) throw new InvalidValue("a worker needs a client first; write new Worker(new Client(url), options)");
-    checkOptions("a worker", options, ["concurrency", "name", "capabilities", "lease", "grace"]);
-    const { concurrency = 64, name, capabilities, lease = "10s", grace = "20s" } = options;
+    checkOptions("a worker", options, ["concurrency", "name", "capabilities", "lease", "grace", "historyCacheBytes"]);
+    const { concurrency = 64, name, capabilities, lease = "10s", grace = "20s", historyCacheBytes = 256 * 1024 * 1024 } = options;
     this.#settings = {
       name: name === undefined ? undefined : checkName(name),
       capabilities,
       concurrency: checkRange("the concurrency", concurrency, 1, 10_000),
       leaseMillis: checkRange("the lease in ms", millis(lease), 2_000, 600_000),
       graceMillis: millis(grace),
+      cacheBytes: checkRange("historyCacheBytes", historyCacheBytes, 0, Number.MAX_SAFE_INTEGER),
     };
   }
 

@@ -33,11 +33,11 @@ interface Within {
 export class Calls implements TaskContext {
   readonly id: string;
   readonly kind: string;
-  readonly token: number;
+  token: number;
   readonly key: string | undefined;
   readonly tenant: string | undefined;
   readonly traceparent: string | undefined;
-  readonly tags: Readonly<Record<string, string>>;
+  tags: Readonly<Record<string, string>>;
   readonly headers: TaskHeaders;
   readonly #door: Door;
   readonly #flow: Flow;
@@ -56,6 +56,10 @@ export class Calls implements TaskContext {
     this.traceparent = claimed.traceparent;
     this.tags = claimed.tags ?? {};
     this.headers = door.flow.host.headers;
+    door.flow.host.onResume = () => {
+      const { token, tags = {} } = door.flow.host.run.claimed;
+      [this.token, this.tags] = [token, tags];
+    };
   }
 
   get attempt(): number {

@@ -3,19 +3,19 @@
  *
  * A handler's calls are in calls.ts, the border of the replay in flow.ts, the order of concurrent waits in turns.ts,
  * the names of calls in names.ts, the work of steps in steps.ts, the interceptors in interception.ts,
- * and the reports in outbox.ts.
+ * the reports in outbox.ts, and the way from one claim to the next in keeping.ts.
  */
 
 import { type Data, dataOf, field, sizeOf } from "../values/data.js";
 import { encode } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
-import { Branches } from "./branches.js";
 import { Calls } from "./calls.js";
 import { PAYLOAD } from "./defaults.js";
 import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, withCauses, WrongVersion } from "./errors.js";
 import { freeze } from "./failures.js";
 import { Flow } from "./flow.js";
 import { Host, ignore, LEFT } from "./host.js";
+import { type Keepable, Keeping } from "./keeping.js";
 import type { Kind } from "./kinds.js";
 import { Leftovers } from "./leftovers.js";
 import { BY_HANDLER, storing } from "./outbox.js";
@@ -30,20 +30,19 @@ import { nextLoop, Turns } from "./turns.js";
 
 const MAX_ERROR = 2000;
 const MAX_FAILURE_BYTES = 8 * 1024;
-/** A run that ends sooner needs no report of its kind's time-out. */
-const POLICY_LINGER_MILLIS = 50;
 /** An estimate of the memory that a run needs for an entry, without its value. */
 const ENTRY_BYTES = 1024;
 const warnedOfLevel1 = new WeakSet<Kind>();
 
-/** Calls a handler once, and turns what it returns or throws into the run's last report. */
+/** Calls a handler once, or resumes its kept run. Turns what it returns or throws into the run's last report. */
 export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: ContextHandler<P, R>): Execution {
   watchRejections();
-  return new HandlerRun(new Host(run), kind, handler as ContextHandler);
+  return run.waiting?.resume(run) ?? new HandlerRun(new Host(run), kind, handler as ContextHandler).keeping.stint;
 }
 
-class HandlerRun implements Execution {
-  readonly report: Promise<Report | undefined>;
+class HandlerRun implements Keepable {
+  readonly keeping: Keeping;
+  readonly ended: Promise<void>;
   thrown: unknown;
   failedStep: string | undefined;
   private readonly flow: Flow;
@@ -58,13 +57,14 @@ class HandlerRun implements Execution {
 
   constructor(private readonly host: Host, private readonly kind: Kind, private readonly handler: ContextHandler) {
     this.flow = new Flow(host, kind);
-    this.turns = new Turns(this.flow);
+    this.turns = new Turns(this.flow, (end) => this.keeping.wait(end));
+    this.keeping = new Keeping(this.flow, this);
     host.onLoss = (reason) => {
       scopes.run({ owner: host }, () => this.loss.abort(reason));
       this.flow.steps.abort(() => reason, true);
       this.flow.history.outbox.late.sendIfLost();
     };
-    this.report = this.execute();
+    this.ended = this.execute().then((report) => this.keeping.stint.end(report));
   }
 
   get hasUnknownStep(): boolean {
@@ -88,8 +88,11 @@ class HandlerRun implements Execution {
     this.flow.steps.abort(() => reason, false);
   }
 
+  unwind(): boolean {
+    return this.turns.unwind();
+  }
+
   async idle(): Promise<void> {
-    await this.report;
     await this.flow.steps.idle();
     await this.flow.interception?.ended;
     if (!this.wasAwaited) await this.resting;
@@ -98,14 +101,11 @@ class HandlerRun implements Execution {
   private async execute(): Promise<Report | undefined> {
     const { host } = this;
     const { history, interception, steps } = this.flow;
-    const stopWatching = Branches.watch();
     let own: End | undefined;
     try {
-      await history.load();
+      await this.keeping.begin();
       this.flow.names.load();
       this.flow.values.defaults.load();
-      const isNews = history.has("note:policy") ? history.text("note:policy") !== policyOf(this.kind) : this.kind.timeout !== undefined;
-      if (isNews && host.takesNotes) history.outbox.addAhead(storing("note:policy", policyOf(this.kind)), POLICY_LINGER_MILLIS);
       if (!host.takesNotes) this.warnOfLevel1();
       const completed = interception ? interception.run(() => this.complete(), this.loss.signal) : this.complete();
       own = await completed.catch((error: unknown) => this.fail(error));
@@ -115,7 +115,7 @@ class HandlerRun implements Execution {
     }
     if (host.end?.error !== undefined && host.end !== own) await this.drainAfterEnd(host.end);
     host.isDrained = true;
-    stopWatching();
+    this.keeping.rest();
     if (interception?.failure && interception.failure.end === host.end) ({ end: own, thrown: this.thrown } = interception.failure);
     steps.abort(() => new Cancelled("the run has ended without this step"), host.loss !== undefined);
     if (host.end) this.addLastRequests(host.end, host.end === own);
@@ -123,7 +123,7 @@ class HandlerRun implements Execution {
     this.leaveHandler();
     if (host.loss) return undefined;
     const error = host.end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
-    return { ...host.end, ...(error !== undefined && { error: error || "an error without a message" }), steps: rest };
+    return { ...host.end, ...(error !== undefined && { error: error || "an error without a message" }), steps: this.keeping.withCache(host.end, rest) };
   }
 
   /** Treats the steps as after an error of the handler. */
@@ -158,7 +158,7 @@ class HandlerRun implements Execution {
     } catch (error) {
       if (!this.isCancel(error)) throw error;
     }
-    if (flow.steps.all.some((it) => it.isWanted && !it.isSeen)) await turns.run(turns.awaitStarted(false));
+    if ([...flow.steps.all].some((it) => it.isWanted && !it.isSeen)) await turns.run(turns.awaitStarted(false));
     await new Promise((resolve) => nextLoop(resolve)); // Node reports unhandled rejections before that
     for (const error of host.unhandled.values()) if (!this.isCancel(error)) throw error;
     host.checkGoesOn();

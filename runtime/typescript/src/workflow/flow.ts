@@ -225,7 +225,10 @@ export class Flow {
       if (!this.stored.has(name)) this.stored.set(name, this.steps.thaw(name, history.text(source.failedEntry)));
       return this.stored.get(name);
     }
-    if (history.has(name)) return undefined;
+    if (history.has(name)) {
+      if (source instanceof Step) this.steps.all.delete(source);
+      return undefined;
+    }
     // That task has succeeded, so the handler must not compensate.
     if (history.has(`unkept:${name}`) && !this.host.run.cancelsOnce) {
       throw this.host.refuse(history.text(`ended:${name}`));

@@ -1,8 +1,9 @@
 import { type Data, dataOf, field, textOf } from "../values/data.js";
 import type { Soon } from "../values/encoding.js";
+import { type Delta, deltaOf, type HistoryCache, RawHistory } from "./history-cache.js";
 import type { Host } from "./host.js";
 import { ADDITIONS, BY_HANDLER, Outbox, showsSteps, storing, type Unsent, unsent } from "./outbox.js";
-import type { HistoryPage } from "./run.js";
+import type { HistoryPage, WireEntry } from "./run.js";
 import { STACK_NOTE } from "./stacks.js";
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
@@ -29,14 +30,17 @@ export class History {
   lastCall = "";
   /** The first position that this run has given out. */
   firstFresh = 0;
+  raw = new RawHistory(undefined);
   private readonly unmet = new Set<string>();
+  /** Goes through `unmet` once, because a new iterator would pass all deleted entries again. */
+  private readonly unmetInOrder = this.unmet.values();
+  private oldestUnmet: string | undefined = "";
   /** The signals that an earlier run has taken at another point, with the position of the last mark. */
   private readonly moved = new Map<string, number>();
   /** The reached position at the last late timer, by the timer's prefix. */
   private readonly late = new Map<string, number>();
   private positions = 0;
   private reached = -1;
-  private read = 0;
   /** The entry ADDITIONS is not in the copy, so it has no position, and every run has met it. */
   private hasAdditions = false;
   private hasSentStack = false;
@@ -75,12 +79,20 @@ export class History {
     this.entries.set(name, { position: this.nextPosition(), value });
   }
 
-  async load(): Promise<void> {
-    if (this.addPage(this.host.run.claimed)) await this.refresh();
+  async load(cache: HistoryCache | undefined): Promise<void> {
+    const { claimed } = this.host.run;
+    const delta = deltaOf(claimed);
+    const cached = cache?.take(claimed.id, delta);
+    this.raw = cached ?? cache?.create() ?? this.raw;
+    if (delta && cached) {
+      cached.replace(delta);
+      this.addEntries(cached.entries ?? []);
+    }
+    const isBaseMissing = delta && !this.raw.isBaseOf(delta);
+    if (isBaseMissing || this.addPage(delta ?? claimed)) await this.refresh();
     this.firstFresh = this.positions;
     for (const name of this.entries.keys()) {
       if (BY_HANDLER.test(name) || TIMER.test(name) || /^(run|child):/.test(name)) this.unmet.add(name);
-      this.host.isBegunStored ||= showsSteps(name);
     }
     for (const word of this.text("note:").split(" ")) {
       if (word.startsWith("start:")) this.openSteps.add(word.slice("start:".length));
@@ -88,22 +100,36 @@ export class History {
     }
   }
 
+  /** Takes what has happened while a kept run was parked. */
+  async readOn(): Promise<void> {
+    const delta = deltaOf(this.host.run.claimed) as Delta;
+    this.awaited = [];
+    this.raw.replace(delta);
+    this.addEntries(delta.replaced.filter((it) => it.name.startsWith("note:")));
+    if (this.addPage(delta)) await this.refresh();
+  }
+
   /** Reads the events that have happened during this run. */
   async refresh(): Promise<void> {
-    while (this.addPage(await this.host.ask(() => this.host.run.read(this.read))));
+    while (this.addPage(await this.host.ask(() => this.host.run.read(this.raw.length))));
   }
 
   /** Returns whether another page follows. */
   private addPage({ steps = [], moreSteps = false }: HistoryPage): boolean {
+    this.addEntries(steps);
+    this.raw.add(steps);
+    return moreSteps;
+  }
+
+  private addEntries(steps: readonly WireEntry[]): void {
     for (const step of steps) {
       const { name } = step;
       const value = dataOf(step, "value");
       if (name === ADDITIONS) this.hasAdditions = true;
       else if (!this.has(name) || /^(ended|cause|retried):/.test(name)) this.append(name, value);
-      else if (name.startsWith("start:")) this.entries.set(name, { position: this.position(name), value });
+      else if (/^(start|note):/.test(name)) this.entries.set(name, { position: this.position(name), value });
+      this.host.isBegunStored ||= name !== ADDITIONS && showsSteps(name);
     }
-    this.read += steps.length;
-    return moreSteps;
   }
 
   get isReplayed(): boolean {
@@ -140,7 +166,8 @@ export class History {
 
   /** Notes that the handler has taken a signal, whose mark the history may have. */
   meetMark(signal: string, mark: string): void {
-    const [oldest = mark] = this.unmet;
+    while (this.oldestUnmet !== undefined && !this.unmet.has(this.oldestUnmet)) this.oldestUnmet = this.unmetInOrder.next().value;
+    const oldest = this.oldestUnmet ?? mark;
     // A failure is stored before the marks, and that of a predecessor needs no earlier call.
     const isAhead = this.position(oldest) < this.position(mark) && !oldest.startsWith("failed:after:");
     const isMoved = this.unmet.has(mark) && !this.has("upgraded:") && (this.moved.has(signal) || this.isBehind(mark) || isAhead);

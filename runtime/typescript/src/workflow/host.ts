@@ -29,16 +29,30 @@ export class Host implements Owner {
   isDrained = false;
   hasAskedForAttempt = false;
   isBegunStored = false;
+  /** Whether the handler has made a call after the end, so that the run cannot be kept. */
+  hasDroppedCall = false;
+  /** Whether the run has sent its last report long before its end. */
+  isEvicted = false;
   /** The size of the large values that the run has read or stored. */
   transferredBytes = 0;
   onLoss: (reason: Error) => void = ignore;
+  onResume: () => void = ignore;
   /** Ends the engine's `pause`. */
   wake: () => void = ignore;
 
-  constructor(readonly run: Run) {
+  constructor(public run: Run) {
     this.takesNotes = run.claimed.notes === true;
     this.isAtLevel3 = (run.claimed.level ?? 0) >= 3;
     this.headers = Object.freeze({ ...run.claimed.taskHeaders });
+  }
+
+  /** Lets a kept run go on under another claim. */
+  resume(run: Run): void {
+    run.takeOver?.(this.run);
+    this.run = run;
+    this.end = undefined;
+    this.hasRunStep = false;
+    this.onResume();
   }
 
   get isOver(): boolean {

@@ -29,9 +29,12 @@ export class Interception {
   constructor(private readonly interceptors: Interceptors, private readonly host: Host, private readonly history: History) {}
 
   private get task(): RunningTask {
-    const { id, kind, attempt, serialKey: key, fairTenant: tenant, traceparent, tracestate } = this.host.run.claimed;
-    const { headers } = this.host;
-    return (this.view ??= Object.freeze({ id: this.history.text("cancel:") || id, kind, attempt, key, tenant, headers, traceparent, tracestate }));
+    const { host } = this;
+    const { id, kind, attempt, serialKey: key, fairTenant: tenant, traceparent, tracestate } = host.run.claimed;
+    if (this.view) return this.view;
+    const view = { id: this.history.text("cancel:") || id, kind, attempt, key, tenant, headers: host.headers, traceparent, tracestate };
+    // A kept run has one view under all its claims.
+    return (this.view = Object.freeze(Object.defineProperty(view, "attempt", { get: () => host.run.claimed.attempt })));
   }
 
   /**
@@ -105,7 +108,8 @@ export class Interception {
   /** Fails the attempt, also in place of a result or a wait. */
   private fail(thrown: unknown): void {
     const { host } = this;
-    if (host.loss || host.end?.error !== undefined) return host.run.warn(`an interceptor has failed after the end of the run: ${describe(thrown)}`, thrown);
+    const isTooLate = host.loss || host.isEvicted || host.end?.error !== undefined;
+    if (isTooLate) return host.run.warn(`an interceptor has failed after the end of the run: ${describe(thrown)}`, thrown);
     this.failure = { end: endAfter(thrown), thrown };
     host.end = undefined;
     host.leave(this.failure.end);

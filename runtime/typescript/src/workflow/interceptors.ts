@@ -57,7 +57,7 @@ export type RunOutcome = "completed" | "waiting" | "continued" | "lost";
 export interface Interceptor {
   /** Wraps the start of a task or of a new child, in the caller's context. For a child, an error fails the parent's attempt. */
   start?(task: StartingTask, next: (changes?: StartChanges) => Promise<void>): unknown;
-  /** Wraps each run of a handler. `next` settles at every end of the run, also at a wait, and rejects only for a failure. */
+  /** Wraps each run of a handler. `next` settles at every end of the run, also at a wait that does not keep it, and rejects only for a failure. */
   run?(task: RunningTask, next: () => Promise<RunOutcome>): unknown;
   /** Wraps each try of a step. `next` settles as the step's work does. */
   step?(task: RunningTask, step: StepContext, next: () => Promise<unknown>): unknown;

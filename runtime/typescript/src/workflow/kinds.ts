@@ -26,6 +26,8 @@ export interface KindOptions<P, R> {
   readonly retention?: Duration;
   /** How many of its handlers each worker runs at a time, in slots of their own: 1 to 10,000. By default, kinds share the slots of the worker. */
   readonly concurrency?: number;
+  /** How many of its waiting runs each worker keeps alive, so that they go on without a replay: 0 (the default) to 10,000. */
+  readonly keepAlive?: number;
   /** Your classes of errors that steps and children throw, so that `instanceof` knows their stored copies. */
   readonly errors?: readonly ErrorClass[];
   /** Refuses a value that would not arrive as it was. By default, such a value travels with a warning. */
@@ -49,7 +51,7 @@ export interface Signal<T = unknown, R = unknown> {
 /** Declares a kind: `kind<Order, string>("order")`, or `kind("order", { payload: Order })` with a schema. */
 export function kind<P = unknown, R = unknown>(name: string, options: KindOptions<P, R> = {}): Kind<P, R> {
   const what = `kind '${name}'`;
-  checkOptions(what, options, ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "errors", "strict"]);
+  checkOptions(what, options, ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "errors", "strict"]);
   checkSchemas(what, options.payload, options.result);
   const { retries = 10, backoff = { first: 200, longest: 30_000 }, timeout, errors = [] } = options;
   checkRange(`the retries of ${what}`, retries, 0, 100);
@@ -58,6 +60,7 @@ export function kind<P = unknown, R = unknown>(name: string, options: KindOption
   if (timeout !== undefined) checkRange(`the time-out of ${what} in ms`, millis(timeout), 100, millis("30d"));
   if (options.retention !== undefined) checkRange(`the retention of ${what} in ms`, millis(options.retention), 1_000, millis("3650d"));
   if (options.concurrency !== undefined) checkRange(`the concurrency of ${what}`, options.concurrency, 1, 10_000);
+  if (options.keepAlive !== undefined) checkRange(`'keepAlive' of ${what}`, options.keepAlive, 0, 10_000);
   if (new Set(errors.map((it) => it.name)).size < new Set(errors).size) {
     throw new InvalidValue(`${what} has two classes of errors with one name; rename one`);
   }

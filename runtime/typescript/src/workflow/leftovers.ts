@@ -30,9 +30,12 @@ class EndedRuns {
     this.bytes += run.bytes;
     for (const oldest of this.runs) {
       if (this.bytes <= MAX_BYTES) break;
-      this.runs.delete(oldest);
-      this.bytes -= oldest.bytes;
+      this.delete(oldest);
     }
+  }
+
+  delete(run: EndedRun): void {
+    if (this.runs.delete(run)) this.bytes -= run.bytes;
   }
 
   /** Returns the owners of the runs that had pending promises. */
@@ -79,11 +82,16 @@ export class Leftovers {
     return () => stopInterval(timer);
   }
 
-  add(unwind: () => boolean, valueBytes: number, isLikelyHolder: boolean): void {
+  /** Returns what forgets the run, for a kept one that goes on. */
+  add(unwind: () => boolean, valueBytes: number, isLikelyHolder: boolean): (() => void) | undefined {
     if (this.holdsPermits || (isLikelyHolder && hasFreedHandler)) return void unwind();
     const run = { owner: this, bytes: valueBytes + RUN_BYTES, unwind };
     this.runs.add(run);
     if (isLikelyHolder) likelyHolders.add(run);
+    return () => {
+      this.runs.delete(run);
+      likelyHolders.delete(run);
+    };
   }
 
   /** Watches a handler that waits for a promise which is not its task's. */

@@ -207,4 +207,17 @@ export class Outbox {
     const isKnown = this.host.isBegunStored || rest.slice(0, bodies.length).some((it) => showsSteps(it.entry));
     return this.host.hasRunStep && !isKnown ? [{ name: "begun:", value: "" }, ...bodies] : bodies;
   }
+
+  /** Forgets the requests that `close` has returned. */
+  clear(): void {
+    [this.ahead, this.others, this.start, this.riders] = [[], [], [], []];
+  }
+
+  /** Takes the requests of a kept run's next claim. */
+  reopen(): void {
+    this.isClosed = false;
+    this.lingerMillis = Infinity;
+    this.chunks = this.chunkBytes = 0;
+    this.room = undefined;
+  }
 }

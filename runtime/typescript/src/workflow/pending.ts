@@ -32,6 +32,7 @@ export class Door {
     }
     try {
       if (host.end && host.end.error === undefined && !this.turns.isUnwound) {
+        host.hasDroppedCall = true;
         host.run.warn(host.end.waitFor ? OUT_OF_TURN : AFTER_END);
       }
       host.checkGoesOn();

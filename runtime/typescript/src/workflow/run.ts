@@ -3,6 +3,7 @@
 import type { Schema } from "../values/schema.js";
 import type { TaskHeaders } from "./headers.js";
 import type { Interceptors } from "./interceptors.js";
+import type { WaitingTasks } from "./waiting-tasks.js";
 
 /** An entry of a history. */
 export interface WireEntry {
@@ -72,6 +73,10 @@ export interface Report extends End {
 export interface Run {
   readonly claimed: Claimed;
   readonly interceptors?: Interceptors;
+  /** Without this, each wait leads to a replay of a history that comes from the mesh. */
+  readonly waiting?: WaitingTasks;
+  /** Learns that this claim resumes the handler of an earlier one. */
+  takeOver?(earlier: Run): void;
   /** Asks the mesh whether the run still holds its task, and aborts the run if not. Never rejects. */
   confirm?(): Promise<void>;
   store(steps: readonly StepRequest[]): Promise<void>;
@@ -99,7 +104,7 @@ export interface Run {
   readonly cancelsOnce?: boolean;
 }
 
-/** A handler that runs. Its promises never reject. */
+/** A handler that runs under one claim. Its promises never reject. */
 export interface Execution {
   /** The last report; undefined if the run is lost. */
   readonly report: Promise<Report | undefined>;
@@ -117,6 +122,8 @@ export interface Execution {
   abort(reason?: Error): void;
   /** Loses the run after the end of its worker or its lease, and spares no step. */
   abortAll(reason: Error): void;
+  /** Evicts the run if it is parked in the wait of this report, because the mesh may lack that wait. */
+  evict?(): void;
   /** Resolves when the run is over, none of its code works any more, and its late results are sent. */
   idle(): Promise<void>;
 }

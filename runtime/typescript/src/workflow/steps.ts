@@ -65,7 +65,9 @@ class Try implements ResumableStep {
 
 /** Runs and retries the steps of one run. */
 export class Steps {
-  readonly all: Step[] = [];
+  /** Without the steps whose results the handler has got, so that a long run does not keep their functions. */
+  readonly all = new Set<Step>();
+  hasEmittedOutside = false;
   readonly checkpoints: Checkpoints;
   readonly running = new Set<Step>();
   /** Until the timer of a retry is over. */
@@ -94,7 +96,7 @@ export class Steps {
 
   add(step: Step): void {
     const { history } = this;
-    this.all.push(step);
+    this.all.add(step);
     history.meet(step.name);
     while (history.has(`start:${step.retryTimer(1)}`)) {
       step.retried++;
@@ -306,6 +308,7 @@ export class Steps {
   /** Adds a chunk of a step, or with an empty name of the handler. Never rejects. */
   async emit(step: string, chunk: unknown, halves = this.halvesOutsideSteps): Promise<void> {
     const { host } = this;
+    this.hasEmittedOutside ||= step === "";
     try {
       if (step) host.checkTakesWork();
       else host.checkGoesOn();
@@ -374,9 +377,15 @@ export class Steps {
     }
   }
 
+  /** Stops the search for stalled steps, until another step starts. */
+  rest(): void {
+    this.stopWatching?.();
+    this.stopWatching = undefined;
+  }
+
   /** @param spares whether the steps inside `uncancellable` that start at most once go on */
   abort(reason: () => Error, spares: boolean): void {
-    this.stopWatching?.();
+    this.rest();
     for (const step of this.tries.keys()) {
       if (!(spares && step.isSpared)) scopes.run({ owner: this.host, step }, () => step.abort(reason()));
     }

@@ -3,6 +3,7 @@ import type { Flow } from "./flow.js";
 import { OLD_WAY } from "./history.js";
 import { Leftovers, RunEnded } from "./leftovers.js";
 import { storing } from "./outbox.js";
+import type { End } from "./run.js";
 import { NextSignal, type Source, Step } from "./sources.js";
 import { AllWait, MAX_AWAITED, type Wait } from "./waits.js";
 
@@ -54,7 +55,8 @@ export class Turns {
   private contested = 0;
   private noted = "";
 
-  constructor(private readonly flow: Flow) {}
+  /** @param leave ends the run for a wait. It throws, unless the run is kept and a claim resumes it. */
+  constructor(private readonly flow: Flow, private readonly leave: (end: End) => Promise<void>) {}
 
   /** Whether something that the history does not know has woken the present code. */
   get isOutOfTurn(): boolean {
@@ -278,7 +280,7 @@ export class Turns {
 
   /** Returns when something may have changed, or ends the run for a wait. */
   private async advance(pollMillis: number): Promise<void> {
-    const { cancels, history, host, steps } = this.flow;
+    const { cancels, history, steps } = this.flow;
     const awaited = this.missing();
     const { call } = this.enter(this.open[0] as Open);
     this.flow.beginNew(call);
@@ -288,7 +290,7 @@ export class Turns {
     const due = steps.takeDue((it) => !cancels.isPending || it.plan.isShielded || own.includes(it));
     if (steps.running.size === 0) {
       this.checkNotSwallowed();
-      throw host.leave({ waitFor: bounded([...new Set([...events, ...[...own, ...steps.paused].map((it) => it.retryTimer())])]) });
+      return this.leave({ waitFor: bounded([...new Set([...events, ...[...own, ...steps.paused].map((it) => it.retryTimer())])]) });
     }
     const stand = `${call} ${this.contested}`;
     if (due.length > 0 || stand !== this.noted) {

@@ -1,0 +1,78 @@
+import type { Execution, Report } from "./run.js";
+
+/** The handler's run behind a stint. */
+export type Working = Omit<Execution, "report">;
+
+/** A handler's run under one claim. A kept run has a stint for each claim, and an earlier stint cannot disturb a later one. */
+export class Stint implements Execution {
+  readonly report: Promise<Report | undefined>;
+  private resolve!: (report: Report | undefined) => void;
+
+  constructor(private working: Working) {
+    this.report = new Promise((resolve) => (this.resolve = resolve));
+  }
+
+  /** Gives the last report. A later one is dropped. */
+  end(report: Report | undefined): void {
+    this.resolve(report);
+  }
+
+  /**
+   * Gives the report of a wait, and lets go of the run.
+   *
+   * @param idle resolves when the work of timed-out steps has returned
+   */
+  endParked(report: Report, idle: Promise<void>, evict: () => void): void {
+    const { hasUnknownStep, isBegunStored } = this.working;
+    const ignore = (): void => undefined;
+    this.working = {
+      thrown: undefined,
+      failedStep: undefined,
+      hasUnknownStep,
+      isBegunStored,
+      hasSparedWork: false,
+      abort: ignore,
+      abortAll: ignore,
+      evict,
+      idle: () => idle,
+    };
+    this.resolve(report);
+  }
+
+  get thrown(): unknown {
+    return this.working.thrown;
+  }
+
+  get failedStep(): string | undefined {
+    return this.working.failedStep;
+  }
+
+  get hasUnknownStep(): boolean {
+    return this.working.hasUnknownStep;
+  }
+
+  get isBegunStored(): boolean {
+    return this.working.isBegunStored;
+  }
+
+  get hasSparedWork(): boolean {
+    return this.working.hasSparedWork;
+  }
+
+  abort(reason?: Error): void {
+    this.working.abort(reason);
+  }
+
+  abortAll(reason: Error): void {
+    this.working.abortAll(reason);
+  }
+
+  evict(): void {
+    this.working.evict?.();
+  }
+
+  async idle(): Promise<void> {
+    await this.report;
+    await this.working.idle();
+  }
+}
