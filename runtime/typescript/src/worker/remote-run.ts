@@ -15,6 +15,7 @@ import type { Kind } from "../workflow/kinds.js";
 import type { Claimed, Execution, HistoryPage, Report, Run, StepRequest } from "../workflow/run.js";
 import type { Handler } from "../workflow/task.js";
 import type { WaitingTasks } from "../workflow/waiting-tasks.js";
+import { BATCH, type Head, withBatch } from "./key-batch.js";
 import type { Reports } from "./reports.js";
 
 /** The tries of an upload, a second apart, while the kind's share of the disk is full. */
@@ -51,20 +52,28 @@ class Caller implements CallingRun {
 }
 
 /** One run of a claimed task, and its requests. */
-export class RemoteRun implements Run {
+export class RemoteRun implements Run, Head {
   readonly startedAt = performance.now();
   readonly execution: Execution;
+  /** The last report, with the results of a key's batch; undefined if the run is lost. */
+  readonly report: Promise<Report | undefined>;
   #caller: Caller;
   #unsentProgress: string | undefined;
   #returned: Promise<void> | undefined;
   /** Whether the mesh may still count the task as held, although this run sends nothing more. */
   isDropped = false;
 
-  constructor(readonly claimed: Claimed, readonly session: Session, private readonly host: Host, { kind, handler }: Registered) {
+  constructor(readonly claimed: Claimed, readonly session: Session, private readonly host: Host, private readonly registered: Registered) {
     this.#caller = new Caller(this, host);
-    const begin = (): Execution => callingRun.run(this.#caller, execute, this, kind, handler);
+    this.execution = this.begin(this);
+    this.report = this.execution.report.then((it) => it && withBatch(this, registered.kind, it, this.execution.keyState));
+  }
+
+  begin(run: Run): Execution {
+    const { kind, handler } = this.registered;
+    const begin = (): Execution => callingRun.run(this.#caller, execute, run, kind, handler);
     // Without interceptors, a program has only the start of its worker to give the handlers a context.
-    this.execution = this.interceptors ? outsideCaller(begin) : begin();
+    return this.interceptors ? outsideCaller(begin) : begin();
   }
 
   get interceptors(): Interceptors | undefined {
@@ -122,8 +131,11 @@ export class RemoteRun implements Run {
   }
 
   warn(message: string, error?: unknown, step?: string): void {
-    const { id, kind } = this.claimed;
-    this.host.api.warn(`task '${id}': ${message}`, error, { task: id, kind, ...(step && { step }) });
+    this.warnOf(this.claimed.id, message, error, step);
+  }
+
+  warnOf(id: string, message: string, error?: unknown, step?: string): void {
+    this.host.api.warn(`task '${id}': ${message}`, error, { task: id, kind: this.claimed.kind, ...(step && { step }) });
   }
 
   logRetry(step: string, error: unknown): void {
@@ -144,14 +156,14 @@ export class RemoteRun implements Run {
     try {
       await this.#report("result", this.#checkLocks(report)).catch(async (refusal: unknown) => {
         if (!isInvalid(refusal)) throw refusal;
-        const steps = this.#withoutWait(report);
+        const steps = this.#withoutEnd(report);
         // Finished steps must not run again when somebody retries the task.
         if (steps.length > 0) await this.#tell("steps", { steps });
         await this.#report("result", { error: messageOf(refusal), permanent: true });
       });
       return true;
     } catch (error) {
-      this.#withoutWait(report);
+      this.#withoutEnd(report);
       this.#noteFailure(error);
       return false;
     }
@@ -161,13 +173,13 @@ export class RemoteRun implements Run {
     const [lock] = this.#caller.locks;
     if (!lock || !report.waitFor) return report;
     const error = `the handler waits while it holds lock '${lock.name}', but a wait ends the run; take and release the lock inside one step`;
-    return { steps: this.#withoutWait(report), error, permanent: true };
+    return { steps: this.#withoutEnd(report), error, permanent: true };
   }
 
-  /** Evicts a run whose wait the mesh may lack. Returns the other requests of its report. */
-  #withoutWait({ steps }: Report): StepRequest[] {
+  /** Evicts a run whose end the mesh may lack. Returns the requests that count without that end. */
+  #withoutEnd({ steps }: Report): StepRequest[] {
     this.execution.evict?.();
-    return steps.filter((it) => it.name !== CACHED);
+    return steps.filter((it) => it.name !== CACHED && !it.name.startsWith(BATCH));
   }
 
   /** Releases the locks that the handler has left, because a run may end without its `finally`. */

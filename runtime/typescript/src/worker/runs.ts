@@ -80,7 +80,7 @@ export class Runs {
   /** Sees a run through to its end. */
   async follow(run: RemoteRun): Promise<void> {
     for (const set of [this.#all, this.#withSlot, this.unreported]) set.add(run);
-    const report = await run.execution.report;
+    const report = await run.report;
     const delivery = report && run.deliver(report);
     const idle = this.#awaitIdle(run);
     if (!(await delivery)) {

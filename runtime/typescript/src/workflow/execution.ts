@@ -67,6 +67,10 @@ class HandlerRun implements Keepable {
     this.ended = this.execute().then((report) => this.keeping.stint.end(report));
   }
 
+  get keyState(): Data | undefined {
+    return this.flow.values.nextKeyState ?? this.flow.history.entries.get("key:")?.value;
+  }
+
   get hasUnknownStep(): boolean {
     return this.host.hasRunStep && !this.host.isBegunStored;
   }

@@ -5,6 +5,8 @@ import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
 import type { Schema } from "../values/schema.js";
 
+const KIND_OPTIONS = ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "onlyState", "errors", "strict"];
+
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
 /** The pause before the first retry, which each retry doubles, and the longest pause. */
@@ -28,6 +30,8 @@ export interface KindOptions<P, R> {
   readonly concurrency?: number;
   /** How many of its waiting runs each worker keeps alive, so that they go on without a replay: 0 (the default) to 10,000. */
   readonly keepAlive?: number;
+  /** Promises that the handler changes nothing but the state of its key. Several tasks of a key then share a commit, and may run again unseen. */
+  readonly onlyState?: boolean;
   /** Your classes of errors that steps and children throw, so that `instanceof` knows their stored copies. */
   readonly errors?: readonly ErrorClass[];
   /** Refuses a value that would not arrive as it was. By default, such a value travels with a warning. */
@@ -51,7 +55,7 @@ export interface Signal<T = unknown, R = unknown> {
 /** Declares a kind: `kind<Order, string>("order")`, or `kind("order", { payload: Order })` with a schema. */
 export function kind<P = unknown, R = unknown>(name: string, options: KindOptions<P, R> = {}): Kind<P, R> {
   const what = `kind '${name}'`;
-  checkOptions(what, options, ["payload", "result", "retries", "backoff", "timeout", "retention", "concurrency", "keepAlive", "errors", "strict"]);
+  checkOptions(what, options, KIND_OPTIONS);
   checkSchemas(what, options.payload, options.result);
   const { retries = 10, backoff = { first: 200, longest: 30_000 }, timeout, errors = [] } = options;
   checkRange(`the retries of ${what}`, retries, 0, 100);

@@ -1,5 +1,6 @@
 /** What a run of a handler needs from the mesh. The data has the form of the HTTP routes. */
 
+import type { Data } from "../values/data.js";
 import type { Schema } from "../values/schema.js";
 import type { TaskHeaders } from "./headers.js";
 import type { Interceptors } from "./interceptors.js";
@@ -43,6 +44,8 @@ export interface Claimed extends HistoryPage {
   readonly tracestate?: string;
   readonly taskHeaders?: TaskHeaders;
   readonly tags?: Readonly<Record<string, string>>;
+  /** The next tasks of its key, which stay queued. */
+  readonly batch?: readonly (Claimed & { readonly ticket: string })[];
 }
 
 export interface End {
@@ -112,6 +115,8 @@ export interface Execution {
   readonly thrown: unknown;
   /** The step whose failure the handler has thrown, if any. */
   readonly failedStep: string | undefined;
+  /** The state of the task's key after a report with a result; undefined without a key. */
+  readonly keyState: Data | undefined;
   /** Whether a step has run that the mesh knows nothing of. Send `begun:` before such a task is returned. */
   readonly hasUnknownStep: boolean;
   /** Whether the mesh knows that the handler uses steps. */

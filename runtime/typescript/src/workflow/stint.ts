@@ -1,3 +1,4 @@
+import type { Data } from "../values/data.js";
 import type { Execution, Report } from "./run.js";
 
 /** The handler's run behind a stint. */
@@ -28,6 +29,7 @@ export class Stint implements Execution {
     this.working = {
       thrown: undefined,
       failedStep: undefined,
+      keyState: undefined,
       hasUnknownStep,
       isBegunStored,
       hasSparedWork: false,
@@ -45,6 +47,10 @@ export class Stint implements Execution {
 
   get failedStep(): string | undefined {
     return this.working.failedStep;
+  }
+
+  get keyState(): Data | undefined {
+    return this.working.keyState;
   }
 
   get hasUnknownStep(): boolean {
