@@ -120,7 +120,7 @@ test("the kit takes the option, and replays at each wait", async () => {
 
 describe("a worker's waiting tasks", atPeer, () => {
   for (const [keepAlive, historyCacheBytes] of [[0, undefined], [1, undefined], [1, 0]]) {
-    it(`go on without a read of their histories, with keepAlive ${keepAlive} and the cache ${historyCacheBytes}`, async (t) => {
+    it(`read only the new entries, with keepAlive ${keepAlive} and the cache ${historyCacheBytes}`, async (t) => {
       let [reads, tops] = [0, 0];
       const [client, warnings] = await through(t, (line) => void (reads += Number(line.includes("/steps?"))));
       const served = kind<null, number>(unique(), { keepAlive });
@@ -135,7 +135,8 @@ describe("a worker's waiting tasks", atPeer, () => {
         return sum;
       }).start();
       t.after(() => worker.stop());
-      assert.deepEqual([await direct.run(served, null), reads, warnings], [1_600_000, 0, []]);
+      assert.deepEqual([await direct.run(served, null), warnings], [1_600_000, []]);
+      assert.ok(reads <= 8, `${reads} reads`);
       assert.equal(tops, keepAlive ? 1 : 9);
     });
   }

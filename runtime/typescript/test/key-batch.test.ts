@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { test } from "node:test";
 import { type ContextHandler, type Kind, kind, type TaskContext, Worker } from "../src/index.js";
 import { withBatch } from "../src/worker/key-batch.js";
@@ -23,9 +22,9 @@ interface Setting {
   readonly ageMillis?: number;
 }
 
-/** Returns the requests that a head with the state 10 gets from its batch. Time stands still, except for timers. */
+/** Returns the requests that a head with the state 10 gets from its batch. The head has always the same age. */
 async function requestsOf(payloads: unknown[], handler: ContextHandler, setting: Setting = {}): Promise<string[]> {
-  const { declared = counter, level = 3, report = { result: "10", steps: [] }, ageMillis = 0 } = setting;
+  const { declared = counter, level = 3, report = { result: "10", steps: [] }, ageMillis = -60_000 } = setting;
   const own = { kind: declared.name, token: 1, attempt: 1, serialKey: "k" };
   const batch = payloads.map((it, at) => ({ ...own, id: `t${at}`, ticket: `${at}.x`, payload: JSON.stringify(it) }));
   const head: Parameters<typeof withBatch>[0] = {
@@ -69,11 +68,16 @@ test("a task that fails or needs the mesh ends the batch, and none of its steps 
   }
 });
 
-test("a slow task is stopped, and a slow head has no batch", async () => {
-  let stopped: Promise<unknown> | undefined;
-  const slow: ContextHandler = (it, task) => (it === "slow" ? (stopped = once(task.abortSignal, "abort")).then(() => new Promise(() => {})) : add(it, task));
-  assert.deepEqual(await requestsOf([1, "slow", 1], slow), ["=", ":key:0.x=11", ":result:0.x=11"]);
-  assert.ok(await stopped);
+test("a slow task is stopped, and a slow head has no batch", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  let signal: AbortSignal | undefined;
+  const slow: ContextHandler = (it, task) => {
+    if (it !== "slow") return add(it, task);
+    signal = task.abortSignal;
+    return new Promise(() => t.mock.timers.tick(251));
+  };
+  assert.deepEqual(await requestsOf([1, "slow", 1], slow, { ageMillis: 0 }), ["=", ":key:0.x=11", ":result:0.x=11"]);
+  assert.ok(signal?.aborted);
   assert.deepEqual(await requestsOf([1], add, { ageMillis: 51 }), ["="]);
 });
 

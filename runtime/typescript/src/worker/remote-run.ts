@@ -89,13 +89,11 @@ export class RemoteRun implements Run, Head {
     this.#caller.run = this;
   }
 
-  async store(steps: readonly StepRequest[]): Promise<void> {
-    try {
-      await this.#report("steps", { steps });
-    } catch (error) {
+  store(steps: readonly StepRequest[]): Promise<void> {
+    return this.#report("steps", { steps }).catch((error: unknown) => {
       if (!isInvalid(error)) this.#noteFailure(error);
       throw error;
-    }
+    });
   }
 
   read(from: number): Promise<HistoryPage> {
@@ -203,11 +201,11 @@ export class RemoteRun implements Run, Head {
     this.isDropped = !(this.claimed.notes && (await this.#tell("return", {})));
   }
 
-  async #report(to: "steps" | "result", fields: object): Promise<void> {
+  #report(to: "steps" | "result", fields: object): Promise<void> {
     const { api, reports, signal } = this.host;
     const body = JSON.stringify({ token: this.claimed.token, ...fields });
-    if (await reports.tryWithOthers(to === "steps" ? "running" : "results", this.claimed.id, body)) return;
-    await this.#repeat(() => api.send({ method: "POST", path: this.#path(to), body, signal }));
+    const sendSingly = async (): Promise<void> => void (await this.#repeat(() => api.send({ method: "POST", path: this.#path(to), body, signal })));
+    return reports.send(to === "steps" ? "running" : "results", this.claimed.id, body, sendSingly);
   }
 
   /** Repeats a request while a gateway refuses it, so that a brief refusal does not cost the result of a step. */

@@ -25,10 +25,11 @@ export class Reports {
 
   constructor(private readonly api: Api, private readonly signal: AbortSignal) {}
 
-  /** Returns whether the mesh has recorded a report. If not, the run repeats it singly, and so gets its own answer. */
-  tryWithOthers(list: Waiting["list"], id: string, json: string): Promise<boolean> | false {
-    if (Buffer.byteLength(json) > MAX_REPORT_BYTES || performance.now() < this.#pausedUntil) return false;
-    return new Promise((resolve) => {
+  /** Sends a report with others. If the mesh has not recorded it, the run repeats it singly, and so gets its own answer. */
+  send(list: Waiting["list"], id: string, json: string, sendSingly: () => Promise<void>): Promise<void> {
+    if (Buffer.byteLength(json) > MAX_REPORT_BYTES || performance.now() < this.#pausedUntil) return sendSingly();
+    return new Promise((settle) => {
+      const resolve = (isRecorded: boolean): void => settle(isRecorded ? undefined : sendSingly());
       if (this.#waiting.push({ list, id, json, resolve }) > 1) return;
       if (this.#underWay === 0) setImmediate(this.#flush);
       else this.#timer = setTimeout(this.#flush, PATIENCE_MILLIS);

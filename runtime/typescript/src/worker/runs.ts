@@ -82,14 +82,14 @@ export class Runs {
     for (const set of [this.#all, this.#withSlot, this.unreported]) set.add(run);
     const report = await run.report;
     const delivery = report && run.deliver(report);
-    const idle = this.#awaitIdle(run);
+    const idle = run.execution.isIdle ? this.#freeSlot(run) : this.#awaitIdle(run);
     if (!(await delivery)) {
       await idle;
       await run.giveBack();
       if (run.isDropped) this.doubted.add(run.session);
     }
     this.#remove(run, this.unreported);
-    await idle;
+    if (idle) await idle;
     this.#remove(run, this.#all);
   }
 
@@ -102,6 +102,10 @@ export class Runs {
     }, ABORT_MILLIS).unref();
     await run.execution.idle();
     clearTimeout(timer);
+    this.#freeSlot(run);
+  }
+
+  #freeSlot(run: RemoteRun): undefined {
     run.releaseLocks();
     this.#remove(run, this.#withSlot);
   }

@@ -43,6 +43,7 @@ export class Defaults {
     const names = [NOTE];
     while (this.history.has(`${STEP}${this.steps + 1}`)) names.push(`${STEP}${++this.steps}`);
     for (const name of names) {
+      if (!this.history.has(name)) continue;
       this.history.meet(name);
       const data = this.history.value(name);
       const kept = parse(data); // another library may have written this entry in its own form
@@ -51,6 +52,7 @@ export class Defaults {
   }
 
   store(): void {
+    if (this.unstored.length === 0) return;
     for (const data of this.unstored.splice(0)) this.history.store(`${STEP}${++this.steps}`, data);
   }
 

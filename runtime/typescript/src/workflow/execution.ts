@@ -6,8 +6,8 @@
  * the reports in outbox.ts, and the way from one claim to the next in keeping.ts.
  */
 
-import { type Data, dataOf, field, sizeOf } from "../values/data.js";
-import { encode } from "../values/encoding.js";
+import { type Data, dataOf, field, needsReference, sizeOf } from "../values/data.js";
+import { encode, soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { Calls } from "./calls.js";
 import { PAYLOAD } from "./defaults.js";
@@ -81,6 +81,10 @@ class HandlerRun implements Keepable {
 
   get hasSparedWork(): boolean {
     return this.flow.steps.hasSparedWork;
+  }
+
+  get isIdle(): boolean {
+    return this.flow.steps.isIdle && !this.flow.interception && (this.wasAwaited || !this.isInHandler);
   }
 
   abort(reason: Error = new Cancelled("the run was cancelled, has timed out or has lost its lease")): void {
@@ -167,8 +171,8 @@ class HandlerRun implements Keepable {
     for (const error of host.unhandled.values()) if (!this.isCancel(error)) throw error;
     host.checkGoesOn();
     flow.checkReplayed("has ended");
-    await flow.values.finishKeyState(flow.cancels);
-    const stored = await host.upload("the result", result);
+    if (flow.history.has("key:")) await flow.values.finishKeyState(flow.cancels);
+    const stored = needsReference(result) ? await host.upload("the result", result) : result;
     if (!flow.history.has("cancel:")) turns.warnOfOpenWaits();
     return field("result", stored);
   }
@@ -179,8 +183,8 @@ class HandlerRun implements Keepable {
 
   private async callHandler(): Promise<unknown> {
     const { flow, host, handler } = this;
-    const data = await host.download("the payload", dataOf(host.run.claimed, "payload"));
-    const payload = await flow.values.read("the payload", PAYLOAD, data, this.kind.payload);
+    const data = host.download("the payload", dataOf(host.run.claimed, "payload"));
+    const payload = await soon(data, (it) => flow.values.read("the payload", PAYLOAD, it, this.kind.payload));
     host.checkGoesOn();
     const door = new Door(flow, this.turns);
     this.resting = new Promise<void>((resolve) => (door.onPark = resolve));

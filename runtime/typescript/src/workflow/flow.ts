@@ -1,5 +1,5 @@
 import { type Data, field, sizeOf } from "../values/data.js";
-import type { Soon } from "../values/encoding.js";
+import { soon, type Soon } from "../values/encoding.js";
 import { Cancellation } from "./cancellation.js";
 import { NotCompleted, PermanentFailure, WrongVersion } from "./errors.js";
 import { thaw } from "./failures.js";
@@ -19,6 +19,11 @@ import { Steps } from "./steps.js";
 export const VOTE = "mesh.vote";
 /** The built-in kind that waits for another task, and ends as that task does. */
 export const WINNER = "mesh.winner";
+
+/** Spares the new table that `clear` allocates even for an empty collection. */
+function clear(collection: Map<string, unknown> | Set<string>): void {
+  if (collection.size > 0) collection.clear();
+}
 
 /**
  * The law of a history: a handler sees what it has seen before, and does something new only when it has come across
@@ -160,7 +165,7 @@ export class Flow {
   beginNew(call: string): void {
     this.checkReplayed(`asks for '${call.replace(/^start:/, "")}'`);
     this.values.defaults.markNote();
-    this.history.waitAhead.clear();
+    clear(this.history.waitAhead);
     this.cancels.deliver(call);
   }
 
@@ -175,10 +180,10 @@ export class Flow {
       history.store(`failed:${name}`, failure.frozen);
       this.stored.set(name, failure.error);
     }
-    this.caught.clear();
+    clear(this.caught);
     this.steps.storeUnseenFailures();
     for (const [mark, value] of this.marks) history.store(mark, value);
-    this.marks.clear();
+    clear(this.marks);
   }
 
   /** Gives a signal its number. The history gets the mark when the handler goes on. */
@@ -252,13 +257,13 @@ export class Flow {
     return this.steps.failure(name, position, Object.assign(new NotCompleted(this.history.text(`ended:${name}`)), supersededBy && { supersededBy }));
   }
 
-  async resultOf(source: Source): Promise<unknown> {
+  resultOf(source: Source): Soon<unknown> {
     const what = `the value of '${source.entry}'`;
     this.host.run.noteRead?.(source.entry);
     const fresh = source instanceof Step ? source.fresh : undefined;
     if (source instanceof Step) source.fresh = undefined;
-    const data = fresh ?? (await this.host.download(what, this.history.value(source.entry)));
-    const value = await this.values.read(what, source.entry, data, source.schema);
-    return source instanceof NextSignal ? source.wrap(value) : value;
+    const data = fresh ?? this.host.download(what, this.history.value(source.entry));
+    const value = soon(data, (it) => this.values.read(what, source.entry, it, source.schema));
+    return source instanceof NextSignal ? soon(value, source.wrap) : value;
   }
 }

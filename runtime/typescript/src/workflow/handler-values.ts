@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { bytesOf, type Data, MAX_VALUE_BYTES } from "../values/data.js";
-import { decode, encode, type Rules, type Soon } from "../values/encoding.js";
+import { decode, encode, parse, type Rules, type Soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { Origins, type Trace } from "../values/origins.js";
 import { bytes, type Schema } from "../values/schema.js";
@@ -64,14 +64,22 @@ export class HandlerValues {
    *
    * @param of names the value in the same way in every run
    */
-  async read<T>(what: string, of: string, data: Data, schema: Schema<T> | undefined): Promise<T> {
+  read<T>(what: string, of: string, data: Data, schema: Schema<T> | undefined): Soon<T> {
+    try {
+      return schema ? this.readChecked(what, of, data, schema) : (parse(data) as T);
+    } catch (error) {
+      throw this.host.wrongVersion(messageOf(error));
+    }
+  }
+
+  private async readChecked<T>(what: string, of: string, data: Data, schema: Schema<T>): Promise<T> {
     let value: T;
     try {
       value = await decode(what, data, schema);
     } catch (error) {
       throw this.host.wrongVersion(messageOf(error));
     }
-    return schema && schema !== bytes ? this.defaults.apply(what, of, data, schema, value) : value;
+    return schema !== bytes ? this.defaults.apply(what, of, data, schema, value) : value;
   }
 
   /** Returns what reads the state of the key as it is now. */

@@ -236,7 +236,7 @@ export class History {
   }
 
   noteOf(working: Iterable<{ readonly entry: string }>): Unsent {
-    return storing("note:", [...Array.from(working, (it) => `start:${it.entry}`), ...this.awaited].join(" "));
+    return storing("note:", [...working].map((it) => `start:${it.entry}`).concat(this.awaited).join(" "));
   }
 
   note(working: Iterable<{ readonly entry: string }>): void {

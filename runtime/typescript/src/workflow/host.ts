@@ -93,15 +93,13 @@ export class Host implements Owner {
   }
 
   /** Writes or reads the history. */
-  async ask<T>(request: () => Promise<T>): Promise<T> {
+  ask<T>(request: () => Promise<T>): Promise<T> {
     if (this.loss) throw LEFT;
-    try {
-      return await scopes.run(undefined, request);
-    } catch (error) {
+    return scopes.run(undefined, request).catch((error: unknown) => {
       if (error instanceof MeshError && [400, 413].includes(error.status)) throw this.refuse(error.message);
       this.lose(new Cancelled(`the run is lost: ${messageOf(error)}`, { cause: error }));
       throw LEFT;
-    }
+    });
   }
 
   requireNotes(what: string): void {

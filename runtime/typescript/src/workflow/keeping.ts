@@ -131,7 +131,7 @@ export class Keeping {
           return this.run.ended;
         },
       };
-      this.current.endParked(report, steps.idle(), () => leave(false));
+      this.current.endParked(report, steps.isIdle ? undefined : steps.idle(), () => leave(false));
       waiting.park(id, kind, parked);
       // The handler may hold the permit of a limiter for which other handlers wait.
       const unwind = (): boolean => {

@@ -9,8 +9,8 @@ import { scopes } from "./scope.js";
  * A lost run sends them before it is given back, so that the clean-up does not repeat their steps.
  */
 export class LateResults {
-  /** Resolves when no late report is under way. */
-  sent: Promise<void> = Promise.resolve();
+  /** Resolves when no late report is under way; undefined before the first. */
+  sent: Promise<void> | undefined;
   /** By step. */
   private readonly unconfirmed = new Map<string, StepRequest[]>();
 
@@ -38,7 +38,7 @@ export class LateResults {
     for (const results of this.unconfirmed.values()) {
       // Without the last request, the report would let the clean-up begin.
       const report = [...begun, ...results, { name: "note:working" }];
-      this.sent = this.sent.then(() => scopes.run(undefined, () => host.run.store(report))).catch(ignore);
+      this.sent = (this.sent ?? Promise.resolve()).then(() => scopes.run(undefined, () => host.run.store(report))).catch(ignore);
     }
     this.unconfirmed.clear();
   }

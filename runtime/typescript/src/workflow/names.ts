@@ -80,6 +80,7 @@ export class Names {
 
   load(): void {
     const note = this.history.text(NOTE);
+    if (!note) return;
     this.noteBytes = note.length;
     for (const line of note.split("\n")) {
       const [name, ...fingerprints] = line.split(" ");

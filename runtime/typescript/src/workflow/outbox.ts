@@ -29,7 +29,7 @@ export function unsent(entry: string, body: Unsent["body"], valueBytes = 0): Uns
 }
 
 export function storing(name: string, value: Data = ""): Unsent {
-  return unsent(name, { name, ...field("value", value) }, sizeOf(value));
+  return unsent(name, typeof value === "string" ? { name, value } : { name, ...field("value", value) }, sizeOf(value));
 }
 
 /** Returns whether an entry tells the mesh that the handler uses steps. */
@@ -165,7 +165,7 @@ export class Outbox {
       const own = round.splice(0, batchLength(round));
       const batch = [...this.riders.splice(0), ...this.framed(own, isFlush)];
       try {
-        const bodies = await bodiesOf(batch);
+        const bodies = batch.some(isPromised) ? await bodiesOf(batch) : batch.map((it) => it.body as StepRequest);
         await host.ask(() => host.run.store(bodies));
       } catch (error) {
         // A bad child must not cost the results before it, so those go with the end of the run.

@@ -1,5 +1,6 @@
 /** The door between a handler and the engine. */
 
+import type { Soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { Cancelled, PermanentFailure } from "./errors.js";
 import type { Flow } from "./flow.js";
@@ -81,7 +82,7 @@ export class Door {
   }
 
   get<T>(source: Source): Promise<T> {
-    return this.turns.wait(new AllWait(this.flow, source.entry, [source], () => this.flow.resultOf(source) as Promise<T>));
+    return this.turns.wait(new AllWait(this.flow, source.entry, [source], () => this.flow.resultOf(source) as Soon<T>));
   }
 }
 

@@ -22,6 +22,7 @@ function includes(point: Point, other: Point): boolean {
 
 export function follows(point: Point, earlier: Point): boolean {
   if (earlier === START || includes(point, earlier)) return true;
+  if (point.parents.length === 0) return false;
   const found = new Set([point]);
   for (const it of found) {
     if (includes(it, earlier)) return true;

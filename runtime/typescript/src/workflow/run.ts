@@ -123,6 +123,8 @@ export interface Execution {
   readonly isBegunStored: boolean;
   /** Whether a step works that `abort` spares: one inside `uncancellable` that starts at most once. */
   readonly hasSparedWork: boolean;
+  /** Whether `idle` has nothing to wait for, once there is a report. */
+  readonly isIdle: boolean;
   /** Loses a run that the mesh has stopped, and aborts its AbortSignals. */
   abort(reason?: Error): void;
   /** Loses the run after the end of its worker or its lease, and spares no step. */

@@ -1,4 +1,5 @@
 import { type Data, sizeOf, textOf } from "../values/data.js";
+import { soon, type Soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { hasTags } from "../values/tags.js";
 import { Checkpoints } from "./checkpoints.js";
@@ -33,7 +34,7 @@ class Halves {
 
 /** One call of a step's work. */
 class Try implements ResumableStep {
-  readonly controller = new AbortController();
+  private readonly controller = new AbortController();
   isOver = false;
   private readonly halves = new Halves();
 
@@ -77,7 +78,7 @@ export class Steps {
   private readonly failed: Step[] = [];
   private readonly done: [Step, Outcome][] = [];
   /** The work that has not returned, also after a time-out. */
-  private readonly tries = new Map<Try, Promise<void>>();
+  private readonly tries = new Map<Try, Promise<unknown>>();
   /** The steps that have begun, until their outcomes are recorded. */
   private readonly begun = new Set<Step>();
   /** The steps with late results, until those are kept. */
@@ -153,6 +154,7 @@ export class Steps {
 
   /** Stores the failures that the handler has not got, so that no wait lets their steps run again. */
   storeUnseenFailures(): void {
+    if (this.failed.length === 0) return;
     for (const step of this.failed.splice(0)) {
       if (!step.isSeen && step.failure?.frozen) this.storeUnseen(step, step.failure.frozen);
     }
@@ -229,10 +231,7 @@ export class Steps {
       this.host.hasRunStep = true;
       this.begun.add(step);
       this.stopWatching ??= Leftovers.watchSteps(() => this.tries.keys(), this.warnOfStall);
-      const ended = this.work(step).then(
-        (result) => this.keep(step, result),
-        (error: unknown) => this.finish(step, { error }),
-      );
+      const ended = this.work(step);
       if (this.mayEndLate(step)) {
         this.ending.add(ended);
         void ended.then(() => this.ending.delete(ended));
@@ -253,51 +252,60 @@ export class Steps {
     );
   };
 
-  private work(source: Step): Promise<unknown> {
+  /** Calls the work of a step. Resolves when that has returned, and its outcome is kept. */
+  private work(source: Step): Promise<void> {
     const { name, plan: { work, timeoutMillis, context, isAtMostOnce } } = source;
     const { run } = this.host;
     const step = new Try(name, isAtMostOnce && this.mayEndLate(source), this);
-    const call = async (): Promise<unknown> => await (run.work ? run.work(name, () => work(step)) : work(step));
-    return new Promise((resolve, reject) => {
-      const expire = (): void => {
-        const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
-        reject(error);
-        step.abort(error);
-      };
-      const timer = timeoutMillis === undefined ? undefined : setTimeout(expire, timeoutMillis);
-      const leave = (): void => {
-        clearTimeout(timer);
-        step.isOver = true;
-        this.tries.delete(step);
-      };
-      const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step }, call);
-      const working = context ? context.runInAsyncScope(inScope) : inScope();
-      this.tries.set(step, working.then(leave, leave));
-      working.then(resolve, reject);
-    });
+    let hasExpired = false;
+    const expire = (): void => {
+      const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
+      hasExpired = true;
+      this.finish(source, { error });
+      step.abort(error);
+    };
+    const timer = timeoutMillis === undefined ? undefined : setTimeout(expire, timeoutMillis);
+    const leavesInTime = (): boolean => {
+      clearTimeout(timer);
+      step.isOver = true;
+      this.tries.delete(step);
+      return !hasExpired;
+    };
+    const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
+    const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step }, call);
+    const working = context ? context.runInAsyncScope(inScope) : inScope();
+    this.tries.set(step, working);
+    return working.then(
+      (result) => (leavesInTime() ? this.keep(source, result) : undefined),
+      (error: unknown) => (leavesInTime() ? this.finish(source, { error }) : undefined),
+    );
   }
 
   /** Stores a result. A trouble here is no failure of the work, so the handler must not catch it. */
-  private async keep(step: Step, value: unknown): Promise<void> {
-    const mayEndLate = this.mayEndLate(step);
-    if (!this.host.takesWork && !(mayEndLate && this.host.loss)) return;
+  private keep(step: Step, value: unknown): Soon<void> {
+    if (!this.host.takesWork && !(this.mayEndLate(step) && this.host.loss)) return;
     const what = `step '${step.name}' has run, but its result`;
-    try {
-      const data = this.values.write(what, value, step.schema, { keepsUndeclared: true });
-      step.fresh = data instanceof Promise ? await data : data;
-      const stored = this.host.upload(what, step.fresh);
-      const result = stored instanceof Promise ? await stored : stored;
-      const { outbox } = this.history;
-      const isTagged = typeof step.fresh === "string" && hasTags(step.fresh);
-      if (isTagged) this.history.markAdditions();
-      if (mayEndLate) outbox.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
-      outbox.addAhead(storing(step.name, result));
-      this.finish(step, { result });
-    } catch (error) {
+    const refuse = (error: unknown): void => {
       this.running.delete(step);
       if (error !== LEFT) this.host.refuse(messageOf(error));
       this.host.wake();
+    };
+    try {
+      const data = this.values.write(what, value, step.schema, { keepsUndeclared: true });
+      const stored = soon(data, (it) => this.host.upload(what, (step.fresh = it)));
+      return stored instanceof Promise ? stored.then((it) => this.addResult(step, it)).catch(refuse) : this.addResult(step, stored);
+    } catch (error) {
+      refuse(error);
     }
+  }
+
+  private addResult(step: Step, result: Data): void {
+    const { outbox } = this.history;
+    const isTagged = typeof step.fresh === "string" && hasTags(step.fresh);
+    if (isTagged) this.history.markAdditions();
+    if (this.mayEndLate(step)) outbox.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
+    outbox.addAhead(storing(step.name, result));
+    this.finish(step, { result });
   }
 
   private finish(step: Step, outcome: Outcome): void {
@@ -395,9 +403,13 @@ export class Steps {
     return [...this.tries.keys()].some((it) => it.isSpared && !it.isOver);
   }
 
+  get isIdle(): boolean {
+    return this.tries.size + this.ending.size === 0 && !this.history.outbox.late.sent;
+  }
+
   /** Resolves when all work has returned, and its late results are sent. */
   async idle(): Promise<void> {
-    await Promise.all([...this.tries.values(), ...this.ending]);
+    await Promise.allSettled([...this.tries.values(), ...this.ending]);
     await this.history.outbox.late.sent;
   }
 }

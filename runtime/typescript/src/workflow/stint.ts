@@ -21,9 +21,9 @@ export class Stint implements Execution {
   /**
    * Gives the report of a wait, and lets go of the run.
    *
-   * @param idle resolves when the work of timed-out steps has returned
+   * @param idle resolves when the work of timed-out steps has returned; undefined if there is none
    */
-  endParked(report: Report, idle: Promise<void>, evict: () => void): void {
+  endParked(report: Report, idle: Promise<void> | undefined, evict: () => void): void {
     const { hasUnknownStep, isBegunStored } = this.working;
     const ignore = (): void => undefined;
     this.working = {
@@ -33,10 +33,11 @@ export class Stint implements Execution {
       hasUnknownStep,
       isBegunStored,
       hasSparedWork: false,
+      isIdle: !idle,
       abort: ignore,
       abortAll: ignore,
       evict,
-      idle: () => idle,
+      idle: async () => idle,
     };
     this.resolve(report);
   }
@@ -63,6 +64,10 @@ export class Stint implements Execution {
 
   get hasSparedWork(): boolean {
     return this.working.hasSparedWork;
+  }
+
+  get isIdle(): boolean {
+    return this.working.isIdle;
   }
 
   abort(reason?: Error): void {

@@ -1,4 +1,5 @@
 import { dataOf, referenceIn, sizeOf } from "../values/data.js";
+import type { Soon } from "../values/encoding.js";
 import type { Flow } from "./flow.js";
 import { OLD_WAY } from "./history.js";
 import { Leftovers, RunEnded } from "./leftovers.js";
@@ -180,18 +181,23 @@ export class Turns {
     return this.settle(next, () => this.finish(next), this.open, next.wait.sources);
   }
 
-  private async settle(settler: Settler, work: () => unknown, list: Settler[], sources: readonly Source[] = []): Promise<void> {
-    let wakeHandler: () => void;
+  private settle(settler: Settler, work: () => unknown, list: Settler[], sources: readonly Source[] = []): Soon<void> {
+    const resolve = (value: unknown): void => this.beginTurn(settler, list, sources, () => settler.resolve(value));
+    const reject = (error: unknown): void => this.beginTurn(settler, list, sources, () => settler.reject(error));
+    let value: unknown;
     try {
-      const value = await work();
-      wakeHandler = () => settler.resolve(value);
+      value = work();
     } catch (error) {
-      wakeHandler = () => settler.reject(error);
+      return reject(error);
     }
+    return value instanceof Promise ? value.then(resolve, reject) : resolve(value);
+  }
+
+  private beginTurn(settler: Settler, list: Settler[], sources: readonly Source[], wakeHandler: () => void): void {
     this.flow.host.checkGoesOn();
     list.splice(list.indexOf(settler), 1);
     this.isBetweenTurns = false;
-    this.flow.host.branches.beginTurn(sources.flatMap((it) => (it instanceof NextSignal && it.number > 0 ? [it.signal] : [])));
+    this.flow.host.branches.beginTurn(sources.filter(isTakenSignal).map((it) => it.signal));
     wakeHandler();
   }
 
@@ -275,7 +281,9 @@ export class Turns {
   }
 
   private missing(): Source[] {
-    return this.open.flatMap((it) => this.enter(it).missing());
+    const sources: Source[] = []; // flatMap is many times slower
+    for (const it of this.open) sources.push(...this.enter(it).missing());
+    return sources;
   }
 
   /** Returns when something may have changed, or ends the run for a wait. */
@@ -329,6 +337,10 @@ export class Turns {
 
 function isStep(source: Source): source is Step {
   return source instanceof Step;
+}
+
+function isTakenSignal(source: Source): source is NextSignal {
+  return source instanceof NextSignal && source.number > 0;
 }
 
 /** Keeps as many entries as the mesh takes. Children come last, so that a fan-out cannot hide its time-out. */
