@@ -60,6 +60,7 @@ test("a kept run gets the token and the attempt of each claim, and numbers its c
   }, undefined, kind("timed", { keepAlive: 1, timeout: "1m" }));
   assert.deepEqual([outcome, attempts], [["[1,1,2,2,3,3]", 1], [1, 2, 3]]);
   assert.deepEqual(ledger.requests.filter((it) => it.startsWith("note:chunk")), ["note:chunk:1:say", "note:chunk:1:say.2", "note:chunk:1:say.3"]);
+  assert.deepEqual(ledger.requests.filter((it) => it.startsWith("sleep:")), ["sleep:1", "sleep:2", "sleep:3"]);
   assert.equal(ledger.requests.filter((it) => it === "note:policy").length, 4); // this ledger never stores that note
 });
 
@@ -70,7 +71,18 @@ test("a run is not kept below level 3, after a chunk outside steps, or after a s
   assert.deepEqual(await finish(emitting, (_, task) => task.emit("hi").then(() => task.sleep(1)).then(() => sleeps(_, task))), ["1", 3]);
   assert.match(emitting.warnings.join("|"), /^the handler emits a chunk outside its steps[^|]*$/);
   let stray = (): unknown => 0;
-  assert.deepEqual(await finish(straying, (_, task) => (stray = () => task.publish(1)) && sleeps(_, task), () => stray()), ["1", 2]);
+  const leaks: ContextHandler = (_, task) => {
+    stray = () => task.publish(1);
+    return sleeps(_, task);
+  };
+  assert.deepEqual(await finish(straying, leaks, () => stray()), ["1", 2]);
+});
+
+test("only the delta of its own report resumes a run", async () => {
+  for (const other of [{ token: 7, length: 0 }, { token: 1, length: 1 }]) {
+    const ledger = keeping();
+    assert.deepEqual(await finish(ledger, (_, task) => task.sleep(1).then(() => 1), () => (ledger.cached = other)), ["1", 2]);
+  }
 });
 
 test("the oldest run beyond the bound is evicted, and any run after 10 minutes", async (t) => {

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { type Api, POLL } from "../http/api.js";
+import { type Api, BRIEFLY, POLL } from "../http/api.js";
 import { query, route } from "../http/routes.js";
 import { hasCode, unless } from "../http/transport.js";
 import { type Data, dataOf, field, needsReference, textOf } from "../values/data.js";
@@ -123,7 +123,7 @@ export class Client {
         const packed = field("payload", await this.#api.pack(task.id, task.kind, own, signal));
         const body = JSON.stringify({ task: { ...task, ...packed }, ...field("value", await this.#api.pack(task.id, task.kind, data, signal)) });
         const path = route`/v1/tasks/${task.id}/signals/${declared.name}/start` + query({ id, withHeaders: guardsOf(task).withHeaders });
-        return this.#api.json({ method: "POST", path, body, signal });
+        return this.#api.json({ method: "POST", path, headers: BRIEFLY, body, signal });
       },
     }));
     return this.task(taskId, kind);

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { type Api, POLL } from "../http/api.js";
+import { type Api, BRIEFLY, POLL } from "../http/api.js";
 import { query, route } from "../http/routes.js";
 import { problemOf } from "../http/transport.js";
 import { type Data, dataOf } from "../values/data.js";
@@ -66,7 +66,7 @@ export class TaskHandle<R = unknown> {
   async signal<T>(name: Signal<T> | string, value: NoInfer<T>, options: SignalOptions = {}): Promise<void> {
     const { id = randomUUID(), signal } = checked("signal()", options, "id");
     const [path, body] = await this.#prepare(signalOf(name), value, signal);
-    await this.#api.json({ method: "POST", path: path + query({ id }), body, signal });
+    await this.#api.json({ method: "POST", path: path + query({ id }), headers: BRIEFLY, body, signal });
   }
 
   /**

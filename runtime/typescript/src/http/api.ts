@@ -12,6 +12,9 @@ import { type Answer, type Call, refusalOf, type Transport, unless } from "./tra
 /** The parameter `wait` of a long poll, and the time for its answer. */
 export const POLL = { wait: "20s", timeoutMillis: 30_000 };
 
+/** Asks for an answer without the task's history. Peers of 0.4 ignore that. */
+export const BRIEFLY = { prefer: "return=minimal" };
+
 /** A large value waits for its turn at the peer. */
 const TRANSFER_MILLIS = 120_000;
 

@@ -1,6 +1,6 @@
 import { type CallingRun, callingRun } from "../client/blocking.js";
 import type { Lock } from "../client/lock.js";
-import type { Api } from "../http/api.js";
+import { type Api, BRIEFLY } from "../http/api.js";
 import { pause } from "../http/peers.js";
 import { route } from "../http/routes.js";
 import { hasCode } from "../http/transport.js";
@@ -118,7 +118,7 @@ export class RemoteRun implements Run, Head {
   async confirm(): Promise<void> {
     const body = JSON.stringify({ token: this.claimed.token });
     try {
-      await this.host.api.send({ method: "POST", path: this.#path("progress"), body, timeoutMillis: 5_000, patienceMillis: 0 });
+      await this.host.api.send({ method: "POST", path: this.#path("progress"), headers: BRIEFLY, body, timeoutMillis: 5_000, patienceMillis: 0 });
     } catch (error) {
       if (isRunOver(error)) this.execution.abort();
     }
@@ -224,7 +224,8 @@ export class RemoteRun implements Run, Head {
   /** Tries a request once at each peer. Returns whether the mesh has taken it, or has ended the run already. */
   #tell(to: string, fields: object): Promise<boolean> {
     const body = JSON.stringify({ token: this.claimed.token, ...fields });
-    return this.host.api.send({ method: "POST", path: this.#path(to), body, timeoutMillis: 2_000, patienceMillis: 0 }).then(() => true, isRunOver);
+    const sent = this.host.api.send({ method: "POST", path: this.#path(to), headers: BRIEFLY, body, timeoutMillis: 2_000, patienceMillis: 0 });
+    return sent.then(() => true, isRunOver);
   }
 
   #noteFailure(error: unknown): void {

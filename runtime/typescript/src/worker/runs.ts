@@ -1,5 +1,5 @@
 import type { TaskView } from "../client/views.js";
-import type { Api } from "../http/api.js";
+import { type Api, BRIEFLY } from "../http/api.js";
 import type { Session } from "../session/session.js";
 import { Cancelled, PermanentFailure } from "../workflow/errors.js";
 import type { RemoteRun } from "./remote-run.js";
@@ -121,7 +121,7 @@ export class Runs {
     while (old.length > 0) {
       const runs = old.splice(0, IDS_PER_REQUEST);
       const path = `/v1/tasks?ids=${runs.map((it) => it.claimed.id).join()}`;
-      const tasks = await this.api.json<Partial<TaskView>[]>({ method: "GET", path, signal, timeoutMillis: 3_000, patienceMillis: 0 });
+      const tasks = await this.api.json<Partial<TaskView>[]>({ method: "GET", path, headers: BRIEFLY, signal, timeoutMillis: 3_000, patienceMillis: 0 });
       for (const [index, run] of runs.entries()) {
         const reason = whyUnwanted(run, tasks[index] ?? {});
         if (reason) run.execution.abort(reason);
