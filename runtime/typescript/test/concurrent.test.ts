@@ -113,7 +113,8 @@ const trail = new AsyncLocalStorage<string>();
 class Watchers {
   readonly all: Interceptor[];
   readonly outcomes: string[] = [];
-  tries = 0;
+  /** The tries that have ended, by their signals. */
+  readonly tries = new Set<AbortSignal>();
   /** The parts that have begun and not ended. */
   open = 0;
 
@@ -137,7 +138,7 @@ class Watchers {
           const outcome = await next().catch(() => "failed");
           if (isInnermost) this.outcomes.push(outcome);
         }),
-      step: (_, step, next) => around(trail.getStore()! + letter, () => next().finally(() => step.signal.aborted || (this.tries += Number(isInnermost)))),
+      step: (_, step, next) => around(trail.getStore()! + letter, () => next().finally(() => isInnermost && this.tries.add(step.signal))),
     };
   }
 }
@@ -212,7 +213,7 @@ async function check(seed: number): Promise<void> {
   const watchers = new Watchers(letters, ledger, dawdle);
   const user = `user${seed}:`;
   const trails = new Set<string | undefined>();
-  let tries = 0;
+  const tries: AbortSignal[] = [];
 
   let log: string[] = [];
   /** What the handler had seen whenever it had an effect. No later run may take that back. */
@@ -230,8 +231,8 @@ async function check(seed: number): Promise<void> {
     if (!letters) actedOn.push([...log]);
     if (ledger.entries.some((it) => it.value === `"${id}"`)) repeated.push(id);
     await dawdle(12);
-    if (!signal.aborted) tries++;
-    else if (!nodesOf(program).some((it) => it.op === "first")) cut.push(id);
+    tries.push(signal);
+    if (signal.aborted && !nodesOf(program).some((it) => it.op === "first")) cut.push(id);
     if (fails) throw new Error(id);
     return id;
   };
@@ -252,7 +253,9 @@ async function check(seed: number): Promise<void> {
       fates.forget();
     }
     const [earlierTops, evicted] = [tops, hasParked && !fates.isParked ? ["waiting"] : []];
+    const known = new Set(ledger.entries.map((it) => it.name));
     const report = await ledger.run(declared, handler);
+    assert.ok(!report?.waitFor?.some((it) => known.has(it)), "a run waits for nothing that its claim has had");
     if (report) fates.checkBegin(tops > earlierTops);
     fates.noteEnd(report?.waitFor !== undefined);
     hasParked = fates.isParked;
@@ -276,7 +279,7 @@ async function check(seed: number): Promise<void> {
   }
 
   if (letters) {
-    assert.equal(watchers.tries, tries);
+    assert.equal([...watchers.tries].filter((it) => !it.aborted).length, tries.filter((it) => !it.aborted).length);
     for (const it of trails) assert.equal(it, user + letters + letters);
     for (const it of ledger.children.values()) assert.deepEqual(it["taskHeaders"], { path: user + letters + letters });
   }
