@@ -24,17 +24,33 @@ public final class DurationText {
           "d", Duration.ofDays(1));
   private static final Pattern PART = Pattern.compile("([0-9]{1,19}(?:\\.[0-9]{1,9})?)(ms|[smhd])");
 
+  /** So many digits overflow with no unit. */
+  private static final int MAX_PLAIN_DIGITS = 9;
+
   private DurationText() {}
 
   /** Returns the duration; empty if {@code text} is not a duration, is negative or overflows. */
   public static Optional<Duration> parse(String text) {
     try {
-      return sumOfParts(text)
+      return wholeUnits(text)
+          .or(() -> sumOfParts(text))
           .or(() -> Optional.of(Duration.parse(text.toUpperCase(Locale.ROOT))))
           .filter(duration -> !duration.isNegative());
     } catch (DateTimeParseException | ArithmeticException e) {
       return Optional.empty();
     }
+  }
+
+  /** Reads the usual form, such as {@code 30s}, without the cost of a pattern. */
+  private static Optional<Duration> wholeUnits(String text) {
+    int digits = 0;
+    while (digits < text.length() && text.charAt(digits) >= '0' && text.charAt(digits) <= '9') {
+      digits++;
+    }
+    Duration unit = UNITS.get(text.substring(digits));
+    return unit == null || digits == 0 || digits > MAX_PLAIN_DIGITS
+        ? Optional.empty()
+        : Optional.of(Duration.ofMillis(Long.parseLong(text, 0, digits, 10) * unit.toMillis()));
   }
 
   /** Reads the parts in a loop. A regular expression that repeats a group needs stack for each. */

@@ -177,7 +177,12 @@ final class RocksFiles implements Engine, AutoCloseable {
 
   @Override
   public void write(List<Batch> batches, boolean sync) throws RocksDBException {
-    try (WriteBatch all = new WriteBatch()) {
+    long bytes = 0;
+    for (Batch batch : batches) {
+      bytes += batch.bytes();
+    }
+    // A batch that grows copies its bytes again and again, each time to untouched memory.
+    try (WriteBatch all = new WriteBatch((int) Math.min(bytes, Integer.MAX_VALUE))) {
       for (Batch batch : batches) {
         for (Batch.Change change : batch.changes()) {
           ColumnFamilyHandle family = families.get(change.keyspace);

@@ -17,6 +17,9 @@ public record CapabilityMatch(double score, double coverage, List<String> missin
   public static final double MIN_COVERAGE = 0.7;
 
   public static CapabilityMatch of(Requirement requirement, Set<String> offered) {
+    if (requirement.capabilities().isEmpty()) {
+      return new CapabilityMatch(1, 1, List.of());
+    }
     List<WantedCapability> all =
         requirement.capabilities().stream()
             .map(text -> WantedCapability.parse(text).orElseThrow())

@@ -49,7 +49,8 @@ public final class JsonFields {
   }
 
   public static Optional<String> text(JsonNode object, String name) {
-    return string(object, name).map(text -> wellFormed(name, text));
+    Optional<String> text = string(object, name);
+    return text.isEmpty() ? text : Optional.of(wellFormed(name, text.get()));
   }
 
   /**
@@ -175,17 +176,28 @@ public final class JsonFields {
 
   /** Reads an array of objects, which is empty if the field is missing. */
   public static List<JsonNode> objects(JsonNode object, String name) {
-    return find(
-            object,
-            name,
-            it -> it.isArray() && it.valueStream().allMatch(JsonNode::isObject),
-            "an array of objects")
-        .map(array -> array.valueStream().toList())
-        .orElse(List.of());
+    JsonNode value = object.path(name);
+    if (value.isMissingNode() || value.isNull()) {
+      return List.of();
+    }
+    List<JsonNode> objects = new ArrayList<>(value.size());
+    for (JsonNode element : value) {
+      if (element.isObject()) {
+        objects.add(element);
+      }
+    }
+    if (!value.isArray() || objects.size() != value.size()) {
+      throw wrongType(name, value, "an array of objects");
+    }
+    return objects;
   }
 
   private static WireException notWhole(String name, JsonNode value) {
     String wanted = value.isIntegralNumber() ? "a whole number nearer to 0" : "a whole number";
+    return wrongType(name, value, wanted);
+  }
+
+  static WireException wrongType(String name, JsonNode value, String wanted) {
     return new WireException("'%s' must be %s, not %s".formatted(name, wanted, brief(value)));
   }
 
@@ -201,8 +213,7 @@ public final class JsonFields {
       }
     }
     if (!value.isArray() || texts.size() != value.size()) {
-      throw new WireException(
-          "'%s' must be an array of strings, not %s".formatted(name, brief(value)));
+      throw wrongType(name, value, "an array of strings");
     }
     return texts;
   }
@@ -240,7 +251,12 @@ public final class JsonFields {
   /** Writes bytes as text if they are UTF-8, else as base64 in the field {@code <name>Base64}. */
   public static void putBytes(ObjectNode json, String name, Bytes value) {
     byte[] bytes = value.toArray();
-    utf8(bytes).ifPresentOrElse(text -> json.put(name, text), () -> putBase64(json, name, bytes));
+    Optional<String> text = utf8(bytes);
+    if (text.isPresent()) {
+      json.put(name, text.get());
+    } else {
+      putBase64(json, name, bytes);
+    }
   }
 
   static void putBase64(ObjectNode json, String name, byte[] bytes) {
@@ -267,8 +283,8 @@ public final class JsonFields {
   static Optional<JsonNode> find(
       JsonNode object, String name, Predicate<JsonNode> hasType, String type) {
     Optional<JsonNode> value = find(object, name);
-    if (value.filter(hasType.negate()).isPresent()) {
-      throw new WireException("'%s' must be %s, not %s".formatted(name, type, brief(value.get())));
+    if (value.isPresent() && !hasType.test(value.get())) {
+      throw wrongType(name, value.get(), type);
     }
     return value;
   }

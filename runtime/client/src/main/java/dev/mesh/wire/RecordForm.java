@@ -141,9 +141,9 @@ final class RecordForm {
       Optional<?> value;
       if (isFlat) {
         value =
-            Optional.of(json)
-                .filter(it -> !isOptional || names().anyMatch(it::hasNonNull))
-                .map(it -> of((Class<?>) type).read(it, isStrict));
+            isOptional && names().noneMatch(json::hasNonNull)
+                ? Optional.empty()
+                : Optional.of(of((Class<?>) type).read(json, isStrict));
       } else if (type == Bytes.class) {
         value = JsonFields.bytes(json, name);
       } else if (type == String.class && isNote) {

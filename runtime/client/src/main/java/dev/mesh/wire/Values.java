@@ -12,6 +12,7 @@ import java.lang.reflect.Type;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -57,11 +58,12 @@ final class Values {
 
   static JsonNode write(Object value) {
     if (value instanceof String
-        || value instanceof Instant
         || value instanceof Duration
         || value instanceof PeerId
         || value instanceof URI) {
       return NODES.textNode(value.toString());
+    } else if (value instanceof Instant it) {
+      return NODES.textNode(InstantText.of(it));
     } else if (value instanceof Integer it) {
       return NODES.numberNode(it);
     } else if (value instanceof Long it) {
@@ -98,10 +100,11 @@ final class Values {
 
   /** Reads a field of an object; empty if the field is absent or null. */
   static Optional<?> read(JsonNode object, String name, Type type, boolean isStrict) {
-    Class<?> raw = rawOf(type);
     if (!object.hasNonNull(name)) {
       return Optional.empty();
-    } else if (type == String.class && !isStrict) {
+    }
+    Class<?> raw = rawOf(type);
+    if (type == String.class && !isStrict) {
       return JsonFields.string(object, name);
     } else if (SCALARS.containsKey(type)) {
       return SCALARS.get(type).reader().apply(object, name);
@@ -112,20 +115,25 @@ final class Values {
       return Optional.of(
           raw == List.class ? all : Collections.unmodifiableSet(new LinkedHashSet<>(all)));
     }
+    return Optional.of(ofObject(object.get(name), name, type, isStrict));
+  }
+
+  /** Reads a value that must be an object: a record, a map or a tree. */
+  private static Object ofObject(JsonNode value, String name, Type type, boolean isStrict) {
+    Class<?> raw = rawOf(type);
     Wire.Described described = raw.getAnnotation(Wire.Described.class);
-    String wanted = described == null ? "an object" : "an object like " + described.like();
     boolean isExact = isStrict && described != null && described.as().isEmpty();
-    Optional<JsonNode> found =
-        JsonFields.find(
-            object, name, it -> it.isObject() && (!isExact || hasExactly(it, raw)), wanted);
-    if (raw == ObjectNode.class) {
-      return found;
+    if (!value.isObject() || (isExact && !hasExactly(value, raw))) {
+      throw JsonFields.wrongType(
+          name, value, described == null ? "an object" : "an object like " + described.like());
+    } else if (raw == ObjectNode.class) {
+      return value;
     } else if (raw == Map.class) {
-      return found.map(it -> map(it, elementOf(type), isStrict));
+      return map(value, elementOf(type), isStrict);
     }
     String what = described == null ? "'" + name + "'" : described.as();
     Class<? extends Record> record = raw.asSubclass(Record.class);
-    return found.map(it -> isStrict ? Wire.parse(what, it, record) : Wire.read(it, record));
+    return isStrict ? Wire.parse(what, value, record) : Wire.read(value, record);
   }
 
   private static boolean hasExactly(JsonNode object, Class<?> record) {
@@ -147,15 +155,17 @@ final class Values {
     if (element == String.class && isStrict) {
       return JsonFields.texts(object, name);
     }
-    boolean hasObjects =
-        element == ObjectNode.class || (!SCALARS.containsKey(element) && rawOf(element).isRecord());
-    Stream<JsonNode> values =
-        hasObjects
-            ? JsonFields.objects(object, name).stream()
-            : JsonFields.find(object, name, JsonNode::isArray, "an array")
-                .orElseThrow()
-                .valueStream();
-    return values
+    if (element == ObjectNode.class
+        || (!SCALARS.containsKey(element) && rawOf(element).isRecord())) {
+      List<Object> all = new ArrayList<>();
+      for (JsonNode value : JsonFields.objects(object, name)) {
+        all.add(ofObject(value, name, element, isStrict));
+      }
+      return Collections.unmodifiableList(all);
+    }
+    return JsonFields.find(object, name, JsonNode::isArray, "an array")
+        .orElseThrow()
+        .valueStream()
         .map(it -> present(NODES.objectNode().set(name, it), name, element, isStrict))
         .toList();
   }
@@ -183,7 +193,9 @@ final class Values {
     if (raw == List.class || raw == Set.class) {
       return raw == List.class ? List.of() : Set.of();
     }
-    return read(NODES.objectNode().set(name, NODES.objectNode()), name, type, false).orElseThrow();
+    return raw == Map.class
+        ? Collections.emptyMap()
+        : ofObject(NODES.objectNode(), name, type, false);
   }
 
   /** Returns the last type argument, such as the values' type of a map. */

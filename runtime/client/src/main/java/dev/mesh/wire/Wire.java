@@ -97,7 +97,12 @@ public final class Wire {
   private Wire() {}
 
   public static ObjectNode write(Record value) {
-    return RecordForm.of(value.getClass()).write(value, JsonNodeFactory.instance.objectNode());
+    return addTo(JsonNodeFactory.instance.objectNode(), value);
+  }
+
+  /** Writes the fields of a record into an object, and returns that object. */
+  public static ObjectNode addTo(ObjectNode json, Record value) {
+    return RecordForm.of(value.getClass()).write(value, json);
   }
 
   /** Writes an array. */

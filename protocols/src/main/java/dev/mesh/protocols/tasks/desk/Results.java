@@ -179,14 +179,19 @@ final class Results {
    * policy, its warnings and its failure.
    */
   private static boolean showsSteps(List<StepCommand> commands) {
-    Predicate<StepCommand> isPlain = it -> PLAIN_NOTES.contains(it.kind());
-    boolean hasPlain = commands.stream().anyMatch(isPlain);
-    return !commands.stream()
-        .allMatch(
-            it ->
-                isState(it)
-                    || isPlain.test(it)
-                    || (hasPlain && BESIDE_PLAIN_NOTES.contains(it.kind())));
+    boolean hasPlain = false;
+    boolean needsPlain = false;
+    for (StepCommand command : commands) {
+      EntryKind kind = command.kind();
+      if (PLAIN_NOTES.contains(kind)) {
+        hasPlain = true;
+      } else if (BESIDE_PLAIN_NOTES.contains(kind)) {
+        needsPlain = true;
+      } else if (!isState(command)) {
+        return true;
+      }
+    }
+    return needsPlain && !hasPlain;
   }
 
   /** Returns the retries and the time-out of a task, with the policy of its handler's kind. */

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.ended;
 
 import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.Key;
@@ -45,6 +46,14 @@ public record Page(Supplier<Bytes> records, boolean isInHeap) {
 
   /** Returns the last record of a task. */
   public Optional<TaskRecord> find(String id) {
-    return tasks(id::equals).stream().reduce((earlier, later) -> later);
+    Bytes wanted = new BinaryWriter(Integer.BYTES + id.length()).text(id).done();
+    Bytes latest = Bytes.EMPTY;
+    for (BinaryReader in = new BinaryReader(records.get()); in.hasMore(); ) {
+      Bytes record = in.bytes(); // begins with its id
+      if (record.length() > wanted.length() && record.slice(0, wanted.length()).equals(wanted)) {
+        latest = record;
+      }
+    }
+    return latest.isEmpty() ? Optional.empty() : Optional.of(TaskRecord.fromBytes(latest));
   }
 }

@@ -49,7 +49,7 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
   private static long digest(Checksum sum, TaskSpec spec, Bytes payload) {
     sum.update(spec.priority());
     sum.update(spec.retries());
-    sum.update(spec.requirement().buffer());
+    sum.update(spec.requirement().toArray());
     sum.update(payload.buffer());
     if (!spec.after().isEmpty()) {
       sum.update(spec.after().toBytes().buffer());
@@ -59,7 +59,7 @@ public record TaskContent(long digest, Bytes spec, Bytes payload) {
     if (spec.attempts().hasTimes()) {
       sum.update(spec.attempts().timesToBytes().buffer());
     }
-    sum.update(spec.metadata().buffer());
+    sum.update(spec.metadata().toArray());
     if (!spec.queueing().isEmpty()) {
       sum.update(spec.queueing().toBytes().buffer());
     }

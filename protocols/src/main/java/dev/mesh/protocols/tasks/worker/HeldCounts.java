@@ -15,9 +15,12 @@ final class HeldCounts {
     /** Returns whether any pool that was full with an earlier load has room. */
     boolean hasRoomAgain(Load earlier, StandingBid bid) {
       int room = bid.slots() + bid.queue();
-      return (earlier.shared >= room && shared < room)
-          || earlier.own.keySet().stream()
-              .anyMatch(it -> earlier.isFull(it, bid) && !isFull(it, bid));
+      for (String kind : earlier.own.keySet()) {
+        if (earlier.isFull(kind, bid) && !isFull(kind, bid)) {
+          return true;
+        }
+      }
+      return earlier.shared >= room && shared < room;
     }
 
     private boolean isFull(String kind, StandingBid bid) {

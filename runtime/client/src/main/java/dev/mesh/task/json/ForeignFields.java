@@ -110,6 +110,9 @@ public final class ForeignFields {
 
   /** Removes the client's own fields from a task. Returns the warning, if there were any. */
   public static Optional<String> removeOwn(ObjectNode task, TagUse use, Instant now) {
+    if (hasOnlyReleasedFields(task)) {
+      return Optional.empty();
+    }
     List<String> warnings = new ArrayList<>();
     List<String> unknown = new ArrayList<>();
     for (Map.Entry<String, JsonNode> field : List.copyOf(task.properties())) {
@@ -134,8 +137,19 @@ public final class ForeignFields {
         why.ifPresent(any -> task.remove(name));
       }
     }
-    warningOf(unknown).ifPresent(warnings::add);
+    if (!unknown.isEmpty()) {
+      warnings.add(warningOf(unknown));
+    }
     return Optional.of(String.join("; ", warnings)).filter(it -> !it.isEmpty());
+  }
+
+  private static boolean hasOnlyReleasedFields(ObjectNode task) {
+    for (Map.Entry<String, JsonNode> field : task.properties()) {
+      if (!RELEASED.contains(field.getKey())) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**
@@ -176,7 +190,7 @@ public final class ForeignFields {
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
-  private static Optional<String> warningOf(List<String> unknown) {
+  private static String warningOf(List<String> unknown) {
     String remedy =
         unknown.stream()
             .flatMap(
@@ -186,9 +200,8 @@ public final class ForeignFields {
                         .stream())
             .findFirst()
             .orElse("leave it out, or put it into the payload");
-    return Optional.of(String.join("', '", unknown))
-        .filter(any -> !unknown.isEmpty())
-        .map(it -> "a task has no field '%.200s', so it is ignored; %s".formatted(it, remedy));
+    return "a task has no field '%.200s', so it is ignored; %s"
+        .formatted(String.join("', '", unknown), remedy);
   }
 
   /** Returns the later field that a name resembles or ends: {@code key} ends {@code serialKey}. */

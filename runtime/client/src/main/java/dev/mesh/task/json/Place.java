@@ -45,14 +45,20 @@ public record Place(ObjectNode holder, String field, String task, LargeValue val
 
   private static void find(JsonNode json, String known, List<Place> found) {
     if (!(json instanceof ObjectNode object)) {
-      json.forEach(it -> find(it, known, found));
+      for (JsonNode element : json) {
+        find(element, known, found);
+      }
     } else if (!object.has("name") || mayBeLarge(object.get("name").asText())) {
       String task = known.isEmpty() ? object.path("id").asText() : known;
       for (String field : FIELDS) {
-        referredBy(object.path(field))
-            .ifPresent(it -> found.add(new Place(object, field, task, it)));
+        Optional<LargeValue> value = referredBy(object.path(field));
+        if (value.isPresent()) {
+          found.add(new Place(object, field, task, value.get()));
+        }
       }
-      PARTS.forEach(it -> find(object.path(it), task, found));
+      for (String part : PARTS) {
+        find(object.path(part), task, found);
+      }
     }
   }
 
@@ -64,7 +70,9 @@ public record Place(ObjectNode holder, String field, String task, LargeValue val
       referredBy(object.path("preview"))
           .filter(any -> !object.has("name") || mayBeLarge(object.get("name").asText()))
           .ifPresent(it -> object.put("preview", "(a value of %s bytes)".formatted(it.length())));
-      PREVIEWED.forEach(it -> wordPreviews(object.path(it)));
+      for (String part : PREVIEWED) {
+        wordPreviews(object.path(part));
+      }
     }
     return answer;
   }

@@ -67,6 +67,9 @@ final class ShieldedSteps {
 
   /** Returns the marks for a report that has these results, and may be refused. */
   synchronized List<StepRequest> marksFor(List<StepRequest> report) {
+    if (results.isEmpty()) {
+      return List.of();
+    }
     return report.stream()
         .filter(it -> results.containsKey(it.entry()))
         .map(it -> UnsentRequests.store(EntryKind.LATE_RESULT.entry(it.entry()), Bytes.EMPTY))

@@ -164,7 +164,9 @@ final class StepRunner {
 
   /** Returns the timers that paused steps wait for. */
   List<String> retryTimers() {
-    return paused.stream().map(it -> it.retryTimer(it.retried)).toList();
+    return paused.isEmpty()
+        ? List.of()
+        : paused.stream().map(it -> it.retryTimer(it.retried)).toList();
   }
 
   boolean isWorking() {
@@ -371,7 +373,7 @@ final class StepRunner {
 
   /** Records the ends of all wanted steps that work now, so that a retry of the task finds them. */
   void drain() throws InterruptedException {
-    while (!isClosed && running.stream().anyMatch(it -> it.isWanted)) {
+    while (!isClosed && isWorking() && running.stream().anyMatch(it -> it.isWanted)) {
       awaitWork(Long.MAX_VALUE, () -> {});
     }
   }

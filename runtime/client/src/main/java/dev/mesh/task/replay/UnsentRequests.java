@@ -330,7 +330,9 @@ final class UnsentRequests {
       if (results.peek() == it || others.peek() == it) {
         bytes -= (results.peek() == it ? results : others).remove().bytes();
       }
-      riders.values().removeIf(request -> request == it);
+      if (riders.get(it.entry()) == it) {
+        riders.remove(it.entry());
+      }
       shielded.confirm(it.entry());
     }
   }

@@ -28,15 +28,18 @@ public final class Delays {
     return timer;
   }
 
+  /** Ends each delay at a whole millisecond, so that one wake-up of the timer serves many. */
   @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the action
   public static void run(long millis, Runnable action) {
+    long rest =
+        millis == 0 ? 0 : Math.floorMod(-System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(1));
+    long nanos = Math.min(TimeUnit.MILLISECONDS.toNanos(millis), Long.MAX_VALUE - rest) + rest;
     if (VirtualThreads.isCurrent()) {
       synchronized (FOR_VIRTUAL) {
-        FOR_VIRTUAL.schedule(action, millis, TimeUnit.MILLISECONDS);
+        FOR_VIRTUAL.schedule(action, nanos, TimeUnit.NANOSECONDS);
       }
     } else {
-      CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run)
-          .execute(action);
+      CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run).execute(action);
     }
   }
 }

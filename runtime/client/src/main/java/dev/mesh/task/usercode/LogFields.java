@@ -34,15 +34,13 @@ public final class LogFields {
 
   /** Returns the fields of this thread, and some more. */
   public static LogFields presentWith(Map<String, String> more) {
-    Map<String, String> fields = new HashMap<>(present());
+    Map<String, String> present = present();
+    if (present.isEmpty()) {
+      return new LogFields(more);
+    }
+    Map<String, String> fields = new HashMap<>(present);
     fields.putAll(more);
     return new LogFields(fields);
-  }
-
-  LogFields with(String name, String value) {
-    Map<String, String> more = new HashMap<>(fields);
-    more.put(name, value);
-    return new LogFields(more);
   }
 
   private static Map<String, String> present() {

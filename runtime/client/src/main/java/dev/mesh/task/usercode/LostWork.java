@@ -52,7 +52,7 @@ public final class LostWork {
   }
 
   private static Optional<String> find(Object value, int depth) {
-    if (value == null || hasSucceeded(value)) {
+    if (value == null || value instanceof String || hasSucceeded(value)) {
       return Optional.empty();
     }
     Optional<String> noun = NOUN.get(value.getClass());

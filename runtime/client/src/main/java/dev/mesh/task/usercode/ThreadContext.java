@@ -122,8 +122,15 @@ public final class ThreadContext {
     for (UnaryOperator<Callable<byte[]>> hook : hooks) {
       wrapped = hook.apply(wrapped);
     }
-    return withFields(
-        logFields().with(LogFields.STEP, step), guarded(framework.carrying(), wrapped));
+    Map<String, String> ofStep =
+        Map.of(
+            LogFields.TASK,
+            ofTask.get(LogFields.TASK),
+            LogFields.KIND,
+            ofTask.get(LogFields.KIND),
+            LogFields.STEP,
+            step);
+    return withFields(LogFields.presentWith(ofStep), guarded(framework.carrying(), wrapped));
   }
 
   private static Callable<byte[]> guarded(ThreadGuard guard, Callable<byte[]> work) {

@@ -34,7 +34,6 @@ import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -49,7 +48,8 @@ public final class TaskContents {
 
   /** Converts a task whose trace was taken earlier. */
   public static TaskContent of(Task task, Optional<Trace> trace) {
-    Bytes metadata = store(task.metadata().withTags(Map.of()).withHeaders(Map.of()));
+    Turns turns = task.metadata().turns();
+    Bytes metadata = turns.equals(Turns.NONE) ? Bytes.EMPTY : store(TaskMetadata.NONE.with(turns));
     if (task.peer().agreement().isEmpty()) {
       return of(task, metadata, trace);
     }

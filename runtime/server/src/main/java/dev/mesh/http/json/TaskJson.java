@@ -48,7 +48,7 @@ public final class TaskJson {
 
   /** Begins with the id and the status, like the answer to a submission. */
   private static ObjectNode write(TaskView view, Record fields) {
-    ObjectNode json = brief(view).setAll(Wire.write(fields));
+    ObjectNode json = Wire.addTo(brief(view), fields);
     view.state()
         .ifPresent(
             it -> json.set("state", parseState(it).orElseGet(() -> json.textNode(it.asUtf8()))));
