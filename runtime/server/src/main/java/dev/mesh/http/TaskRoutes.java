@@ -23,6 +23,7 @@ import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.WatchedSubmissions;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.ForeignFields.TagUse;
 import dev.mesh.task.json.NewTask;
@@ -35,6 +36,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The routes below {@code /v1/tasks}: submit, read, list, cancel and retry tasks. {@link
@@ -130,12 +132,40 @@ final class TaskRoutes {
       Call call, byte[] body, Function<byte[], Submission> parser, Optional<Duration> wait) {
     Tasks tasks = tasks();
     call.exchange().memory().checkFits(Json.treeBytes(body));
-    return parser
-        .apply(body)
-        .tracedBy(call)
-        .enqueue(tasks)
-        .thenCompose(
-            it -> wait.isEmpty() ? accepted(call, it) : await(call, tasks, it, wait.get()));
+    Submission task = parser.apply(body).tracedBy(call);
+    return wait.isPresent() && tasks instanceof WatchedSubmissions calls
+        ? watch(call, tasks, task, calls, wait.get())
+        : task.enqueue(tasks)
+            .thenCompose(
+                it -> wait.isEmpty() ? accepted(call, it) : await(call, tasks, it, wait.get()));
+  }
+
+  /** Submits a task, and waits for it. A short task needs only one call to the ledger. */
+  private CompletionStage<Response> watch(
+      Call call, Tasks tasks, Submission task, WatchedSubmissions calls, Duration wait) {
+    return calls
+        .enqueueAndWatch(
+            task.task(),
+            wait,
+            open ->
+                answerOnStop(
+                    call,
+                    () ->
+                        new Submission.Accepted(
+                            new Tasks.Submitted(open.get(), false), task.warning())))
+        .handle(
+            (watched, refusal) -> {
+              if (refusal != null) {
+                return task.repeatInOldForm(tasks, refusal)
+                    .thenCompose(it -> await(call, tasks, it, wait));
+              }
+              Submission.Accepted sent =
+                  new Submission.Accepted(watched.submitted(), task.warning());
+              return watched.rest().isPresent()
+                  ? await(call, tasks, sent, watched.rest().get())
+                  : awaited(call, sent, sent.submitted().view());
+            })
+        .thenCompose(Function.identity());
   }
 
   private CompletionStage<Response> accepted(Call call, Submission.Accepted sent) {
@@ -154,15 +184,26 @@ final class TaskRoutes {
       Call call, Tasks tasks, Submission.Accepted sent, Duration wait) {
     TaskView accepted = sent.submitted().view();
     if (accepted.result().flatMap(LargeValue::referredBy).isEmpty()) {
-      call.exchange()
-          .answerOnStop(
-              () -> JsonResponses.json(statusOf(accepted), sent.warnIn(TaskJson.write(accepted))));
+      answerOnStop(call, () -> sent);
     }
     return tasks
         .await(accepted.id(), wait)
         .exceptionally(failure -> accepted)
-        .thenCompose(
-            view -> inliner.answer(call, statusOf(view), sent.warnIn(TaskJson.write(view))));
+        .thenCompose(view -> awaited(call, sent, view));
+  }
+
+  private static void answerOnStop(Call call, Supplier<Submission.Accepted> accepted) {
+    call.exchange()
+        .answerOnStop(
+            () -> {
+              Submission.Accepted sent = accepted.get();
+              TaskView view = sent.submitted().view();
+              return JsonResponses.json(statusOf(view), sent.warnIn(TaskJson.write(view)));
+            });
+  }
+
+  private CompletionStage<Response> awaited(Call call, Submission.Accepted sent, TaskView view) {
+    return inliner.answer(call, statusOf(view), sent.warnIn(TaskJson.write(view)));
   }
 
   private static int statusOf(TaskView awaited) {

@@ -83,6 +83,11 @@ public final class CallQueues {
     }
   }
 
+  /** See {@link LedgerCalls#waitUntil}. */
+  public void waitUntil(int ledger, long number, long time) {
+    ledgers.get(ledger).waitUntil(number, time);
+  }
+
   /** Drops a call whose caller has given up. */
   public void giveUp(int ledger, long number) {
     ledgers.get(ledger).giveUp(number);

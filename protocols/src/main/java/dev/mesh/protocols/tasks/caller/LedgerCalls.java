@@ -53,7 +53,10 @@ public final class LedgerCalls {
     Call call;
 
     /** Whether the caller waits for the end of the task. */
-    final boolean untilEnd;
+    boolean untilEnd;
+
+    /** When the caller stops waiting for the end. */
+    long waitEnd = Long.MAX_VALUE;
 
     /** When the call was sent. */
     long at;
@@ -198,6 +201,8 @@ public final class LedgerCalls {
       return false;
     } else if (open == null) {
       return false; // already answered, or the caller has given up
+    } else if (open.taken && answer instanceof Answer.Taken) {
+      return false; // the answer to a copy of the submission
     } else if (open.held != null && !(answer instanceof Answer.Sealed)) {
       open.held = open.held instanceof Answer.Refused ? answer : open.held; // a copy may succeed
       return false;
@@ -315,6 +320,17 @@ public final class LedgerCalls {
     }
   }
 
+  /**
+   * Limits the wait of an accepted submission for the end of its task. From {@code time} on, the
+   * final answer is the task in any state.
+   */
+  void waitUntil(long number, long time) {
+    Open open = sent.get(number);
+    if (open != null && open.taken) {
+      open.waitEnd = time;
+    }
+  }
+
   private void landed(Open open) {
     if (open.inFlight) {
       open.inFlight = false;
@@ -351,7 +367,12 @@ public final class LedgerCalls {
   /** Repeats the calls that the leader has not answered in time. */
   public void tick(long now) {
     for (Open open : sent.values()) {
-      if (now - open.at >= (open.taken ? ASK_AGAIN_AFTER_MILLIS : REPEAT_AFTER_MILLIS)) {
+      boolean awaitsEnd = open.taken && open.untilEnd;
+      if (awaitsEnd && now >= open.waitEnd) {
+        open.untilEnd = false;
+        open.call = new Call.Get(open.call.number(), ((Call.Get) open.call).id(), 0, false);
+        repeat(open, now);
+      } else if (now - open.at >= (awaitsEnd ? ASK_AGAIN_AFTER_MILLIS : REPEAT_AFTER_MILLIS)) {
         repeat(open, now);
       }
     }

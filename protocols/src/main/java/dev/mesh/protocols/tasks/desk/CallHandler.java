@@ -244,6 +244,7 @@ final class CallHandler {
       cleanupWaiters.add(caller, call, desk.now());
       return;
     } else if (call.waitMillis() == 0 || open(call.id()).isEmpty()) {
+      waiters.remove(call.id(), caller, call.number()); // a submission ends its wait like this
       replies.find(caller, call, call.id());
       return;
     }

@@ -43,6 +43,14 @@ final class Waiters {
     return all.add(new Waiter(caller, call.number(), existing, call.withPayload(), until));
   }
 
+  /** Drops a call that no longer waits. */
+  void remove(String task, PeerId caller, long call) {
+    List<Waiter> all = byTask.get(task);
+    if (all != null) {
+      all.removeIf(it -> it.call() == call && it.caller().equals(caller));
+    }
+  }
+
   boolean has(String task) {
     return byTask.containsKey(task);
   }

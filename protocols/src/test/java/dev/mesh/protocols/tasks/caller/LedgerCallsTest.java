@@ -171,6 +171,23 @@ class LedgerCallsTest {
     assertTrue(calls.isIdle());
   }
 
+  @Test
+  void asksForTheStateOfAnAcceptedTaskWhenItsWaitIsOver() {
+    calls.add(new Call.Submit(1, "a", ((Call.Submit) submit(1, "a")).content(), true));
+    take(0);
+    assertFalse(calls.answered(new Answer.Taken(1), 0));
+    calls.waitUntil(1, 5_000);
+
+    calls.tick(4_999);
+    assertEquals(List.of(), calls.take(4_999));
+    List<Call> question = List.of(new Call.Get(1, "a", 0, false));
+    calls.tick(5_000);
+    assertEquals(question, calls.take(5_000));
+    assertFalse(calls.answered(new Answer.Taken(1), 5_000), "the answer to a copy");
+    calls.tick(8_000);
+    assertEquals(question, calls.take(8_000));
+  }
+
   private WorkerId repeatedClaim() {
     WorkerId worker = new WorkerId(new PeerId("program"), 1, Optional.of("session"));
     Call.Wanted wanted = new Call.Wanted(Set.of("a"), Set.of(), Optional.empty(), 1);

@@ -65,6 +65,19 @@ class ClaimsTest {
   }
 
   @Test
+  void aSubmissionThatHasStoppedWaitingIsNotToldOfTheEnd() {
+    long number = desk.nextCall();
+    TaskContent content = TaskContent.of(DeskFixture.spec().build(), Bytes.EMPTY);
+    desk.call(new Call.Submit(number, "t1", content, true));
+    desk.call(new Call.Get(number, "t1", 0, false));
+    assertEquals(Phase.QUEUED, found().phase());
+
+    desk.call(claim(Optional.empty(), 1, 0));
+    finish(claimed().get(0), Outcome.SUCCESS);
+    assertEquals(1, desk.answers.size());
+  }
+
+  @Test
   void aProgramGetsWaitingTasksInOrder() {
     desk.submit("t1");
     desk.submit("t2");

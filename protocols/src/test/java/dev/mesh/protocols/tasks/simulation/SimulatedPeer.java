@@ -180,6 +180,9 @@ final class SimulatedPeer {
           world.callers.refusedForNow(it);
         }
         calls.answered(ledger.id.number(), answer, world.now());
+        if (answer instanceof Answer.Taken && answer.call() % 3 == 0) {
+          calls.waitUntil(ledger.id.number(), answer.call(), world.now() + answer.call() % 1_000);
+        }
       }
     }
     flush();

@@ -83,10 +83,21 @@ final class CallsActor extends BatchingActor {
         calls.answered(message.ledger(), answer, now);
         if (answer instanceof Answer.Refused refused) {
           callers.refusedForNow(refused);
+        } else {
+          beginWatch(message.ledger(), answer, now);
         }
       }
     } else {
       leaders.receive(message);
+    }
+  }
+
+  /** An answer that leaves a watched submission pending says that its task is accepted. */
+  private void beginWatch(int ledger, Answer answer, long now) {
+    Optional<TaskCall.Watch> watch = callers.takeWatch(answer.call());
+    if (watch.isPresent()) {
+      calls.waitUntil(ledger, answer.call(), now + watch.get().longest().toMillis());
+      watch.get().onAccepted().accept(answer);
     }
   }
 

@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Refused;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.spec.LedgerId;
+import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -133,11 +135,30 @@ public final class LedgerClient {
    */
   public CompletionStage<Answer> open(
       int ledger, Function<Long, Call> make, Optional<Duration> limit) {
-    Call message = make.apply(nextNumber());
+    return open(ledger, make.apply(nextNumber()), limit, Optional.empty());
+  }
+
+  /**
+   * Submits a task without predecessors, and answers when it has ended, or after the wait. The
+   * stage fails after {@link #ANSWER_TIMEOUT}, also if the task is accepted.
+   *
+   * @param onAccepted gets the answer that accepts an open task. It must not block
+   */
+  public CompletionStage<Answer> submitAndWatch(
+      String id, TaskContent content, Duration wait, Consumer<Answer> onAccepted) {
+    return open(
+        ledgerOf(id),
+        new Call.Submit(nextNumber(), id, content, true),
+        Optional.of(ANSWER_TIMEOUT),
+        Optional.of(new TaskCall.Watch(wait, onAccepted)));
+  }
+
+  private CompletionStage<Answer> open(
+      int ledger, Call message, Optional<Duration> limit, Optional<TaskCall.Watch> watch) {
     if (message instanceof Call.Change && seal.isSealed()) {
       return CompletableFuture.failedStage(new TasksException(Code.READ_ONLY, MeshSeal.REFUSAL));
     }
-    TaskCall call = new TaskCall(ledger, message, this::giveUp);
+    TaskCall call = new TaskCall(ledger, message, watch, this::giveUp);
     TaskCall opened =
         limit.isPresent() ? calls.open(call, limit.get()) : calls.openWithoutLimit(call);
     router.tellCalls(new CallsActor.Open(message, opened));

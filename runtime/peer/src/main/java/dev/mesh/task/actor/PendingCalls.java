@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
@@ -61,6 +62,12 @@ final class PendingCalls {
     if (call != null && refused.reason() == Answer.Reason.FULL) {
       call.refusedForNow(refused.message());
     }
+  }
+
+  /** Returns the watch of a call that is still pending, only the first time. */
+  Optional<TaskCall.Watch> takeWatch(long number) {
+    TaskCall call = calls.get(number);
+    return call == null ? Optional.empty() : call.takeWatch();
   }
 
   /** Removes a call whose caller has given up, and returns whether the call was pending. */

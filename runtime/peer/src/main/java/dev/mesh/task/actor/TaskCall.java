@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -13,10 +14,20 @@ import java.util.function.Consumer;
  * does not keep the payload, because a caller may wait for long.
  */
 final class TaskCall extends OpenCalls.Call<Answer> {
+  /**
+   * The wait of a submission for the end of its task.
+   *
+   * @param onAccepted gets the answer that accepts an open task, on the event loop
+   */
+  record Watch(Duration longest, Consumer<Answer> onAccepted) {}
+
   final int ledger;
   final long number;
   private final boolean changes;
   private final Consumer<TaskCall> givenUp;
+
+  /** Empty once the task is accepted. */
+  private Optional<Watch> watch;
 
   /** Why the ledger has not accepted the call so far; empty if the ledger has sent no refusal. */
   private volatile Optional<String> refusal = Optional.empty();
@@ -25,11 +36,19 @@ final class TaskCall extends OpenCalls.Call<Answer> {
    * @param givenUp a callback that stops the retries. It runs, on any thread, after the caller has
    *     been told of a failure
    */
-  TaskCall(int ledger, Call call, Consumer<TaskCall> givenUp) {
+  TaskCall(int ledger, Call call, Optional<Watch> watch, Consumer<TaskCall> givenUp) {
+    this.watch = watch;
     this.ledger = ledger;
     this.number = call.number();
     this.changes = call instanceof Call.Change;
     this.givenUp = givenUp;
+  }
+
+  /** Returns the watch, only the first time. */
+  Optional<Watch> takeWatch() {
+    Optional<Watch> taken = watch;
+    watch = Optional.empty();
+    return taken;
   }
 
   /** Notes that the latest attempt had no effect, because the ledger is full. */

@@ -43,6 +43,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -54,7 +55,7 @@ import java.util.function.Supplier;
  * SignalCalls} and {@link RepairCalls} change single tasks, and {@link CallValues} hides their
  * large values.
  */
-public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
+public final class MeshTasks implements ActivityReads, RunCalls, Tasks, WatchedSubmissions {
   private final LedgerClient ledgers;
   private final Handlers handlers;
   private final TaskReads reads;
@@ -136,6 +137,12 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks {
   @Override
   public CompletionStage<Submitted> enqueue(Task task) {
     return submissions.enqueue(task);
+  }
+
+  @Override
+  public CompletionStage<Watched> enqueueAndWatch(
+      Task task, Duration wait, Consumer<Supplier<TaskView>> onAccepted) {
+    return submissions.enqueueAndWatch(task, wait, onAccepted);
   }
 
   @Override

@@ -15,6 +15,7 @@ import dev.mesh.task.Tasks.Outcome;
 import dev.mesh.task.Tasks.Submitted;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.calls.WatchedSubmissions.Watched;
 import dev.mesh.task.json.RefusedKeys;
 import dev.mesh.task.json.TransactionWarning;
 import dev.mesh.task.service.AwaitedTasks;
@@ -28,6 +29,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -45,6 +48,9 @@ final class SubmitCalls {
    * chain, and each link of a chain waits for a commit.
    */
   private static final int CHUNK_SUCCESSORS = 100;
+
+  /** The longest wait within a submission, well below the time-out of that call. */
+  private static final Duration MAX_WATCH = LedgerClient.ANSWER_TIMEOUT.dividedBy(2);
 
   private final LedgerClient ledgers;
   private final CallValues values;
@@ -120,6 +126,70 @@ final class SubmitCalls {
             outcome -> outcome.submitted().orElseThrow(() -> outcome.refusal().orElseThrow()));
   }
 
+  /** See {@link WatchedSubmissions}. A task that needs more than one call is only enqueued. */
+  CompletionStage<Watched> enqueueAndWatch(
+      Task task, Duration wait, Consumer<Supplier<TaskView>> onAccepted) {
+    if (wait.isZero()
+        || !task.relations().after().isEmpty()
+        || task.relations().notifyUrl().isPresent()
+        || values.batches().isBusy()
+        || values.delays(task.id(), List.of(), task.payload())
+        || refusal(task).isPresent()) {
+      return unwatched(enqueue(task), wait);
+    }
+    long startNanos = System.nanoTime();
+    AtomicReference<Answer> accepted = new AtomicReference<>();
+    return ledgers
+        .submitAndWatch(
+            task.id(),
+            TaskContents.of(task),
+            wait.compareTo(MAX_WATCH) < 0 ? wait : MAX_WATCH,
+            first -> {
+              accepted.set(first);
+              onAccepted.accept(() -> submitted(task.id(), task.kind(), first).view());
+            })
+        .exceptionally(
+            failure ->
+                Optional.ofNullable(accepted.get())
+                    .orElseThrow(() -> (TasksException) Failures.unwrap(failure)))
+        .thenCompose(
+            last ->
+                accepted.get() == null
+                    ? unwatched(withoutWatch(task, last), wait)
+                    : watched(
+                        task,
+                        accepted.get(),
+                        last,
+                        wait.minusNanos(System.nanoTime() - startNanos)));
+  }
+
+  private static CompletionStage<Watched> unwatched(
+      CompletionStage<Submitted> call, Duration wait) {
+    return call.thenApply(it -> new Watched(it, Optional.of(wait)));
+  }
+
+  /** Deals with a refusal, or with a task that had ended before the call. */
+  private CompletionStage<Submitted> withoutWatch(Task task, Answer answer) {
+    return answer instanceof Refused it && it.reason() == Answer.Reason.CONFLICT
+        ? enqueueNow(task) // tries the forms of earlier releases
+        : shown(submitted(task.id(), task.kind(), answer));
+  }
+
+  /**
+   * @param last the same as {@code first} if the wait has failed
+   */
+  @SuppressWarnings("ReferenceEquality")
+  private CompletionStage<Watched> watched(Task task, Answer first, Answer last, Duration left) {
+    Optional<Duration> rest = Optional.of(left.isNegative() ? Duration.ZERO : left);
+    if (last == first || !(last instanceof Answer.Found found)) {
+      return shown(submitted(task.id(), task.kind(), first)).thenApply(it -> new Watched(it, rest));
+    }
+    boolean isOver = !found.task().record().isOpen() || left.isNegative();
+    boolean isExisting = first instanceof Answer.Found it && it.existing();
+    return shown(new Submitted(TaskViews.of(found.task(), true), isExisting))
+        .thenApply(it -> new Watched(it, isOver ? Optional.empty() : rest));
+  }
+
   CompletionStage<List<Outcome>> enqueueAll(List<Task> tasks) {
     List<Outcome> outcomes = new ArrayList<>(tasks.size());
     Supplier<CompletionStage<List<Outcome>>> call =
@@ -190,7 +260,8 @@ final class SubmitCalls {
     String kind = task.kind();
     CompletionStage<Outcome> outcome =
         open(task, false, Optional.of(LedgerClient.ANSWER_TIMEOUT))
-            .thenCompose(answer -> outcome(id, kind, answer))
+            .thenCompose(answer -> shown(submitted(id, kind, answer)))
+            .thenApply(Outcome::of)
             .exceptionally(failure -> Outcome.refused((TasksException) Failures.unwrap(failure)));
     return notification(task)
         .map(it -> outcome.thenCompose(accepted -> enqueueAfter(accepted, it)))
@@ -205,14 +276,15 @@ final class SubmitCalls {
             .thenApply(outcome -> outcome.refusal().map(Outcome::refused).orElse(task));
   }
 
-  private CompletionStage<Outcome> outcome(String id, String kind, Answer answer) {
-    if (LedgerClient.accepted(answer) instanceof Answer.Found found) {
-      return values
-          .shown(TaskViews.of(found.task(), false))
-          .thenApply(view -> Outcome.of(new Submitted(view, found.existing())));
-    }
-    return CompletableFuture.completedStage(
-        Outcome.of(new Submitted(TaskView.submitted(id, kind), false)));
+  /** Reads the answer to a submission, and throws if it is a refusal. */
+  private static Submitted submitted(String id, String kind, Answer answer) {
+    return LedgerClient.accepted(answer) instanceof Answer.Found found
+        ? new Submitted(TaskViews.of(found.task(), false), found.existing())
+        : new Submitted(TaskView.submitted(id, kind), false);
+  }
+
+  private CompletionStage<Submitted> shown(Submitted task) {
+    return values.shown(task.view()).thenApply(view -> new Submitted(view, task.existing()));
   }
 
   private Optional<TasksException> refusal(Task task) {
