@@ -117,6 +117,8 @@ public enum Behaviour {
   FINAL_BACKUP(LEVEL_3),
   /** A cancel can spare a failed workflow. Before, there is no such call. */
   CANCEL_IF_OPEN(LEVEL_3),
+  /** A result can be confirmed without its task. Before, the answer always has the task. */
+  BRIEF_FINISH(LEVEL_3),
   /** A task with a key names its caller's previous call. Before, it names only that task. */
   KEY_ORDER_BY_CALL(LEVEL_3),
   /** An award ends the wait for a start time. Before, a clock that jumps back revives it. */

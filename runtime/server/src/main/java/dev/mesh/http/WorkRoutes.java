@@ -160,7 +160,8 @@ final class WorkRoutes {
 
   private CompletionStage<Optional<Refusal>> record(Caller caller, Result result) {
     return CompletableFuture.completedStage(result)
-        .thenCompose(it -> report(caller, it))
+        .thenCompose(it -> caller.checkHolds(tasks(), it.id(), it.token()))
+        .thenCompose(held -> claims().reportBriefly(result.id(), result.token(), result.output()))
         .handle(
             (task, failure) ->
                 Optional.ofNullable(failure)

@@ -138,6 +138,8 @@ public final class LedgerCalls {
       return bytesOf(it.submit());
     } else if (call instanceof Call.SubmitAfterCall it) {
       return bytesOf(it.submit());
+    } else if (call instanceof Call.FinishBriefly it) {
+      return bytesOf(it.finish());
     } else if (call instanceof Call.Signal signal) {
       return signal.value().length();
     } else if (call instanceof Call.SignalOrStart it) {

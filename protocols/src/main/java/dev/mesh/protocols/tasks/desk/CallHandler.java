@@ -85,7 +85,8 @@ final class CallHandler {
     on(Call.Assign.class, this::assign);
     on(Call.Progress.class, this::progress);
     on(Call.GiveBack.class, workflows::giveBack);
-    on(Call.Finish.class, workflows::finish);
+    on(Call.Finish.class, (caller, it) -> workflows.finish(caller, it, false));
+    on(Call.FinishBriefly.class, (caller, it) -> workflows.finish(caller, it.finish(), true));
     on(Call.ListTasks.class, replies::list);
     on(Call.SetPaused.class, this::pause);
     on(

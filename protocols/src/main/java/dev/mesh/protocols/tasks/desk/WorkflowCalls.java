@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
@@ -221,8 +222,10 @@ final class WorkflowCalls {
   /**
    * Handles a result from a program outside the mesh. The fencing token in the answer shows whether
    * an end or a failure counts. Any other result is answered with {@link Answer.Taken}, or refused.
+   *
+   * @param isBrief see {@link Call.FinishBriefly}
    */
-  void finish(PeerId caller, Call.Finish call) {
+  void finish(PeerId caller, Call.Finish call, boolean isBrief) {
     Result result = call.result();
     Optional<String> refusal =
         runOf(result.id(), result.token())
@@ -250,7 +253,9 @@ final class WorkflowCalls {
         .receive(
             result.startedAt(startedAt),
             verdict -> {
-              if (result.outcome().isAnsweredWithTask()) {
+              boolean needsNoTask =
+                  isBrief && result.outcome() == Outcome.SUCCESS && verdict == Verdict.DONE;
+              if (result.outcome().isAnsweredWithTask() && !needsNoTask) {
                 answerWithTask(caller, call, order.filter(any -> verdict == Verdict.DONE));
               } else if (verdict == Verdict.DONE) {
                 replies.answer(caller, new Answer.Taken(call.number()));

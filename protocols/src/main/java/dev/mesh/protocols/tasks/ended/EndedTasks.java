@@ -219,11 +219,7 @@ public final class EndedTasks {
    * Returns the page with a task's record. For a task that only the archive keeps, this makes one.
    */
   public Page pageWith(String id) {
-    return archive
-        .findBrief(id)
-        .filter(it -> !it.isOnPage() || !isKept(it.page()))
-        .map(it -> archive.whole(it).record())
-        .map(it -> it.ended(it.end().orElseThrow()))
+    return findOnlyInArchive(id)
         .map(it -> Page.inHeap(new BinaryWriter(it.bytes()).bytes(it::writeTo).done()))
         .orElseGet(() -> page(pageOf(id)));
   }
@@ -251,7 +247,15 @@ public final class EndedTasks {
 
   /** Returns the record of a task that has ended without failing, if it is kept. */
   public Optional<TaskRecord> find(String id) {
-    return pageWith(id).find(id);
+    return findOnlyInArchive(id).or(() -> page(pageOf(id)).find(id));
+  }
+
+  private Optional<TaskRecord> findOnlyInArchive(String id) {
+    return archive
+        .findBrief(id)
+        .filter(it -> !it.isOnPage() || !isKept(it.page()))
+        .map(it -> archive.whole(it).record())
+        .map(it -> it.ended(it.end().orElseThrow()));
   }
 
   /** Returns the kept pages with their infos, oldest first. */

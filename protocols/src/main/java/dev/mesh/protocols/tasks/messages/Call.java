@@ -297,6 +297,18 @@ public sealed interface Call {
   record Finish(long number, Result result) implements Change {}
 
   /**
+   * Works like {@link Finish}, but a success that counts is answered with {@link Answer.Taken}. It
+   * needs level 3.
+   */
+  @Code(59)
+  record FinishBriefly(Finish finish) implements Change {
+    @Override
+    public long number() {
+      return finish.number();
+    }
+  }
+
+  /**
    * Pauses or resumes a kind of task. Waiting tasks of a paused kind get no worker.
    *
    * @param paused whether the kind is paused from now on

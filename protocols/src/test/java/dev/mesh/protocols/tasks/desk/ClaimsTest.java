@@ -78,6 +78,19 @@ class ClaimsTest {
   }
 
   @Test
+  void aBriefFinishShowsTheTaskOnlyIfItsResultHasNotCounted() {
+    desk.submit("t1");
+    desk.call(claim(Optional.empty(), 1, 0));
+    Result result = new Result("t1", claimed().get(0).token(), 0, Outcome.SUCCESS, Bytes.EMPTY);
+    Call call = new Call.FinishBriefly(new Call.Finish(desk.nextCall(), result));
+
+    desk.call(call);
+    assertEquals(List.of(new Answer.Taken(call.number())), desk.answers);
+    desk.call(call);
+    assertEquals(Phase.COMPLETED, found().phase());
+  }
+
+  @Test
   void aProgramGetsWaitingTasksInOrder() {
     desk.submit("t1");
     desk.submit("t2");

@@ -10,10 +10,12 @@ import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.Collections;
@@ -50,6 +52,8 @@ final class AnswerChecks {
       checkFound(call, it.task().record());
     } else if (answer instanceof Answer.Taken && call instanceof Call.Submit it) {
       assertEquals(it.content(), model.find(it.id()).orElseThrow().content);
+    } else if (answer instanceof Answer.Taken && call instanceof Call.FinishBriefly it) {
+      checkTaken(it.finish().result());
     } else if (answer instanceof Answer.Refused it) {
       checkRefusal(call, it);
     } else if (answer instanceof Answer.History && call instanceof Call.ReadSteps it) {
@@ -90,6 +94,16 @@ final class AnswerChecks {
                       Phase.QUEUED, ListChecks.phaseOf(model.find(task.id()).orElseThrow())));
       it.held().forEach(task -> assertTrue(model.find(task.id()).orElseThrow().isHeld));
     }
+  }
+
+  /** Only a result that has completed its task is confirmed without that task. */
+  private void checkTaken(Result result) {
+    assertTrue(
+        !result.outcome().isAnsweredWithTask()
+            || model
+                .endingsSince(result.id(), ledger.checks.entryBeganAt)
+                .anyMatch(it -> it.status == Status.COMPLETED),
+        () -> result + " is confirmed, and has not completed its task");
   }
 
   private void checkFound(Call call, TaskRecord found) {

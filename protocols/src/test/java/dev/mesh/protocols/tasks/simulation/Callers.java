@@ -61,6 +61,8 @@ final class Callers {
       return Optional.of(it.id());
     } else if (call instanceof Call.Progress it) {
       return Optional.of(it.id());
+    } else if (call instanceof Call.FinishBriefly it) {
+      return idIn(it.finish());
     } else if (call instanceof Call.Skip it) {
       return Optional.of(it.id());
     } else if (call instanceof Call.ReadStream it) {

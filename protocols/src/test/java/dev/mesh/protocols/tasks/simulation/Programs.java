@@ -187,7 +187,13 @@ final class Programs {
 
     @Override
     public void ended(Result result) {
-      call(number -> new Call.Finish(number, result), answer -> session.runs--);
+      boolean isBrief = world.isAtLevel3() && task.token() % 2 == 0;
+      call(
+          number ->
+              isBrief
+                  ? new Call.FinishBriefly(new Call.Finish(number, result))
+                  : new Call.Finish(number, result),
+          answer -> session.runs--);
     }
 
     private void call(LongFunction<Call> call, Consumer<Answer> then) {

@@ -45,6 +45,9 @@ public interface StepClaims extends TaskClaims {
    */
   CompletionStage<Optional<TaskView>> report(String id, long token, RunOutput report);
 
+  /** Works like {@link #report}, for a caller that does not need the task. */
+  CompletionStage<?> reportBriefly(String id, long token, RunOutput report);
+
   /**
    * Says that nothing of a run works any more. An open task goes to another worker, and no lost
    * worker is counted. A stopped task may clean up. Has no effect on a later run.

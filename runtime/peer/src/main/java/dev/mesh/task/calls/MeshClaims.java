@@ -327,14 +327,29 @@ final class MeshClaims implements StepClaims {
 
   @Override
   public CompletionStage<Optional<TaskView>> report(String id, long token, RunOutput report) {
+    return report(id, token, report, this::finish);
+  }
+
+  @Override
+  public CompletionStage<?> reportBriefly(String id, long token, RunOutput report) {
+    return report(id, token, report, this::finishBriefly);
+  }
+
+  /**
+   * @param last sends the last part of the report
+   */
+  private <T> CompletionStage<T> report(
+      String id, long token, RunOutput report, Function<Result, CompletionStage<T>> last) {
     checkToken(token);
     return ClaimValues.resultOf(report)
         .flatMap(it -> settings.sizeRefusal("the result of task", id, it, ledgers.level()))
-        .map(CompletableFuture::<Optional<TaskView>>failedStage)
-        .orElseGet(() -> ClaimValues.send(values, id, report, stored -> send(id, token, stored)));
+        .map(CompletableFuture::<T>failedStage)
+        .orElseGet(
+            () -> ClaimValues.send(values, id, report, stored -> send(id, token, stored, last)));
   }
 
-  private CompletionStage<Optional<TaskView>> send(String id, long token, RunOutput report) {
+  private <T> CompletionStage<T> send(
+      String id, long token, RunOutput report, Function<Result, CompletionStage<T>> last) {
     RunOutput checked = withinMaxResult(ReportChecks.check(report, ledgers.level()));
     List<Result> parts = commands.resultOf(Task.checkId(id), token, checked).parts();
     CompletionStage<?> stored = CompletableFuture.completedStage(null);
@@ -347,7 +362,30 @@ final class MeshClaims implements StepClaims {
                       number -> new Call.Finish(number, part),
                       Duration.ZERO));
     }
-    return stored.thenCompose(any -> finish(parts.get(parts.size() - 1)));
+    return stored.thenCompose(any -> last.apply(parts.get(parts.size() - 1)));
+  }
+
+  /** Saves the ledger the search for a completed task, if this peer knows the run's session. */
+  private CompletionStage<Void> finishBriefly(Result result) {
+    Optional<String> session = runs.sessionOf(result.id(), result.token());
+    if (result.outcome() != Outcome.SUCCESS
+        || session.isEmpty()
+        || !Behaviour.BRIEF_FINISH.isAt(ledgers.level())) {
+      return finish(result).thenRun(() -> {});
+    }
+    return ledgers
+        .call(
+            ledgers.ledgerOf(result.id()),
+            number -> new Call.FinishBriefly(new Call.Finish(number, result)),
+            Duration.ZERO)
+        .thenAccept(
+            answer -> {
+              if (answer instanceof Answer.Found it) {
+                // A copy of this call may have completed the task.
+                checkEffect(it.task(), result.token(), COMPLETED);
+              }
+              renewSession(session.get());
+            });
   }
 
   /** Drops a result of the batch that is too large, so that its task fails in a run of its own. */
@@ -438,17 +476,18 @@ final class MeshClaims implements StepClaims {
     checkToken(token);
     return ledgers
         .call(ledgers.ledgerOf(id), make, Duration.ZERO)
-        .thenApply(answer -> ((Answer.Found) answer).task())
-        .thenApply(
-            found -> {
-              TaskView task = TaskViews.of(found, false);
-              if (task.token() == token && expected.contains(task.status())) {
-                return found;
-              }
-              throw new TasksException(
-                  Code.CONFLICT,
-                  "the lease of task '%s' has ended: the task is %s, and its token is %d; drop your work on it"
-                      .formatted(task.id(), task.status().text(), task.token()));
-            });
+        .thenApply(answer -> checkEffect(((Answer.Found) answer).task(), token, expected));
+  }
+
+  private static Answer.TaskView checkEffect(
+      Answer.TaskView found, long token, Set<TaskStatus> expected) {
+    TaskView task = TaskViews.of(found, false);
+    if (task.token() == token && expected.contains(task.status())) {
+      return found;
+    }
+    throw new TasksException(
+        Code.CONFLICT,
+        "the lease of task '%s' has ended: the task is %s, and its token is %d; drop your work on it"
+            .formatted(task.id(), task.status().text(), task.token()));
   }
 }

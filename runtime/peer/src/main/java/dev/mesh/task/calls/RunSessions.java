@@ -31,6 +31,10 @@ final class RunSessions {
     return runs.containsKey(id) && runs.get(id).token() == token;
   }
 
+  synchronized Optional<String> sessionOf(String id, long token) {
+    return knows(id, token) ? Optional.of(runs.get(id).session()) : Optional.empty();
+  }
+
   /** Returns the session of a run if the caller should renew it now. */
   synchronized Optional<String> takeDue(String id, long token, long now) {
     if (!knows(id, token) || now - runs.get(id).renewedAt() < PAUSE_MILLIS) {
