@@ -32,6 +32,9 @@ class RemoteClientTest {
   class Calls extends CallCases {}
 
   @Nested
+  class Waits extends WaitCases {}
+
+  @Nested
   class RoundTrip extends RoundTripCases {}
 
   @Nested
