@@ -105,7 +105,7 @@ public enum Behaviour {
   HISTORY_SEGMENTS(LEVEL_3),
   /** A task goes back to the worker that has cached its history. Before, any worker gets it all. */
   CACHED_HISTORIES(LEVEL_3),
-  /** The answer to a signal can leave out the history. Before, it always has the previews. */
+  /** Answers to signals and workers can leave out the history. Before, they have its previews. */
   BRIEF_ANSWERS(LEVEL_3),
   /** A library stores what a value needs beside its JSON. Before, it warns of the loss. */
   VALUE_ADDITIONS(LEVEL_3),

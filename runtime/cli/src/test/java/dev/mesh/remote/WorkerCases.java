@@ -292,7 +292,7 @@ abstract class WorkerCases extends RemoteFixture {
           });
       ids.forEach(id -> mesh.result(id, Duration.ofSeconds(5)));
       assertEquals(0, proxy.requests.stream().filter(it -> it.contains("/result ")).count());
-      assertEquals(10, proxy.requests.stream().filter(it -> it.contains("/reports ")).count());
+      assertTrue(proxy.requests.stream().noneMatch(it -> it.matches(".*/reports .*\"results\".*")));
       workers.get(0).close();
     }
   }

@@ -235,7 +235,15 @@ public final class MeshClient {
     send(new Call("POST", path, Duration.ZERO, OCTETS, publisherOf(body), MINIMAL, true));
   }
 
-  void postBriefly(String path, JsonNode body) {
+  /** Reads tasks whose steps the caller does not need. */
+  @API(status = API.Status.INTERNAL)
+  public JsonNode getBriefly(String path) {
+    return json(
+        send(new Call("GET", path, Duration.ZERO, JSON, BodyPublishers.noBody(), MINIMAL, true)));
+  }
+
+  @API(status = API.Status.INTERNAL)
+  public void postBriefly(String path, JsonNode body) {
     BodyPublisher content = BodyPublishers.ofString(ExactJson.text(body));
     send(new Call("POST", path, Duration.ZERO, JSON, content, MINIMAL, true));
   }

@@ -23,6 +23,7 @@ import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.BriefReads;
 import dev.mesh.task.calls.WatchedSubmissions;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.ForeignFields.TagUse;
@@ -249,26 +250,26 @@ final class TaskRoutes {
     ids.forEach(Task::checkId);
     Optional<Duration> wait = call.waitUpTo(settings.maxWait());
     Tasks tasks = tasks();
-    return Stages.each(ids, id -> findOrError(tasks, id, wait))
+    boolean isBrief = wait.isEmpty() && call.prefersMinimal();
+    return Stages.each(
+            ids, id -> orError(id, isBrief ? BriefReads.glance(tasks, id) : find(tasks, id, wait)))
         .thenCompose(
             all -> inliner.answer(call, 200, JsonNodeFactory.instance.arrayNode().addAll(all)))
         .thenApply(it -> JsonResponses.markStale(isReadOnly(), it));
   }
 
-  private static CompletionStage<JsonNode> findOrError(
-      Tasks tasks, String id, Optional<Duration> wait) {
-    return find(tasks, id, wait)
-        .handle(
-            (task, failure) -> {
-              if (failure == null) {
-                return TaskJson.write(task).without("history");
-              }
-              Problem problem = Problem.of(failure);
-              if (problem.status() == 404 || problem.status() == 410) {
-                return problem.json().put("id", id);
-              }
-              throw problem;
-            });
+  private static CompletionStage<JsonNode> orError(String id, CompletionStage<TaskView> found) {
+    return found.handle(
+        (task, failure) -> {
+          if (failure == null) {
+            return TaskJson.write(task).without("history");
+          }
+          Problem problem = Problem.of(failure);
+          if (problem.status() == 404 || problem.status() == 410) {
+            return problem.json().put("id", id);
+          }
+          throw problem;
+        });
   }
 
   private CompletionStage<Response> list(Call call) {

@@ -201,7 +201,11 @@ final class WorkRoutes {
     Claiming.Progress it = Wire.parse("a progress report", call.json(), Claiming.Progress.class);
     return call.caller()
         .checkHolds(tasks(), id, it.token())
-        .thenCompose(held -> claims().renew(id, it.token(), it.progress()))
+        .thenCompose(
+            held ->
+                call.prefersMinimal()
+                    ? claims().renewBriefly(id, it.token(), it.progress())
+                    : claims().renew(id, it.token(), it.progress()))
         .thenCompose(view -> reported(call, Optional.of(view)));
   }
 

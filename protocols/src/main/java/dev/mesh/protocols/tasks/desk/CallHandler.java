@@ -83,7 +83,10 @@ final class CallHandler {
     on(Call.Withdraw.class, (caller, it) -> claims.withdraw(caller, it, awards));
     on(Call.ListReady.class, (caller, it) -> replies.answer(caller, claims.listReady(it)));
     on(Call.Assign.class, this::assign);
-    on(Call.Progress.class, this::progress);
+    on(
+        Call.Progress.class,
+        (caller, it) -> progress(caller, it, it.id(), it.token(), it.progress()));
+    on(Call.Glance.class, (caller, it) -> progress(caller, it, it.id(), it.token(), it.progress()));
     on(Call.GiveBack.class, workflows::giveBack);
     on(Call.Finish.class, (caller, it) -> workflows.finish(caller, it, false));
     on(Call.FinishBriefly.class, (caller, it) -> workflows.finish(caller, it.finish(), true));
@@ -349,11 +352,13 @@ final class CallHandler {
    * Handles a progress report from a program outside the mesh. The fencing token in the answer
    * shows whether the program still holds the task.
    */
-  private void progress(PeerId caller, Call.Progress call) {
-    Optional<TaskRecord> task = state.openTask(call.id());
-    task.filter(it -> it.isHeld() && it.accepts(call.token()))
-        .ifPresent(it -> awards.onProgress(it, call.progress(), desk.now()));
-    replies.find(caller, call, call.id());
+  private void progress(PeerId caller, Call call, String id, long token, Optional<String> note) {
+    state
+        .heldTask(id)
+        .map(TaskRow::record)
+        .filter(it -> it.accepts(token))
+        .ifPresent(it -> awards.onProgress(it, note, desk.now()));
+    replies.find(caller, call, id);
   }
 
   private void pause(PeerId caller, Call.SetPaused call) {

@@ -280,6 +280,15 @@ public sealed interface Call {
   @Code(14)
   record Assign(long number, String id, PeerId peer) implements SealedChange {}
 
+  /**
+   * Asks for a task without its history, if it is open. That is cheap for any task. It needs level
+   * 3.
+   *
+   * @param token 0, or works like that of {@link Progress}
+   */
+  @Code(64)
+  record Glance(long number, String id, long token, Optional<String> progress) implements Read {}
+
   /** Asks whether a program still holds a claimed task. The call can also carry a progress note. */
   @Code(12)
   record Progress(long number, String id, long token, Optional<String> progress)

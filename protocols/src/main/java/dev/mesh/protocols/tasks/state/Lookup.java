@@ -41,7 +41,8 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
         List<String> awaitedBy = state.watchers.first(row.get(), MAX_AWAITED_BY);
         return of(new Answer.Found(call.number(), view, true, awaitedBy));
       }
-      boolean isBrief = call instanceof Call.Signal signal && signal.isBrief();
+      boolean isBrief =
+          call instanceof Call.Glance || (call instanceof Call.Signal signal && signal.isBrief());
       return of(task.isOpen() ? found(call, isBrief ? view.brief() : view) : ended(call, task));
     }
     if (!state.ended().isKnown(id)) {

@@ -106,6 +106,12 @@ final class AnswerChecks {
         () -> result + " is confirmed, and has not completed its task");
   }
 
+  private static boolean isBrief(Call call) {
+    return call instanceof Call.Glance
+        || (call instanceof Call.Signal signal && signal.isBrief())
+        || (call instanceof Call.SignalOrStart start && start.signal().isBrief());
+  }
+
   private void checkFound(Call call, TaskRecord found) {
     if (call instanceof Call.Get && found.content().payload().isEmpty() && isAbsentCleanup(found)) {
       return;
@@ -122,7 +128,7 @@ final class AnswerChecks {
           task.award == null ? 0 : task.award.token,
           found.award().map(it -> it.token()).orElse(0L));
       assertEquals(
-          task.state,
+          isBrief(call) && found.history().entries().isEmpty() ? Bytes.EMPTY : task.state,
           found.history().find(EntryKind.STATE).map(HistoryEntry::result).orElse(Bytes.EMPTY));
       assertFalse(
           (call instanceof Call.Cancel || call instanceof Call.CancelIfOpen)

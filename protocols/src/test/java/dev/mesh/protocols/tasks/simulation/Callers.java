@@ -59,6 +59,8 @@ final class Callers {
       return Optional.of(it.id());
     } else if (call instanceof Call.GiveBack it) {
       return Optional.of(it.id());
+    } else if (call instanceof Call.Glance it) {
+      return Optional.of(it.id());
     } else if (call instanceof Call.Progress it) {
       return Optional.of(it.id());
     } else if (call instanceof Call.FinishBriefly it) {

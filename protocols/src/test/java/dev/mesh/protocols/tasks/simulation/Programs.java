@@ -172,7 +172,10 @@ final class Programs {
     @Override
     public void progress(String note) {
       call(
-          number -> new Call.Progress(number, task.id(), task.token(), Optional.of(note)),
+          number ->
+              world.ledgerOf(task.id()).isAtLevel3() && number % 2 == 0
+                  ? new Call.Glance(number, task.id(), task.token(), Optional.of(note))
+                  : new Call.Progress(number, task.id(), task.token(), Optional.of(note)),
           answer -> {
             if (!(answer instanceof Answer.Found it && it.task().record().accepts(task.token()))) {
               handler.stop();

@@ -101,7 +101,13 @@ final class Senders {
     LongFunction<Call> call =
         number -> {
           Call.Signal signal =
-              new Call.Signal(number, it.id(), it.name(), it.signalId(), it.value());
+              new Call.Signal(
+                  number,
+                  it.id(),
+                  it.name(),
+                  it.signalId(),
+                  it.value(),
+                  world.ledgerOf(it.id()).isAtLevel3() && number % 2 == 0);
           return start.isPresent() ? new Call.SignalOrStart(signal, start.get()) : signal;
         };
     Consumer<Answer> thenAwaitReply =

@@ -391,7 +391,8 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   void sendProgress() {
     String note = unsentProgress.getAndSet(null);
     if (note != null) {
-      client.post(path("progress"), Wire.write(new Claiming.Progress(token(), Optional.of(note))));
+      client.postBriefly(
+          path("progress"), Wire.write(new Claiming.Progress(token(), Optional.of(note))));
     }
   }
 

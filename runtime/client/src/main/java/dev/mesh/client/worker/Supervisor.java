@@ -62,7 +62,7 @@ final class Supervisor {
 
   private void stopUnwanted(List<RemoteRun> runs) {
     String ids = runs.stream().map(RemoteRun::id).collect(Collectors.joining(","));
-    JsonNode tasks = client.get("/v1/tasks?ids=" + ids);
+    JsonNode tasks = client.getBriefly("/v1/tasks?ids=" + ids);
     for (int i = 0; i < tasks.size(); i++) {
       JsonNode task = tasks.get(i);
       RemoteRun run = runs.get(i);

@@ -56,4 +56,7 @@ public interface StepClaims extends TaskClaims {
 
   /** Reads the history from a position on. Fails with {@code CONFLICT} if the run is over. */
   CompletionStage<HistoryPage> read(String id, long token, int from);
+
+  /** Works like {@link #renew}, and may leave the steps out of the returned task. */
+  CompletionStage<TaskView> renewBriefly(String id, long token, Optional<String> progress);
 }

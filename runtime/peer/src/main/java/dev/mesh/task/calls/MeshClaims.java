@@ -284,12 +284,20 @@ final class MeshClaims implements StepClaims {
 
   @Override
   public CompletionStage<TaskView> renew(String id, long token, Optional<String> progress) {
-    Task.checkId(id);
-    return change(
-            id,
-            token,
-            number -> new Call.Progress(number, id, token, progress.map(RunTexts::shortenProgress)),
-            HELD)
+    Optional<String> note = progress.map(RunTexts::shortenProgress);
+    return renew(id, token, number -> new Call.Progress(number, id, token, note));
+  }
+
+  @Override
+  public CompletionStage<TaskView> renewBriefly(String id, long token, Optional<String> progress) {
+    Optional<String> note = progress.map(RunTexts::shortenProgress);
+    return Behaviour.BRIEF_ANSWERS.isAt(ledgers.level())
+        ? renew(id, token, number -> new Call.Glance(number, id, token, note))
+        : renew(id, token, progress);
+  }
+
+  private CompletionStage<TaskView> renew(String id, long token, Function<Long, Call> call) {
+    return change(Task.checkId(id), token, call, HELD)
         .thenCompose(
             task ->
                 renewSession(task).thenCompose(renewed -> values.shown(TaskViews.of(task, true))))
@@ -424,7 +432,8 @@ final class MeshClaims implements StepClaims {
     if (runs.knows(id, token)) {
       runs.takeDue(id, token, MeshClock.monotonicMillis()).ifPresent(this::renewSession);
     } else if (how == Outcome.STEP) {
-      renew(id, token, Optional.empty()); // the task was claimed at another peer, or long ago
+      renewBriefly(
+          id, token, Optional.empty()); // the task was claimed at another peer, or long ago
     }
   }
 

@@ -55,7 +55,8 @@ import java.util.function.Supplier;
  * SignalCalls} and {@link RepairCalls} change single tasks, and {@link CallValues} hides their
  * large values.
  */
-public final class MeshTasks implements ActivityReads, RunCalls, Tasks, WatchedSubmissions {
+public final class MeshTasks
+    implements ActivityReads, BriefReads, RunCalls, Tasks, WatchedSubmissions {
   private final LedgerClient ledgers;
   private final Handlers handlers;
   private final TaskReads reads;
@@ -155,6 +156,11 @@ public final class MeshTasks implements ActivityReads, RunCalls, Tasks, WatchedS
   @Override
   public CompletionStage<TaskView> get(String id) {
     return reads.get(id, Duration.ZERO).thenCompose(values::shown);
+  }
+
+  @Override
+  public CompletionStage<TaskView> glance(String id) {
+    return reads.glance(id).thenCompose(values::shown);
   }
 
   @Override

@@ -51,6 +51,19 @@ final class TaskReads {
         id, wait, false, (found, isStale) -> marked(TaskViews.of(found.task(), true), isStale));
   }
 
+  /** See {@link BriefReads#glance}. */
+  CompletionStage<TaskView> glance(String id) {
+    if (ledgers.readOnly().isPresent() || !Behaviour.BRIEF_ANSWERS.isAt(ledgers.level())) {
+      return get(id, Duration.ZERO);
+    }
+    return ledgers
+        .call(
+            ledgers.ledgerOf(Task.checkId(id)),
+            number -> new Call.Glance(number, id, 0, Optional.empty()),
+            Duration.ZERO)
+        .thenApply(TaskViews::found);
+  }
+
   /** Returns a task like {@link #get}, with its payload and times. */
   CompletionStage<TaskDetails> describe(String id, Duration wait) {
     return find(

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.calls.BriefReads;
 import dev.mesh.wire.Refusal;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -82,8 +83,7 @@ public record Caller(Optional<String> name, Role role) {
     if (name.isEmpty()) {
       return CompletableFuture.completedStage(null);
     }
-    return tasks
-        .get(id)
+    return BriefReads.glance(tasks, id)
         .thenAccept(
             task -> {
               if (task.stale()) {

@@ -118,4 +118,12 @@ public record Call(
       exchange.memory().add(bytes);
     }
   }
+
+  /**
+   * Returns whether the caller does not need the steps of a task, see RFC 7240. Peers of 0.4 ignore
+   * that header, while they would refuse a parameter.
+   */
+  public boolean prefersMinimal() {
+    return header("Prefer").filter(it -> it.contains("return=minimal")).isPresent();
+  }
 }

@@ -42,7 +42,7 @@ public record SignalRoutes(ServedPeer mesh, Duration maxWait, Inliner inliner) {
           .request(id, name, signalId(call), call.body(), wait.get())
           .thenCompose(reply -> replied(call, id, reply));
     }
-    if (prefersMinimal(call) && call.parameter("id").isPresent()) {
+    if (call.prefersMinimal() && call.parameter("id").isPresent()) {
       return mesh.tasks()
           .postSignal(id, name, signalId(call), call.body())
           .thenApply(done -> JsonResponses.ok(minimal(id)));
@@ -51,11 +51,6 @@ public record SignalRoutes(ServedPeer mesh, Duration maxWait, Inliner inliner) {
         .map(signalId -> mesh.tasks().queueSignal(id, name, signalId, call.body()))
         .orElseGet(() -> mesh.tasks().signal(id, name, call.body()))
         .thenCompose(task -> inliner.answer(call, 200, TaskJson.write(task)));
-  }
-
-  /** See RFC 7240. Peers of 0.4 ignore that header, while they would refuse a parameter. */
-  private static boolean prefersMinimal(Call call) {
-    return call.header("Prefer").filter(it -> it.contains("return=minimal")).isPresent();
   }
 
   private static ObjectNode minimal(String id) {
@@ -82,7 +77,7 @@ public record SignalRoutes(ServedPeer mesh, Duration maxWait, Inliner inliner) {
         Wire.parse("a signal with a task", call.json(), Requests.SignalOrStart.class);
     Task task =
         new Submission(taskOf(call, asked.task()), false, Optional.empty()).tracedBy(call).task();
-    if (prefersMinimal(call)) {
+    if (call.prefersMinimal()) {
       return mesh.tasks()
           .postSignalOrStart(task, call.path("name"), signalId(call), asked.value().toArray())
           .thenApply(existing -> JsonResponses.ok(minimal(task.id()).put("existing", existing)));
