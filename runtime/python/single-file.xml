@@ -10,13 +10,13 @@
           _routes.py _modes.py _interceptors.py _connections.py _transport.py _headers.py
           _large.py _streams.py _key_order.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py
             _locks.py _client.py
-          _background.py _waiting.py _leases.py _reports.py _run.py
+          _background.py _waiting.py _leases.py _reports.py _run.py _cache.py _kept.py
           _rules.py _late.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py
           _namesakes.py _names.py
           _pending.py _signals.py _variables.py _tries.py _steps.py _checkpoints.py _caught.py _cancellation.py
             _key_state.py _branches.py
           _votes.py _children.py
-          _turns.py _flow.py _execution.py
+          _turns.py _flow.py _parking.py _execution.py
           _replies.py _step_calls.py _base_task.py _task.py
           _loop_host.py _awaiting.py _async_task.py
           _handlers.py _claims.py _slots.py _worker.py"/>

@@ -19,11 +19,11 @@ The modules stand in floors, from the ground up. A module imports only those tha
     stored    _entries _library_objects _freezer _thawer _old_releases _failures
     http      _routes _modes _interceptors _connections _transport _headers
     client    _large _streams _key_order _task_calls _schedules _handles _watches _memory _locks _client
-    run       _background _waiting _leases _reports _run
+    run       _background _waiting _leases _reports _run _cache _kept
     replay    _rules _late _unsent _history _notes _stacks _run_values _fingerprints _namesakes _names
     calls     _pending _signals _variables _tries _steps _checkpoints _caught _cancellation _key_state _branches
     children  _votes _children
-    flow      _turns _flow _execution
+    flow      _turns _flow _parking _execution
     handler   _replies _step_calls _base_task _task
     async     _loop_host _awaiting _async_task
     worker    _handlers _claims _slots _worker
@@ -35,6 +35,7 @@ _old_releases has what serves only older releases.
 
 A run is one coroutine, too. A plain handler's thread drives it to its end without a loop, and each wait blocks. For an
 async handler, it is a task on the event loop, and each wait suspends. _Run.may_suspend() tells the two apart.
+A wait for an event ends the run, unless _Parking keeps it alive for the task's next claim.
 
 Each value goes through _pack, which reads it back with _Converter, and stores what the JSON lacks as _additions.
 

@@ -23,7 +23,7 @@ from ._old_releases import _Feature
 from ._packing import _Place
 from ._routes import _tag_value
 from ._typed import _is_beyond_json
-from ._values import _MAX_STATE_BYTES
+from ._values import _MAX_STATE_BYTES, Json
 
 
 def _default_and_hint(default: Any, hint: Any) -> tuple[Any, Any]:
@@ -52,6 +52,10 @@ class _BaseTask:
         self._raw_payload: bytes | None = None
         self._payload: Any = _UNSET
         self._payload_lock = threading.RLock()
+        flow.on_claim.append(self._take_claim)
+
+    def _take_claim(self, claimed: Json) -> None:
+        self._attempt, self.token = claimed["attempt"], claimed["token"]
 
     @property
     def raw_payload(self) -> bytes:

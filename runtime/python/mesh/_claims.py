@@ -13,6 +13,7 @@ from ._background import _start_thread
 from ._client import Client
 from ._errors import MeshError, _log
 from ._old_releases import _Feature, _features_of
+from ._routes import _route
 from ._transport import _Call
 from ._values import Json, _duration_text
 
@@ -22,14 +23,20 @@ class _ClaimSession:
 
     def __init__(self, session_id: str = "") -> None:
         self.id = session_id
-        self.opened_at = time.monotonic()
+        self.renewed_at = time.monotonic()
+        self.is_retired = False  # it may hold a task without a run, so it gets no new claim, and then ends
         self.runs: dict[tuple[str, int], bool] = {}  # by id and token: whether the run goes on
 
     def running(self) -> set[str]:
         return {task_id for (task_id, _), goes_on in self.runs.copy().items() if goes_on}
 
-    def end(self, task: Json) -> None:
-        self.runs[task["id"], task["token"]] = False
+    def end(self, task: Json, is_released: bool) -> None:
+        """is_released: whether the mesh has confirmed the end of the run"""
+        self.is_retired |= not is_released
+        if self.is_retired:
+            self.runs[task["id"], task["token"]] = False
+        else:
+            self.runs.pop((task["id"], task["token"]), None)
 
 
 class _Claimed(NamedTuple):
@@ -44,6 +51,9 @@ class _Claims:
     Two claims share the slots: one waits at the mesh while the other is on its way. An idle worker's claim
     has a lease of its own. A busy worker's claims share a session for a second, which saves commits. Only
     claims and runs renew that session, so it ends by itself.
+
+    The mesh knows a worker by its name and its session. So once a worker caches a history or keeps runs alive, all
+    these claims share one lasting session.
 
     take: gets each task, and None after the last one
     """
@@ -68,11 +78,27 @@ class _Claims:
         self._room = threading.Condition(threading.Lock())
         self._polls: set[socket.socket] = set()
         self._take = take
+        self._may_have_sessions = 2 <= lease <= 600  # the time-outs that a session may have
+        self._lasting: _ClaimSession | None = None  # without an id until one is opened
+        self._renewing = threading.Lock()
 
     def start(self, claim: Json) -> None:
         self._claim = claim
         for _ in range(self._claimers):
             _start_thread("mesh-claims", self._claim_all)
+
+    def need_lasting_session(self) -> None:
+        if self._may_have_sessions:
+            self._lasting = _ClaimSession()
+        else:
+            _log.warning("a worker with a lease of %g s keeps no run alive; choose 2 s to 10 minutes", self._lease)
+
+    def let_last(self, session: _ClaimSession) -> bool:
+        """Makes later claims share a lasting session, and returns whether that is the given one."""
+        with self._room:
+            if not self._lasting and self._may_have_sessions:
+                self._lasting = session
+            return session is self._lasting and bool(session.id) and not session.is_retired
 
     def free(self, slots: int = 1) -> None:
         with self._room:
@@ -87,20 +113,23 @@ class _Claims:
                 socket.socket.shutdown(sock, socket.SHUT_WR)
 
     def _claim_all(self) -> None:
-        pause, is_busy, session = 0.05, False, _ClaimSession()
+        pause, is_busy, is_refused, session = 0.05, False, False, _ClaimSession()
         while room := self._await_room():
-            if not (is_busy and session.id and time.monotonic() - session.opened_at < self.SESSION_USE):
-                session = self._open_session() if is_busy else _ClaimSession()
+            # Only a claim without a session shows whether the mesh refuses the worker.
+            session = _ClaimSession() if is_refused else self._next_session(session, is_busy)
             asked_at, tasks = time.monotonic(), []
             try:
-                tasks, pause = self._ask(session, max=room), 0.05
+                tasks, pause, is_refused = self._ask(session, max=room), 0.05, False
                 self._note_success()
             except MeshError as error:
+                session.is_retired, is_refused = True, error.status in (400, 401, 403)
                 self._note_failure(session, error, is_logged=pause == 0.4)  # once, and not for a change of peer
                 self._stopping.wait(pause)
                 pause = min(2 * pause, 1)
             can_share = any(_Feature.SHARED_SESSIONS in _features_of(it) for it in tasks)
             is_busy = can_share and time.monotonic() - asked_at < self.BUSY_WAIT
+            if tasks and not can_share:
+                self._lasting = None
             self.free(room - len(tasks))
         with self._room:
             self._claimers -= 1
@@ -114,8 +143,29 @@ class _Claims:
             self._free -= room
             return room
 
+    def _next_session(self, last: _ClaimSession, is_busy: bool) -> _ClaimSession:
+        if self._lasting:
+            with self._renewing:
+                session = self._lasting = self._renewed(self._lasting) or self._open_session()
+                return session
+        if is_busy and last.id and not last.is_retired and time.monotonic() - last.renewed_at < self.SESSION_USE:
+            return last
+        return self._open_session() if is_busy else _ClaimSession()
+
+    def _renewed(self, session: _ClaimSession | None) -> _ClaimSession | None:
+        """Returns the lasting session once it can outlast a claim and the start of its runs; None if it is over."""
+        if not session or not session.id or session.is_retired:
+            return None
+        if (now := time.monotonic()) - session.renewed_at > self._lease / 8:
+            try:
+                self._client._repeat(_Call("PUT", _route("sessions", session.id), timeout=self._lease / 4), patience=0)
+            except MeshError:
+                return None
+            session.renewed_at = now
+        return session
+
     def _open_session(self) -> _ClaimSession:
-        if 2 <= self._lease <= 600:  # the time-outs that a session may have
+        if self._may_have_sessions:
             with contextlib.suppress(MeshError):
                 body = {"timeout": self._claim["lease"], "owner": f"worker {self._claim['worker'] or ''}".strip()}
                 return _ClaimSession(self._client._send(_Call("POST", "/v1/sessions", body, 5)).value["id"])
@@ -127,7 +177,8 @@ class _Claims:
         call = _Call("POST", "/v1/work", claim, 25, self._polls)
         if session.id:
             del claim["lease"]
-            claim.update(session=session.id, wait=_duration_text(0 if "task" in claim else self.BUSY_WAIT))
+            wait = 0 if "task" in claim else min(self._lease / 4, 10) if session is self._lasting else self.BUSY_WAIT
+            claim.update(session=session.id, wait=_duration_text(wait))
             call = call._replace(timeout=15, headers={**call.headers, "Mesh-Session": "kept"})
         answer = self._client._send(call).value
         if not isinstance(answer, list):

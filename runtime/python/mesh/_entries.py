@@ -58,6 +58,7 @@ class _EntryKind(enum.Enum):
     WORKING = "note:working"
     LAST_ATTEMPT = "note:last"
     UNCANCELLABLE = "note:uncancellable"
+    CACHED = "note:cached"  # also the first step of a _CachedClaim
 
     # The entries that the mesh and the senders of signals add.
     SLEEP = "sleep:", _REPLAYED, _TIMER, _EVENT

@@ -10,8 +10,10 @@ from ._errors import PermanentFailure, WrongVersion, _describe, _is_cancel, _Lef
 from ._failures import _freeze
 from ._flow import _Flow
 from ._interceptors import TaskRun, _Around
+from ._kept import _Home
 from ._old_releases import _Feature, _warn_of_ignored_policy
 from ._packing import _Place
+from ._parking import _cache_history, _Parking
 from ._run import _storing
 from ._transport import OutcomeUnknown
 from ._tries import _Step
@@ -44,30 +46,55 @@ class _Execution:
 
     MAX_FAILURE_BYTES = 8 * 1024
 
-    def __init__(self, flow: _Flow) -> None:
+    def __init__(self, flow: _Flow, home: _Home | None) -> None:
         self.flow = flow
         self.run = flow.run
         self.history = flow.history
         self._has_undone = False
         self._kind = flow.rules.policy if flow.run.has(_Feature.POLICIES) else None
         self._thrown: BaseException | None = None
+        self._home = home if flow.run.has(_Feature.CACHES) else None
 
     async def execute(self, handler: Callable[[], Awaitable[_Outcome]]) -> Json | None:
-        """Calls the handler, and returns the report of its end; None if the run is lost."""
-        run, unsent, is_own_end = self.run, self.history.unsent, False
-        with contextlib.suppress(_Left):
-            self.flow.cancels.shields = 0
-            await self.history.load()
-            await self.flow.values.choices.load()
-            self.flow.names.load()
-            self._announce_policy()
-            if self.flow.rules.policy and not run.has(_Feature.POLICIES):
-                _warn_of_ignored_policy(self.flow.rules.policy)
+        """Calls the handler, and returns the report of its end; None if the run is lost, or has sent that report."""
+        run, home, parking, is_own_end = self.run, self._home, None, False
+        if home and self._kind and self._kind.keep_alive:
+            parking = _Parking(self.flow, home, self._kind.keep_alive, self._announce_policy)
+            self.flow.turns.outlast = parking.outlast
+        try:
+            await self._begin()
             run.leave(await self._call_handler(handler))
             is_own_end = True
+        except _Left:
+            pass
+        finally:
+            if home and parking and not run.is_forked():
+                home.kept.note_unwound(run)
         if run.is_forked():
             return None
         run.cancel_async_work()  # of the steps that have lost
+        if parking and parking.has_reported:
+            self.flow.close()
+            return parking.finish()
+        return await self._last_report(is_own_end)
+
+    async def _begin(self) -> None:
+        flow, run, home = self.flow, self.run, self._home
+        flow.cancels.shields = 0
+        await self.history.load(home.cache if home else None)
+        if home:
+            await home.kept.make_way(run, run.id)
+            if cancelled := self.history.text(_EntryKind.CANCEL.entry()):
+                home.cache.take(cancelled)
+                await home.kept.make_way(run, cancelled)
+        await flow.values.choices.load()
+        flow.names.load()
+        self._announce_policy()
+        if flow.rules.policy and not run.has(_Feature.POLICIES):
+            _warn_of_ignored_policy(flow.rules.policy)
+
+    async def _last_report(self, is_own_end: bool) -> Json | None:
+        run, unsent = self.run, self.history.unsent
         if not is_own_end and not run.is_lost and run.end and "error" in run.end:
             self.flow.steps.stacks.log(f"an attempt of task '{run.id}' has failed: {run.end['error']}", None)
         with contextlib.suppress(_Left):
@@ -83,7 +110,11 @@ class _Execution:
         if run.is_lost:
             await unsent.late.send_if_lost()
             return None
-        return {**(run.end or {}), "steps": unsent.rest(run.end or {})}
+        end, home = run.end or {}, self._home
+        requests = unsent.rest(end)
+        if "waitFor" in end and home and home.cache.wants(self.history.read) and home.stays_known(run):
+            requests.append(_cache_history(home, self.history))
+        return {**end, "steps": requests}
 
     def _announce_policy(self) -> None:
         """Tells the mesh the kind's time-out, or that the kind no longer has the noted one."""

@@ -70,6 +70,7 @@ class _Flow:
         self.key_state = _KeyState(self.history, self.values, self.cancels)
         self.turns = _Turns(self.steps, self.signals, self.cancels, self.begin_new)
         self.host = _Host(self.turns)
+        self.on_claim: list[Callable[[Json], None]] = []  # each gets the claim with which a parked run goes on
         self.has_branches = False  # whether several asyncio tasks make calls
         self.has_result = False  # whether the handler has returned, so that its calls come too late
         self.knows_attempt = False
@@ -84,7 +85,17 @@ class _Flow:
         """Breaks the reference cycles of a run that has ended, which spares the garbage collector most of its work."""
         self.steps.all.clear()
         self.cancels.known.clear()
+        self.on_claim.clear()
         self.turns.close()
+
+    def resume(self) -> None:
+        """Lets a parked run go on with its new claim."""
+        self.history.unsent.reopen()
+        self.host.resume()
+        if self.task_run:
+            self.task_run.attempt = self.run.claimed["attempt"]
+        for take in self.on_claim:
+            take(self.run.claimed)
 
     # -- the calls of the handler
 
@@ -241,7 +252,7 @@ class _Flow:
         if run.is_lost and self.is_spared():
             return
         if run.is_lost or run.has_returned or (run.end and not current):
-            raise _Left()
+            raise run.left()
         run.require(_Feature.NOTES, "the handler emits a chunk")
         if current and current.step._flow is self:
             with current.lock, self.sparing():

@@ -12,6 +12,7 @@ from ._execution import _Execution
 from ._flow import _Flow
 from ._hints import _function_in, _hint_of
 from ._interceptors import _NO_INTERCEPTORS, _Interceptors
+from ._kept import _Home
 from ._kinds import Kind
 from ._rules import _rules_for
 from ._run import _Run
@@ -50,14 +51,15 @@ class _Handler:
             self._payload = _hint_of(function, needed[1])
         self.rules = _rules_for(kind, sticky_cancel, self.is_async or self._takes_payload)
 
-    async def execute(self, run: _Run) -> Json | None:
-        """Returns the report of the handler's end; None if the run is lost. Give each run a context of its own.
+    async def execute(self, run: _Run, home: _Home | None = None) -> Json | None:
+        """Returns the report of the handler's end; None if none is left. Give each run a context of its own.
 
         For a plain handler, this never suspends. For an async one, await it on the loop of run.move_to_loop().
+        Without a home, each wait ends the run, and nothing is cached.
         """
         flow = _Flow(run, self.rules, self._payload, self.interceptors)
         call = self._call_async if self.is_async else self._call_plain
-        return await _Execution(flow).execute(lambda: call(flow))
+        return await _Execution(flow, home).execute(lambda: call(flow))
 
     def _arguments(self, task: Task | AsyncTask) -> tuple[Any, ...]:
         return (task, task.payload) if self._takes_payload else (task,)

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import collections
 import itertools
 from typing import NamedTuple
 
+from ._cache import _CachedClaim, _HistoryCache, _ReadEntries
 from ._entries import (
     _EntryKind,
     _is_of_call,
@@ -19,7 +21,7 @@ from ._errors import MeshError
 from ._old_releases import _Feature, _may_lack_marks
 from ._run import _Request, _request, _Run, _storing
 from ._unsent import _UnsentRequests
-from ._values import Json, _bytes_of
+from ._values import Json
 
 _OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task"
 
@@ -37,7 +39,9 @@ class _History:
         self.unsent = _UnsentRequests(run)
         self.entries: dict[str, _Entry] = {}
         self.positions = itertools.count()
-        self.unreplayed: dict[str, None] = {}  # what this run has yet to meet, oldest first
+        self.read = _ReadEntries()
+        # The entries that this run has yet to meet, oldest first. A plain dict would scan all that it has met.
+        self.unreplayed: collections.OrderedDict[str, None] = collections.OrderedDict()
         self.open_steps: dict[str, None] = {}  # the same for the steps that an earlier run was in
         self.wait_ahead: set[str] = set()
         self._begun_steps: set[str] = set()  # all that the note has listed as working
@@ -50,7 +54,6 @@ class _History:
         self.tags: dict[str, str] = {}  # set by the handler, and not yet requested
         self.first_fresh = 0  # the first position that this run has added
         self._reached = -1
-        self._read = 0
 
     def __contains__(self, name: str) -> bool:
         return name in self.entries
@@ -86,37 +89,57 @@ class _History:
 
     # -- reading
 
-    async def load(self) -> None:
-        self._take_page(self.run.claimed, 0)
-        if self.run.claimed.get("moreSteps"):
+    async def load(self, cache: _HistoryCache | None) -> None:
+        claimed = self.run.claimed
+        claim = _CachedClaim.of(claimed)
+        if cached := cache and cache.take(self.run.id, claim):
+            self.read = cached
+            for name, value in cached.all:
+                self._take_entry(name, value)
+        if cached or not claim:
+            await self.read_changes(claim)
+        else:
             await self.refresh()
         self.first_fresh = next(self.positions)
-        self.unreplayed = {name: None for name in self.entries if _kind_of(name).is_replayed}
+        if not self.entries:
+            return
+        self.unreplayed.update((name, None) for name in self.entries if _kind_of(name).is_replayed)
         self.run.is_begun_stored = any(map(_shows_steps, self.entries))
         note = _WaitNote.parse(self.text(_EntryKind.NOTE.entry()))
         self.open_steps, self.wait_ahead = dict.fromkeys(note.working), set(note.awaited)
         self._begun_steps = set(note.working)
 
+    async def read_changes(self, claim: _CachedClaim | None) -> None:
+        """Reads on with the steps of the run's claim. Without a cached claim, these begin at the first entry."""
+        for position, step in claim.replaced.items() if claim else ():
+            name, value = self.read.replace(position, step)
+            if name in self.entries:
+                self.entries[name] = _Entry(self.position(name), value)
+        self._take_steps(claim.added if claim else self.run.claimed.get("steps", []))
+        if self.run.claimed.get("moreSteps"):
+            await self.refresh()
+
     async def refresh(self) -> None:
         """Reads the events that have happened during this run."""
         while True:
-            first = self._read
+            first = len(self.read.all)
             try:
                 page = await self.run.ask("GET", f"?token={self.run.token}&from={first}")
             except MeshError as error:
                 raise self.run.refuse(str(error)) from error
-            self._take_page(page, first)
+            self._take_steps(page.get("steps", [])[len(self.read.all) - first:])  # another branch may have read on
             if not page.get("moreSteps"):
                 return
 
-    def _take_page(self, page: Json, first: int) -> None:
-        for step in page.get("steps", ())[self._read - first:]:  # another branch may have read on meanwhile
-            name = step["name"]
-            if name not in self or _kind_of(name) is _EntryKind.ENDED or name == _EntryKind.RETRIED.entry():
-                self.entries[name] = _Entry(next(self.positions), _bytes_of(step, "value"))
-            elif _kind_of(name) is _EntryKind.START:
-                self.entries[name] = _Entry(self.position(name), _bytes_of(step, "value"))
-            self._read += 1
+    def _take_steps(self, steps: list[Json]) -> None:
+        for step in steps:
+            self._take_entry(*self.read.append(step))
+
+    def _take_entry(self, name: str, value: bytes) -> None:
+        if name not in self.entries or _kind_of(name) is _EntryKind.ENDED or name == _EntryKind.RETRIED.entry():
+            self.entries[name] = _Entry(next(self.positions), value)
+        elif _kind_of(name) is _EntryKind.START:
+            self.entries[name] = _Entry(self.position(name), value)
 
     # -- replaying
 

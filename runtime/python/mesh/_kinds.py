@@ -39,26 +39,32 @@ class Kind(Generic[P, R]):
     retention: how long the mesh keeps an ended task; by default the time that other workers have named, or a day
     strict: whether a value that would not arrive as it was is refused; else it gives a warning
     concurrency: gives the kind 1 to 10,000 slots of its own in each worker, in place of the shared ones
+    keep_alive: how many waiting runs each worker keeps alive without a slot, 0 to 10,000. Such a run goes on without a
+        replay. Its wait leaves `with` and `finally` only when it is evicted, which may happen at any wait
     """
 
     @overload
     def __init__(self, name: str, payload: type[P], result: type[R], *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
-                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...) -> None: ...
+                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
+                 keep_alive: int = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[P, None], name: str, payload: type[P], result: None, *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
-                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...) -> None: ...
+                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
+                 keep_alive: int = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[Any, Any], name: str, payload: Any = ..., result: Any = ..., *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
-                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...) -> None: ...
+                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
+                 keep_alive: int = ...) -> None: ...
 
     def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = 10,
                  backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
-                 retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None) -> None:
+                 retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None,
+                 keep_alive: int = 0) -> None:
         first, longest = map(_millis, backoff)
         if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
             raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
@@ -69,6 +75,8 @@ class Kind(Generic[P, R]):
             raise ValueError(f"kind '{name}' has the retention {retention}; choose 1 second to 3,650 days")
         if concurrency is not None and not (type(concurrency) is int and 1 <= concurrency <= 10_000):
             raise ValueError(f"kind '{name}' has the concurrency {concurrency!r}; choose 1 to 10,000, or None")
+        if not (type(keep_alive) is int and 0 <= keep_alive <= 10_000):
+            raise ValueError(f"kind '{name}' keeps {keep_alive!r} runs alive; choose 0 to 10,000")
         self.name = _valid_name(name)
         self.payload: Any = payload
         self.result: Any = result
@@ -78,6 +86,7 @@ class Kind(Generic[P, R]):
         self.retention = retention
         self.strict = strict
         self.concurrency = concurrency
+        self.keep_alive = keep_alive
         self._policy = f"{retries} {_millis(timeout or 0)} {first} {longest}"
 
     def __repr__(self) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import inspect
 import math
 import os
@@ -13,6 +14,7 @@ from typing import Callable
 from ._errors import _LIBRARY, MeshError, _Left, _log
 from ._modes import _finish, _Plain
 from ._routes import _route
+from ._task_calls import _own_worker
 from ._transport import _Call, _Peers
 from ._values import Json, Seconds, _duration_text, _millis
 
@@ -96,6 +98,9 @@ class Lock:
             self._cancels.append(self._client._spawn(self._keep_alive()))
             self.token = await self._wait_for_token(asking, end)
             self._cancels.append(self._client._spawn(self._report_loss()))
+            if own := _own_worker.get():  # a wait must release the lock, so it does not keep that run alive
+                own.locks.add(self)
+                self._cancels.append(functools.partial(own.locks.discard, self))
             return self
         except BaseException:
             await self._release()  # also withdraws the requests that still wait

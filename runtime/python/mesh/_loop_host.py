@@ -138,6 +138,13 @@ class _LoopHost(_Host):
 
     # -- for _Turns
 
+    def may_park(self) -> bool:
+        return all(it.done() for it in self._strays)
+
+    def resume(self) -> None:
+        self._strays.clear()
+        self._is_shaken, self._held_since = False, None
+
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
         await self._flow.history.flush()
         if self._run.HAS_PARALLEL_STEPS:

@@ -74,7 +74,7 @@ class _CallNames:
             words[number], self._words[entry], self._is_changed = word, words, True
             self._room -= growth
             if number:
-                self._uses_of(entry).noted[number] = use
+                self._uses_of(entry).note(number, use)
             else:
                 self._uncertain.add(entry)
 

@@ -37,12 +37,20 @@ class _Namesakes:
         self._history = history
         self._warn = warn
         self._lowest = 1
+        self._not_loose: dict[int, None] = {}  # the numbers of such noted uses
         self._called: set[str] = set()
         self._displaced: set[str] = set()  # firm parts and whole fingerprints whose outcomes other calls have got
         self._doubtful: dict[int, _Use] = {}  # become loose if the name gets another outcome
         self._skipped: set[int] = set()  # the uses that a call has passed over because of its soft part
         self._containers: dict[int, list[object]] = {}
         self._has_changing_container = False
+
+    def note(self, number: int, use: _Use) -> None:
+        self.noted[number] = use
+        if use.mark == _LOOSE:
+            self._not_loose.pop(number, None)
+        else:
+            self._not_loose[number] = None
 
     def lowest_free(self) -> int:
         while self._lowest in self.taken:
@@ -56,7 +64,7 @@ class _Namesakes:
         return self._history.is_open_step(self.entry_of(number))
 
     def has_loose_use(self) -> bool:
-        return any(it.mark == _LOOSE for it in self.noted.values())
+        return len(self._not_loose) < len(self.noted)
 
     def match(self, call: _Fingerprint, is_next_round: bool) -> tuple[int, dict[int, _Use]]:
         """Returns the number of a call's use, and the changes that the note needs.
@@ -77,7 +85,8 @@ class _Namesakes:
             changes.update(self._doubtful)
             self._doubtful.clear()
         if is_next_round:
-            changes.update({at: _Use(_LOOSE, it.owners) for at, it in {**self.noted, **changes}.items()
+            unsettled = {**{at: self.noted[at] for at in self._not_loose}, **changes}
+            changes.update({at: _Use(_LOOSE, it.owners) for at, it in unsettled.items()
                             if at <= number and it.mark != _LOOSE})
         return number, changes
 
@@ -118,8 +127,8 @@ class _Namesakes:
         mark, owners = self.noted.get(number, (_EXACT, []))
         others = [it for it in owners if it != call]
         strangers = {_firm_part(it) for it in others} - {firm}
-        is_behind = not is_next_round and number < max(self.taken, default=0)
-        if (strangers and is_behind) or (others and number in self._skipped):
+        is_behind = strangers and not is_next_round and number < max(self.taken, default=0)
+        if is_behind or (others and number in self._skipped):
             self.shows_swap = True
         if others or not owners:
             self._check_not_displaced(call, is_alike=bool(owners) and not strangers)

@@ -74,6 +74,9 @@ class _Run:
         self.payload = _bytes_of(claimed, "payload")  # or its reference
         self.end: Json | None = None
         self.has_returned = False
+        self.is_parked = False  # whether it has reported a wait, and has no later claim
+        self.is_released = False  # whether the mesh has confirmed that the run no longer holds the task
+        self.on_late_call: Callable[[], None] | None = None  # is told of each call that comes after the end
         self.has_run_step = False
         self.is_begun_stored = False  # whether the mesh knows that the handler uses steps
         self.renewed_at = asked_at  # the lease has begun no earlier
@@ -107,6 +110,17 @@ class _Run:
             if not self.has_returned:  # or else its own report may have ended the run
                 self._keeper.explain_loss(self)
 
+    def take_claim(self, claimed: Json, asked_at: float) -> None:
+        """Gives a parked run the next claim of its task, and holds that lease."""
+        self._keeper.release(self)
+        self.claimed, self.token = claimed, claimed["token"]
+        self.renewed_at, self.renewal_error = asked_at, None
+        self.is_parked = self.is_released = False
+        self._keeper.hold(self)
+
+    def release_lease(self) -> None:
+        self._keeper.release(self)
+
     def is_over(self) -> bool:
         """Returns whether the run is lost, or has ended and waits for no more steps."""
         return self._is_lost or self._is_cancelling
@@ -137,16 +151,16 @@ class _Run:
         return self.has_run_step and not self.is_begun_stored
 
     def renew(self, note: str | None = None) -> None:
-        asked_at = time.monotonic()
+        asked_at, token = time.monotonic(), self.token
         try:
-            body = {"token": self.token, "progress": note}
+            body = {"token": token, "progress": note}
             self.client._repeat(_Call("POST", _path(self.id, "progress"), body, timeout=5), patience=0)
         except MeshError as error:
-            if error.status in (404, 409, 410):
-                self.is_lost = True
-            else:
+            if error.status not in (404, 409, 410):
                 self.renewal_error = error
                 _log.warning("cannot renew the lease of task '%s': %s", self.id, error)
+            elif not self.is_parked and token == self.token:  # or else its own wait has ended that lease
+                self.is_lost = True
         else:
             self.renewed_at, self.renewal_error = asked_at, None
             self._keeper.note_renewal(self)
@@ -173,6 +187,7 @@ class _Run:
         result = {"token": self.token, **end}
         if not await self._report_with_others("results", result):
             await self._request(_Call("POST", _path(self.id, "result"), result))
+        self.is_released = result["token"] == self.token  # a parked run may have its next claim already
 
     async def _request(self, call: _Call) -> _Answer:
         client = (self.loop_line if self.may_suspend() else self.line).client
@@ -395,7 +410,9 @@ class _Run:
         for route, body in () if was_given_back else reports.items():
             try:
                 self.client.request("POST", _path(self.id, route), {"token": self.token, **body}, timeout=2, patience=0)
+                self.is_released = route == "return"
             except MeshError as error:
+                self.is_released = route == "return" and error.status in (404, 409, 410)
                 _log.debug("task '%s' goes back when its lease ends: %s", self.id, error)
                 if error.is_passing:
                     return False
@@ -404,13 +421,19 @@ class _Run:
     # -- the end
 
     def check_goes_on(self) -> None:
-        if self.is_lost or self.end:
-            raise _Left()
+        if self._is_lost or self.end:
+            raise self.left()
+
+    def left(self) -> _Left:
+        """Returns what a call raises once the run has ended."""
+        if on_late_call := self.on_late_call:
+            on_late_call()
+        return _Left()
 
     def leave(self, end: Json) -> _Left:
         """Decides the end, whatever the handler catches. Returns what to raise."""
         self.end = self.end or end
-        return _Left()
+        return self.left()
 
     def wrong_version(self, why: str) -> _Left:
         return self.leave({"error": why, "wrongVersion": True})
@@ -419,4 +442,4 @@ class _Run:
         """Fails the task for good, because the handler does what cannot work."""
         if not (self.end and self.end.get("permanent")):
             self.end = {"error": why, "permanent": True}
-        return _Left()
+        return self.left()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextvars
+import functools
 import queue
 import sys
 import threading
@@ -11,12 +12,15 @@ from typing import Any, Callable, Coroutine, Iterator
 
 from ._background import _start_thread, _Threads
 from ._blocks import _block
+from ._cache import _HistoryCache
 from ._claims import _Claimed, _Claims
 from ._client import Client
 from ._errors import PermanentFailure, _log
 from ._handlers import _Handler
+from ._kept import _Home, _KeptRuns
 from ._modes import _finish
 from ._run import _Run
+from ._task_calls import _own_worker
 from ._values import Json
 from ._waiting import _call_on, _start_task
 
@@ -32,7 +36,9 @@ class _Slots:
 
     def __init__(self, client: Client, count: int, lease: float, stopping: threading.Event,
                  handlers: dict[str, _Handler], new_run: Callable[[Json, float], _Run],
-                 work_on: Callable[[_Run, _Slots], Coroutine[Any, Any, None]]) -> None:
+                 work_on: Callable[[_Run, _Slots], Coroutine[Any, Any, None]], cache: _HistoryCache,
+                 kept: _KeptRuns) -> None:
+        self.home = _Home(cache, kept, self._stays_known, self._may_park, self._vacate)
         self.claims = _Claims(client, count, lease, stopping, self._take)
         self.runs: dict[_Run, _Claimed] = {}
         self._count = count
@@ -44,6 +50,7 @@ class _Slots:
         self._step_threads = _Threads("mesh-step")  # for the plain steps of async handlers
         self._threads: dict[_Run, int] = {}
         self._hanging: set[_Run] = set()  # the runs that have lost their slots
+        self._thread_owners: set[_Run] = set()  # the runs that have been parked, whose threads serve no other run
         self._lock = threading.Lock()
         self._lent = self._spare_threads = 0
         self._is_claiming = True
@@ -51,6 +58,8 @@ class _Slots:
     def start(self, claim: Json) -> None:
         for _ in range(self._count if self._has_threads else 0):
             self._add_thread()
+        if any(it.rules.policy and it.rules.policy.keep_alive for it in self._handlers.values()):
+            self.claims.need_lasting_session()
         self.claims.start({**claim, "kinds": list(self._handlers)})
 
     def is_busy(self, besides: object) -> bool:
@@ -63,6 +72,8 @@ class _Slots:
             self._plain_runs.put(None)
             self._close_if_done()
             return
+        if self.home.kept.resume(claimed.task, functools.partial(self._seat, claimed)):
+            return
         run = self._new_run(claimed.task, claimed.asked_at)
         self.runs[run] = claimed
         if not self._handlers[claimed.task["kind"]].is_async:
@@ -71,6 +82,33 @@ class _Slots:
         run.step_threads = self._step_threads
         if not _call_on(run.move_to_loop(), _start_task, self._serve_async, run):
             run.do_chore(lambda: contextvars.Context().run(_finish, self._serve_async(run)))  # fails the attempt
+
+    def _stays_known(self, run: _Run) -> bool:
+        claimed = self.runs.get(run)
+        return claimed is not None and self.claims.let_last(claimed.session)
+
+    def _may_park(self, run: _Run) -> bool:
+        """Lets a plain run keep its thread, and gives the slots another."""
+        if (own := _own_worker.get()) and own.locks:
+            return False
+        if not (run.is_async or run in self._thread_owners):
+            try:
+                self._add_thread()
+            except RuntimeError:
+                return False
+            self._thread_owners.add(run)
+        return True
+
+    def _vacate(self, run: _Run) -> None:
+        run.release_lease()
+        if claimed := self.runs.pop(run, None):
+            claimed.session.end(claimed.task, is_released=True)
+            self.claims.free()
+
+    def _seat(self, claimed: _Claimed, run: _Run) -> None:
+        self._vacate(run)  # the claim may have come before the answer to the run's report
+        run.take_claim(claimed.task, claimed.asked_at)
+        self.runs[run] = claimed
 
     def _close_if_done(self) -> None:
         if not (self._is_claiming or self.runs):
@@ -91,13 +129,14 @@ class _Slots:
             try:
                 contextvars.copy_context().run(_finish, self._work_on(run, self))
             finally:
-                had_slot = self._end(run)
-            if not had_slot:
+                is_replaced = not self._end(run) or run in self._thread_owners
+                self._thread_owners.discard(run)
+            if is_replaced:
                 return
         self._plain_runs.put(None)
 
     def _end(self, run: _Run) -> bool:
-        """Frees the slot of a run. Returns False if the run has none."""
+        """Frees the slot of a run. Returns False if the run hangs, and so has lost it."""
         if run.is_forked():
             return False
         with self._lock:
@@ -105,7 +144,7 @@ class _Slots:
             self._hanging.discard(run)
             self._threads.pop(run, None)
         if claimed:
-            claimed.session.end(claimed.task)
+            claimed.session.end(claimed.task, run.is_released)
             if not hangs:
                 self.claims.free()
         self._close_if_done()
@@ -121,7 +160,7 @@ class _Slots:
         frame = sys._current_frames().get(thread or 0)
         where = " at\n" + "".join(traceback.format_stack(frame, 3)) if frame else ""
         _log.warning("the run of task '%s' is over, but its handler goes on%s", run.id, where)
-        if not run.is_async:
+        if not (run.is_async or run in self._thread_owners):
             self._add_thread()
         self.claims.free()
 

@@ -30,6 +30,7 @@ class _OwnWorker(NamedTuple):
     run: object
     kinds: Container[str]
     lend_slot: Callable[[Json], ContextManager[None]]  # while the handler waits for that task
+    locks: set[object]  # those that the run holds
 
 
 _own_worker: contextvars.ContextVar[_OwnWorker | None] = contextvars.ContextVar("mesh_worker", default=None)

@@ -14,7 +14,7 @@ from ._run import _BEGUN
 from ._signals import _Signal, _Signals
 from ._steps import _Steps
 from ._tries import _Failure, _Step
-from ._values import T
+from ._values import Json, T
 
 _MAX_AWAITED = 100
 
@@ -64,6 +64,13 @@ class _Host:
         """Awaits a request that a call of the handler makes."""
         return await request
 
+    def may_park(self) -> bool:
+        """Returns whether all of the handler stands still while the run waits."""
+        return True
+
+    def resume(self) -> None:
+        """Learns that a parked run goes on with another claim."""
+
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
         await self.turns.steps.history.flush()
         self.turns.steps.start(due, awaited == due)
@@ -84,6 +91,7 @@ class _Turns:
                  begin_new: Callable[[str], None]) -> None:
         self.open: list[_Wait] = []  # oldest first
         self.steps = steps
+        self.outlast: Callable[[Json], Awaitable[None]] | None = None  # parks the run at an end that is a wait
         self._history: _History = steps.history
         self._run = steps.run
         self._signals = signals
@@ -95,7 +103,7 @@ class _Turns:
 
     def close(self) -> None:
         self._crossed.clear()
-        del self._begin_new
+        del self._begin_new, self.outlast
 
     # -- positions
 
@@ -248,7 +256,7 @@ class _Turns:
             steps.want(step)
         due = steps.take_due(lambda it: not self._cancels.is_pending() or it.is_shielded or it in own)
         if not steps.running:
-            raise self._run.leave({"waitFor": _bounded(events + [it.retry_timer() for it in (*own, *steps.paused)])})
+            return await self._wait_for(events + [it.retry_timer() for it in (*own, *steps.paused)])
         if due or (oldest.call, self._contested) != self._noted:
             self._noted, self._history.awaited = (oldest.call, self._contested), _bounded(_entries_of(awaited))
             self._note()
@@ -259,6 +267,16 @@ class _Turns:
             await host.start(due, awaited)
         await host.await_work(poll if events or steps.paused else None)
         self._run.check_goes_on()
+
+    async def _wait_for(self, events: list[str]) -> None:
+        """Ends the run, unless it is kept alive."""
+        history, end = self._history, {"waitFor": _bounded(events)}
+        if history.unsent.uploads:  # their failure must take the place of the wait
+            return await history.unsent.upload()
+        if not self.outlast:
+            raise self._run.leave(end)
+        await self.outlast(end)
+        self._noted, history.awaited = ("", 0), []  # the mesh has noted the wait
 
     def _note(self) -> None:
         """Notes where the handler stands. The very first steps do not wait for that, which saves a commit."""

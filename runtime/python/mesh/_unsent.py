@@ -46,6 +46,7 @@ class _UnsentRequests:
     def __init__(self, run: _Run) -> None:
         self.uploads: collections.deque[Callable[[], None]] = collections.deque()  # that children need first
         self.late = _LateResults(run)
+        self.has_chunks_outside_steps = False
         self._run = run
         self._lock = threading.Lock()
         self._sending = _FairLock(run.may_suspend)  # one report is under way at a time
@@ -60,6 +61,7 @@ class _UnsentRequests:
         self._chunk_bytes = 0  # since the last round
         self._has_reported = False  # whether a report that replaces _start has left
         self._has_additions_step = False
+        self._has_handed_steps = False  # whether the requests of take_rest() show that the handler uses steps
         self._is_closed = False
 
     def add(self, request: _Request) -> None:
@@ -83,6 +85,7 @@ class _UnsentRequests:
         """Adds a chunk to the stream. Blocks while a whole batch of chunks is unsent."""
         with self._lock:
             self._chunks += 1
+            self.has_chunks_outside_steps |= not step
             request = _storing(_chunk_entry(self._chunks, step), data)
             self._add_ahead(request, self.CHUNK_LINGER if self._chunks > 1 else 0)
             self._chunk_bytes += request.size
@@ -258,7 +261,26 @@ class _UnsentRequests:
 
     def rest(self, end: Json) -> list[Json]:
         """Returns the requests that go with the end of the run."""
+        return [it.body for it in self._rest(end)]
+
+    def _rest(self, end: Json) -> list[_Request]:
         rest = [*(() if "result" in end else self._riders.values()), *self._results, *self._others]
         if self._run.has_unknown_step() and not any(_shows_steps(it.entry) for it in rest):
             rest.insert(0, _BEGUN)
-        return [it.body for it in rest]
+        return rest
+
+    def take_rest(self, end: Json) -> list[Json]:
+        """Returns the same as rest(), and forgets those requests, because the run may go on with another claim."""
+        with self._lock:
+            rest = self._rest(end)
+            self._has_handed_steps = any(_shows_steps(it.entry) for it in rest)
+            self._results, self._others, self._start, self._riders = [], [], [], {}
+            self._bytes = self._chunks = self._chunk_bytes = 0
+            self._rounds, self._shortest_linger = self._rounds + 1, math.inf
+            return [it.body for it in rest]
+
+    def reopen(self) -> None:
+        """Goes on after the mesh has stored the requests of take_rest()."""
+        with self._lock:
+            self._run.is_begun_stored |= self._has_handed_steps
+            self._is_closed = False

@@ -18,11 +18,13 @@ import weakref
 from typing import Any, Callable, Iterable, TypeVar
 
 from ._background import _running_loop, _start_thread
+from ._cache import _HistoryCache
 from ._client import AsyncClient, Client
 from ._entries import _EntryKind
 from ._errors import MeshError, _log
 from ._handlers import _Handler
 from ._interceptors import _interceptors_of
+from ._kept import _KeptRuns
 from ._kinds import _BUILT_IN_KINDS, Kind, _handled_kinds
 from ._leases import _LeaseKeeper
 from ._old_releases import _Feature
@@ -60,15 +62,19 @@ class Worker:
     grace: how long stop() waits for running handlers
     lease_process: whether a child process renews the leases while a call holds the interpreter's lock
     sticky_cancel: the default for all handlers, see handle()
+    history_cache_bytes: for the histories of waiting tasks, whose next claims then bring only what is new; 0 for none
     """
 
     def __init__(self, client: Client | AsyncClient | None = None, *, name: str | None = None,
                  concurrency: int = 8, capabilities: Iterable[str] = (), lease: Seconds = 15,
-                 grace: Seconds = 30, lease_process: bool = True, sticky_cancel: bool = False) -> None:
+                 grace: Seconds = 30, lease_process: bool = True, sticky_cancel: bool = False,
+                 history_cache_bytes: int = 256 * 1024 * 1024) -> None:
         if isinstance(client, (str, list, tuple)):
             raise TypeError("a worker needs a client, and not its addresses; write mesh.Worker(mesh.Client(urls))")
         if concurrency < 1:
             raise ValueError(f"the concurrency is {concurrency}; choose 1 or more")
+        if not (type(history_cache_bytes) is int and history_cache_bytes >= 0):
+            raise ValueError(f"the history cache has {history_cache_bytes!r} bytes; choose a whole number from 0 on")
         self.client: Client = client._plain if isinstance(client, AsyncClient) else client or Client()
         self._name = name
         self._claim: Json = {"capabilities": list(capabilities), "lease": _duration_text(lease)}
@@ -77,6 +83,7 @@ class Worker:
         self._lease = _seconds(lease)
         self._grace = _seconds(grace)
         self._sticky_cancel = sticky_cancel
+        self._cache_bytes = history_cache_bytes
         self._handlers: dict[str, _Handler] = {}
         self._reset()
         _workers.add(self)
@@ -85,6 +92,7 @@ class Worker:
         """Makes this a worker that has not started, which it also is in a forked process."""
         self._keeper = _LeaseKeeper(self.client, self._lease, self._wants_lease_process)
         self._slots: list[_Slots] = []
+        self._cache, self._kept = _HistoryCache(self._cache_bytes), _KeptRuns()
         self._stopping = threading.Event()
         self._stopped = threading.Event()
         self._line = self._loop_line = _Line(self.client, _Reports(self.client))
@@ -156,8 +164,8 @@ class Worker:
         if any(it.is_async for it in self._handlers.values()):
             self._loop_line = _Line(loop_client := self.client._sibling(AsyncClient), _Reports(loop_client))
         self._keeper.start()
-        self._slots = [_Slots(self.client, count, self._lease, self._stopping, handlers, self._new_run, self._work_on)
-                       for count, handlers in self._shares()]
+        self._slots = [_Slots(self.client, count, self._lease, self._stopping, handlers, self._new_run, self._work_on,
+                              self._cache, self._kept) for count, handlers in self._shares()]
         for slots in self._slots:
             slots.start({**self._claim, "worker": name})
         _start_thread("mesh-leases", functools.partial(self._keep_leases, self._stopped))
@@ -179,17 +187,19 @@ class Worker:
             slots.claims.interrupt()
 
     def stop(self) -> None:
-        """Claims nothing more, waits for the running handlers, and gives back what outlasts the grace.
+        """Claims nothing more, evicts the kept runs, waits for the others, and gives back what outlasts the grace.
 
         On the handlers' event loop, it only begins with that.
         """
         self._stopping.set()
         self._interrupt_claims()
+        self._kept.close()
         if (loop := _running_loop()) and (loop is self._loop or threading.current_thread().name == "mesh-loop"):
             _start_thread("mesh-stop", lambda: contextvars.Context().run(self.stop))
             return
         end, caller = time.monotonic() + self._grace, (own := _own_worker.get()) and own.run
-        while any(it.is_busy(besides=caller) for it in self._slots) and time.monotonic() < end:
+        while time.monotonic() < end and (any(it.is_busy(besides=caller) for it in self._slots)
+                                          or self._kept.is_unwinding(besides=caller)):
             time.sleep(0.01)
             self._interrupt_claims()
         self._stopped.set()
@@ -241,7 +251,7 @@ class Worker:
     async def _work_on(self, run: _Run, slots: _Slots) -> None:
         """Runs a task and reports its end. For a plain handler, this never suspends."""
         keeper, handler = self._keeper, self._handlers[run.claimed["kind"]]
-        _own_worker.set(_OwnWorker(run, self._handlers, functools.partial(slots.lend, run)))
+        _own_worker.set(_OwnWorker(run, self._handlers, functools.partial(slots.lend, run), set()))
         try:
             keeper.hold(run)
             if self._stopped.is_set() and run.has(_Feature.RETURNS):
@@ -251,7 +261,7 @@ class Worker:
             policy = handler.rules.policy
             if policy and policy.name not in self._declared and run.has(_Feature.POLICIES):
                 await run.aside(self._declare, policy)
-            end = None if run.is_lost else await handler.execute(run)
+            end = None if run.is_lost else await handler.execute(run, slots.home)
             run.has_returned = True
             if end:
                 await self._report(run, end)
@@ -276,10 +286,12 @@ class Worker:
         try:
             await run.report_end(end)
         except MeshError as error:
-            valid = [it for it in _before_children(end["steps"]) if it["name"] != _EntryKind.NEXT_KEY_STATE.entry()]
+            dropped = (_EntryKind.NEXT_KEY_STATE.entry(), _EntryKind.CACHED.entry())
+            valid = [it for it in _before_children(end["steps"]) if it["name"] not in dropped]
             if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
                 raise
             # A child or the result is invalid. The steps that have finished before it are kept.
+            self._cache.take(run.id)
             await self._report(run, {"error": str(error), "permanent": True, "steps": valid})
 
     def _keep_leases(self, stopped: threading.Event) -> None:

@@ -24,8 +24,8 @@ def execute(run: Any, handler: Any, sticky_cancel: bool, kind: Any = None) -> An
     return finish(run, __getattr__("_Handler")(handler, sticky_cancel, kind))
 
 
-def finish(run: Any, handler: Any) -> Any:
+def finish(run: Any, handler: Any, home: Any = None) -> Any:
     """Is execute() for a handler that a worker has registered."""
     if handler.is_async:
-        return asyncio.run_coroutine_threadsafe(handler.execute(run), run.move_to_loop()).result()
-    return contextvars.copy_context().run(__getattr__("_finish"), handler.execute(run))
+        return asyncio.run_coroutine_threadsafe(handler.execute(run, home), run.move_to_loop()).result()
+    return contextvars.copy_context().run(__getattr__("_finish"), handler.execute(run, home))

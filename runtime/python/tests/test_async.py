@@ -9,9 +9,11 @@ import functools
 import json
 import logging
 import os
+import queue
 import random
 import threading
 import unittest
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -32,6 +34,17 @@ class Mesh:
         self.takes_notes = True
         self.kind: mesh.Kind[Any, Any] | None = None  # with one, the mesh is at level 3
         self.lock = threading.Lock()
+        self.worker: Keeper | None = None  # with one, runs are cached and kept
+
+    def draw_keeping(self, seed: int) -> None:
+        """Lets two of three seeds have a worker that caches histories, and half of those keep their runs."""
+        if seed % 3:
+            self.kind, self.worker = mesh.Kind("k", retries=0, keep_alive=seed % 3 - 1), Keeper(self, seed)
+
+    def claim(self) -> dict[str, Any]:
+        steps = [{"name": name, "value": it} for name, it in self.history.items()]
+        return {"id": "t", "kind": "k", "token": self.token, "attempt": 1, "payload": json.dumps(self.payload),
+                "notes": self.takes_notes, "level": 3 if self.kind else 0, "steps": steps}
 
     def store(self, token: int, requests: list[Any]) -> bool:
         """Returns False after a crash, which comes before or after the commit."""
@@ -50,10 +63,12 @@ class Mesh:
     def run(self, handler: Any) -> Any:
         with self.lock:
             self.token += 1
-            run = Run(self)
-        end = internals.execute(run, handler, False, self.kind)
-        if not (end and self.store(run.token, end["steps"])):
+            token, run = self.token, Run(self)
+        end = self.worker.run(run, handler) if self.worker else internals.execute(run, handler, False, self.kind)
+        if not (end and self.store(token, end["steps"])):
             return None
+        if self.worker:
+            self.worker.note_stored(token, end)
         if "waitFor" not in end:
             return end
         event = self.random.choice(end["waitFor"])
@@ -64,19 +79,67 @@ class Mesh:
         return next(filter(None, (self.run(handler) for _ in range(1000))))
 
 
+class Keeper:
+    """A worker's cache and kept runs, and the leader's knowledge of them. Each may be lost before any claim."""
+
+    ways: Counter[str] = Counter()  # in which runs have begun
+
+    def __init__(self, peer: Mesh, seed: int) -> None:
+        self.peer, self.random = peer, random.Random(seed)
+        self.ends: queue.SimpleQueue[Any] = queue.SimpleQueue()
+        self.home = internals._Home(internals._HistoryCache(1 << 20), internals._KeptRuns(), bool, bool, bool)
+        self.home.cache.MIN_BYTES = 1
+        self.seen: list[Any] = []  # the history at the last claim
+        self.cached: tuple[int, int] | None = None  # the token and the length that the last run has noted
+
+    def note_stored(self, token: int, end: Any) -> None:
+        self.cached = next(((token, int(it["value"])) for it in end["steps"] if it["name"] == "note:cached"), None)
+        assert "waitFor" in end or not self.cached
+
+    def run(self, run: Run, handler: Any) -> Any:
+        steps, way = run.claimed["steps"], self.random.choice(["kept"] * 4 + ["evicted", "lost", "whole"])
+        if self.cached and way != "whole":
+            token, length = self.cached
+            replaced = [at for at, it in enumerate(steps[:length]) if [it] != self.seen[at:at + 1]]
+            note = {"name": "note:cached", "value": " ".join(map(str, [token, length, *replaced]))}
+            changes = [*(steps[it] for it in replaced), *steps[length:]]
+            cut = self.random.choice([len(changes), self.random.randint(len(replaced), len(changes))])
+            run.claimed.update(steps=[note, *changes[:cut]], moreSteps=cut < len(changes))
+        else:
+            way = "whole"
+        self.seen, self.cached = steps, None
+        if way in ("evicted", "lost"):
+            internals._finish(self.home.kept.make_way(run, "t"))
+        if way == "lost":
+            self.home.cache.take("t")
+        if not self.home.kept.resume(run.claimed, lambda it: it.take_claim(run.claimed, 0)):
+            way = "cached" if way == "kept" else way
+            threading.Thread(target=self.execute, args=(run, handler), daemon=True).start()
+        self.ways[way] += 1
+        return self.ends.get(timeout=60)
+
+    def execute(self, run: Run, handler: Any) -> None:
+        end = internals.finish(run, internals._Handler(handler, False, self.peer.kind), self.home)
+        if not run.is_parked:
+            self.ends.put(end)
+
+
 class Run(internals._Run):
     def __init__(self, peer: Mesh) -> None:
-        claimed = {"id": "t", "kind": "k", "token": peer.token, "attempt": 1, "payload": json.dumps(peer.payload),
-                   "notes": peer.takes_notes, "level": 3 if peer.kind else 0,
-                   "steps": [{"name": name, "value": it} for name, it in peer.history.items()]}
-        super().__init__(None, claimed, internals._LeaseKeeper(None, 1, False), 0)
+        super().__init__(None, peer.claim(), internals._LeaseKeeper(None, 1, False), 0)
         self.peer = peer
 
     async def ask(self, method: str, query: str = "", body: Any = None) -> Any:
         if body and not self.peer.store(self.token, body["steps"]):
             self.is_lost = True
             raise internals._Left()
-        return {}
+        with self.peer.lock:
+            return {} if body else {"steps": self.peer.claim()["steps"][int(query.rpartition("=")[2]):]}
+
+    async def report_end(self, end: Any) -> None:
+        """Is called only by a run that parks. Its next claim may come before this returns."""
+        assert self.peer.worker
+        self.peer.worker.ends.put(end)
 
     def confirm(self) -> None:
         self.is_lost = self.is_lost or self.token != self.peer.token
@@ -91,6 +154,7 @@ class Workflow:
     def __init__(self, seed: int) -> None:
         self.random = draw = random.Random(seed)
         self.peer = Mesh(crashes=draw.choice([0, 0.1, 0.3]), seed=seed)
+        self.peer.draw_keeping(seed)
         self.stages = [(draw.choice(["await", "tasks", "gather", "settle", "nested", "first"]),
                         [f"{draw.choice(['plain', 'async', 'async', 'timer', 'signal', 'child'])}-{stage}-{it}"
                          for it in range(70 if seed % 40 == stage == 0 else draw.randint(1, 4))]) for stage in range(4)]
@@ -164,6 +228,7 @@ class Workflow:
 
 class Crashes(unittest.TestCase):
     def test_each_step_acts_only_on_what_all_later_runs_see(self) -> None:
+        Keeper.ways.clear()
         for seed in range(SEED, SEED + 80):
             with self.subTest(seed=seed):
                 flow = Workflow(seed)
@@ -173,6 +238,7 @@ class Crashes(unittest.TestCase):
                 self.assertEqual(expected, json.loads(end["result"]))
                 self.assertEqual([], [it for it in flow.acted_on if it != expected[:len(it)]])
                 self.assertEqual([], flow.repeated)
+        self.assertEqual({"kept", "evicted", "cached", "lost", "whole"}, set(Keeper.ways))
 
 
 class Asyncio(unittest.TestCase):

@@ -42,6 +42,7 @@ class Program:
         self.permits = draw.choice([1, 2, 9])
         self.peer = Mesh(crashes=draw.choice([0, 0.15, 0.3]), seed=seed)
         self.peer.kind = mesh.Kind("k", retries=0)
+        self.peer.draw_keeping(seed // 3)
         self.effects: list[tuple[str, str, str]] = []  # what, for whom, and in whose context
         self.orders: list[list[str]] = []  # the ends of calls that the handler had seen at each effect
 
@@ -138,6 +139,7 @@ class Loop:
         self.form, self.sleeps = draw.choice([str, list]), draw.randint(1, 3)
         self.peer = Mesh(crashes=draw.choice([0, 0, 0.2]), seed=seed)
         self.peer.kind = mesh.Kind("k", retries=0)
+        self.peer.draw_keeping(seed)
         self.numbers = itertools.count()
 
     def send(self, host: Any) -> int:
