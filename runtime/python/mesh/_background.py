@@ -100,6 +100,7 @@ class _Background:
         self._timers: queue.SimpleQueue[tuple[float, int, Callable[[], None]]] = queue.SimpleQueue()
         self._numbers = itertools.count()
         self.senders = _Threads("mesh-outbox")  # for the requests of plain handlers that leave by themselves
+        self.batches = _Threads("mesh-batch")  # for the plain handlers of tasks that follow the head of their key
         self.chores = _Threads("mesh-chore", 16)  # for the rare work that would block an event loop
 
     def loop(self) -> asyncio.AbstractEventLoop:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 import re
-from typing import NamedTuple, Sequence
+from typing import Literal, NamedTuple, Sequence
 
 
 class _Trait(enum.Enum):
@@ -58,6 +58,8 @@ class _EntryKind(enum.Enum):
     WORKING = "note:working"
     LAST_ATTEMPT = "note:last"
     UNCANCELLABLE = "note:uncancellable"
+    BATCH = "note:batch"
+    BATCHED = "note:batch:"
     CACHED = "note:cached"  # also the first step of a _CachedClaim
 
     # The entries that the mesh and the senders of signals add.
@@ -171,6 +173,10 @@ def _signal_in(entry: str) -> str:
 def _turn_entry(number: int, at_level_1: bool = False) -> str:
     """Returns the entry that says which of several waits has ended. Peers of 0.3 refuse a name with "~"."""
     return _EntryKind.FIRST.numbered(":turn" if at_level_1 else "~turn", number)
+
+
+def _batch_entry(part: Literal["key", "result"], ticket: str) -> str:
+    return _EntryKind.BATCHED.entry(f"{part}:{ticket}")
 
 
 def _chunk_entry(number: int, step: str) -> str:

@@ -8,12 +8,14 @@ from typing import Any, Callable
 
 from ._async_task import AsyncTask
 from ._awaiting import _Driver
+from ._batches import _BATCH_NOTE, _Batch, _has_result
 from ._execution import _Execution
 from ._flow import _Flow
 from ._hints import _function_in, _hint_of
 from ._interceptors import _NO_INTERCEPTORS, _Interceptors
 from ._kept import _Home
 from ._kinds import Kind
+from ._old_releases import _Feature
 from ._rules import _rules_for
 from ._run import _Run
 from ._task import Task
@@ -55,11 +57,16 @@ class _Handler:
         """Returns the report of the handler's end; None if none is left. Give each run a context of its own.
 
         For a plain handler, this never suspends. For an async one, await it on the loop of run.move_to_loop().
-        Without a home, each wait ends the run, and nothing is cached.
+        Without a home, each wait ends the run, nothing is cached, and no other task of the key runs.
         """
         flow = _Flow(run, self.rules, self._payload, self.interceptors)
         call = self._call_async if self.is_async else self._call_plain
-        return await _Execution(flow, home).execute(lambda: call(flow))
+        kind = self.rules.policy
+        batch = _Batch(run, self.execute) if home and kind and kind.only_state and run.has(_Feature.BATCHES) else None
+        end = await _Execution(flow, home).execute(lambda: call(flow))
+        if batch and end and _has_result(end) and (state := flow.key_state.after_result()) is not None:
+            end["steps"] += [_BATCH_NOTE, *await batch.requests_after(end, state)]
+        return end
 
     def _arguments(self, task: Task | AsyncTask) -> tuple[Any, ...]:
         return (task, task.payload) if self._takes_payload else (task,)

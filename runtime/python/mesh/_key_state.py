@@ -43,6 +43,12 @@ class _KeyState:
         if self._cancels.is_seen or self._cancels.shields:
             self._despite_cancel = self._next
 
+    def after_result(self) -> bytes | None:
+        """Returns the state that the run's result leaves; None without a key, and in a clean-up, which may drop it."""
+        if self._history.is_cleanup():
+            return None
+        return self._history.key_state() if self._next is None else self._next
+
     def add_requests(self) -> None:
         """Adds the state that goes with a result, unless it stays as it is."""
         history = self._history

@@ -41,30 +41,32 @@ class Kind(Generic[P, R]):
     concurrency: gives the kind 1 to 10,000 slots of its own in each worker, in place of the shared ones
     keep_alive: how many waiting runs each worker keeps alive without a slot, 0 to 10,000. Such a run goes on without a
         replay. Its wait leaves `with` and `finally` only when it is evicted, which may happen at any wait
+    only_state: promises that the handler changes nothing but the state of its key. A worker may then run several tasks
+        of a key in a row and report them together, and may run a task again whose result the mesh has dropped
     """
 
     @overload
     def __init__(self, name: str, payload: type[P], result: type[R], *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
-                 keep_alive: int = ...) -> None: ...
+                 keep_alive: int = ..., only_state: bool = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[P, None], name: str, payload: type[P], result: None, *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
-                 keep_alive: int = ...) -> None: ...
+                 keep_alive: int = ..., only_state: bool = ...) -> None: ...
 
     @overload
     def __init__(self: Kind[Any, Any], name: str, payload: Any = ..., result: Any = ..., *, retries: int = ...,
                  backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
                  retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
-                 keep_alive: int = ...) -> None: ...
+                 keep_alive: int = ..., only_state: bool = ...) -> None: ...
 
     def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = 10,
                  backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
                  retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None,
-                 keep_alive: int = 0) -> None:
+                 keep_alive: int = 0, only_state: bool = False) -> None:
         first, longest = map(_millis, backoff)
         if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
             raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
@@ -87,6 +89,7 @@ class Kind(Generic[P, R]):
         self.strict = strict
         self.concurrency = concurrency
         self.keep_alive = keep_alive
+        self.only_state = only_state
         self._policy = f"{retries} {_millis(timeout or 0)} {first} {longest}"
 
     def __repr__(self) -> str:

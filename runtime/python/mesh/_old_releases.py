@@ -51,13 +51,14 @@ class _Feature(enum.Enum):
     WINNERS = enum.auto()  # fails a task that waits for a winner
     HEADERS = enum.auto()  # fails a task that starts a child with headers
     CACHES = enum.auto()  # gets the whole history for each run, and keeps no run alive
+    BATCHES = enum.auto()  # runs the tasks of a key one by one
 
 
 _OF_LEVEL_3 = frozenset(_Feature)
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
                              _Feature.LAST_ATTEMPTS, _Feature.LATE_RESULTS, _Feature.UNKNOWN_OUTCOMES,
                              _Feature.STATES_OF_CLEANUPS, _Feature.MARKS, _Feature.WINNERS, _Feature.HEADERS,
-                             _Feature.CACHES}
+                             _Feature.CACHES, _Feature.BATCHES}
 
 
 def _features_of(claimed: Json) -> frozenset[_Feature]:

@@ -65,6 +65,7 @@ class _Run:
     GATEWAY_PATIENCE = 10  # the seconds for which a request is repeated that a gateway refuses
     GATEWAY_PAUSE = 0.2
     HAS_PARALLEL_STEPS = True
+    LOGS_FAILURES = True
 
     def __init__(self, client: Client, claimed: Json, keeper: _LeaseKeeper, asked_at: float) -> None:
         self.client = client

@@ -59,7 +59,8 @@ class _Stacks:
     def log(self, message: str, error: BaseException | None, step: str = "") -> None:
         run = self._history.run
         fields = {"mesh_task": run.id, "mesh_kind": run.claimed["kind"], "mesh_step": step}
-        _log.warning("%s", message, exc_info=error, extra=fields)
+        if run.LOGS_FAILURES:
+            _log.warning("%s", message, exc_info=error, extra=fields)
 
     def show(self, error: BaseException | None) -> None:
         """Notes the stack of a failure. A failure without an exception removes the last one."""

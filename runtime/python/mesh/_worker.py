@@ -20,7 +20,7 @@ from typing import Any, Callable, Iterable, TypeVar
 from ._background import _running_loop, _start_thread
 from ._cache import _HistoryCache
 from ._client import AsyncClient, Client
-from ._entries import _EntryKind
+from ._entries import _EntryKind, _kind_of
 from ._errors import MeshError, _log
 from ._handlers import _Handler
 from ._interceptors import _interceptors_of
@@ -286,8 +286,8 @@ class Worker:
         try:
             await run.report_end(end)
         except MeshError as error:
-            dropped = (_EntryKind.NEXT_KEY_STATE.entry(), _EntryKind.CACHED.entry())
-            valid = [it for it in _before_children(end["steps"]) if it["name"] not in dropped]
+            of_end = (_EntryKind.NEXT_KEY_STATE, _EntryKind.CACHED, _EntryKind.BATCH, _EntryKind.BATCHED)
+            valid = [it for it in _before_children(end["steps"]) if _kind_of(it["name"]) not in of_end]
             if error.status not in (400, 413) or (end.get("permanent") and valid == end["steps"]):
                 raise
             # A child or the result is invalid. The steps that have finished before it are kept.
