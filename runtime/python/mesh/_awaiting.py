@@ -252,6 +252,8 @@ class _Driver:
 
     def _release_wrappers(self) -> bool:
         """Lets the asyncio tasks around calls wait by themselves, and returns whether there are any."""
+        if not self._dormant:
+            return False
         is_needed = self.flow.has_branches or not self._host.is_main_in_call
         wrappers = [it for it, call in self._dormant.items() if is_needed or not call._pending]
         for wrapper in wrappers:

@@ -22,11 +22,7 @@ def _start_thread(name: str, work: Callable[[], object]) -> threading.Thread:
     return thread
 
 
-def _running_loop() -> asyncio.AbstractEventLoop | None:
-    try:
-        return asyncio.get_running_loop()
-    except RuntimeError:
-        return None
+_running_loop: Callable[[], asyncio.AbstractEventLoop | None] = asyncio._get_running_loop  # raises no exception
 
 
 class _Threads:
@@ -112,22 +108,24 @@ class _Background:
             return self._loop
 
     def later(self, seconds: float, action: Callable[[], None]) -> None:
-        """Calls an action, which must not block, after a few milliseconds."""
+        """Calls an action, which must not block, after a few milliseconds; perhaps not, if no thread can be started."""
         if not self._ticker:
-            with self._lock:
+            with self._lock, contextlib.suppress(RuntimeError):
                 self._ticker = self._ticker or _start_thread("mesh-timers", self._tick)
-        self._timers.put((time.monotonic() + seconds, next(self._numbers), action))
+        if self._ticker:
+            self._timers.put((time.monotonic() + seconds, next(self._numbers), action))
 
     def _tick(self) -> None:
         timers: list[tuple[float, int, Callable[[], None]]] = []
         while True:
             while not timers or not self._timers.empty():
                 heapq.heappush(timers, self._timers.get())
-            if timers[0][0] > time.monotonic():
-                time.sleep(self.TICK)
-            else:
-                with contextlib.suppress(RuntimeError):  # the action has got no thread
+            now = time.monotonic()
+            with contextlib.suppress(RuntimeError):  # the action has got no thread
+                while timers and timers[0][0] <= now:
                     heapq.heappop(timers)[2]()
+            if timers:
+                time.sleep(self.TICK)
 
 
 _shared = _Background()

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import dis
 import enum
 import functools
 import gc
 import types
-from collections import Counter, deque
+from collections import deque
 from typing import Any, Callable, Iterator, NamedTuple
 
 from ._background import _running_loop
@@ -67,10 +68,16 @@ def _time_limits_in(coroutine: Any) -> Iterator[_TimeLimit]:
             names = it.cr_frame.f_locals
             if (timer := names.get("timeout_handle")) and not timer.cancelled():
                 yield _limit_of_waiter(names["waiter"], timer)
-        for manager in _open_timeouts(it) if _TIMEOUT else ():
+        for manager in _open_timeouts(it) if _TIMEOUT and _has_async_with(it.cr_code) else ():
             if manager.when() is not None and _is_entered(manager):
                 yield _TimeLimit(manager, manager.when(), functools.partial(manager.reschedule, None),
                                  _expiry_of(manager), functools.partial(_is_entered, manager))
+
+
+@functools.lru_cache(maxsize=1024)
+def _has_async_with(code: types.CodeType) -> bool:
+    """Looks for the await of __aenter__ or __aexit__, which has an argument from Python 3.11 on."""
+    return any(it.opname == "GET_AWAITABLE" and it.arg for it in dis.get_instructions(code))
 
 
 def _open_timeouts(coroutine: Any) -> Iterator[Any]:
@@ -113,11 +120,11 @@ class _Branch(asyncio.Task[Any]):
     def __init__(self, owner: _Branches, coroutine: Any, **options: Any) -> None:
         self.block: object = None  # stands for its outermost open uncancellable()
         self._owner = owner
-        self._started: Counter[str] = Counter()  # its tasks by function, since those of a lookup differ between runs
+        self._started: dict[str, int] = {}  # its tasks by function, since those of a lookup differ between runs
         self._number = 0  # the same in each run; the handler itself has none
         if isinstance(parent := asyncio.current_task(), _Branch):
             function = getattr(coroutine, "__qualname__", "")
-            parent._started[function] += 1
+            parent._started[function] = parent._started.get(function, 0) + 1
             self._number = hash(parent._number * 1009 + parent._started[function])
         super().__init__(coroutine, **options)
 
@@ -225,7 +232,7 @@ class _Branches:
 
     BLIND_ROUNDS = 16  # after so many rounds of a loop that hides its queue, like uvloop, the handler counts as idle
 
-    def __init__(self, on_failure: Callable[[], None], may_hold_cancel: Callable[[], bool],
+    def __init__(self, on_failure: Callable[[], object], may_hold_cancel: Callable[[], bool],
                  is_cancel_early: Callable[[], bool]) -> None:
         loop = asyncio.get_running_loop()
         if not isinstance(factory := loop.get_task_factory(), _TaskFactory):
@@ -262,7 +269,16 @@ class _Branches:
 
     def release_cancels(self, is_forced: bool = False) -> bool:
         """Delivers the held cancels whose time has come, and returns whether there are any."""
-        return sum(it.release_cancel(is_forced) for it in list(self.held)) > 0
+        return bool(self.held) and sum(it.release_cancel(is_forced) for it in list(self.held)) > 0
+
+    def release(self) -> bool:
+        """Breaks the reference cycles of a handler that has ended, unless it has left a branch."""
+        if not self._tasks <= {self.main} or (self.main and not self.main.done()):
+            return False
+        self.main, self.may_hold_cancel, self.is_cancel_early, self._on_failure = None, bool, bool, bool
+        self._known.clear()
+        del self.context
+        return True
 
     def is_stirring(self, rounds: int = 0) -> bool:
         """Returns whether code of the handler is about to run. rounds: those of the loop since its last call"""

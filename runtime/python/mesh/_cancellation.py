@@ -46,10 +46,10 @@ class _Cancellation:
             _shields.set(depth)
 
     def is_pending(self) -> bool:
-        return not self.is_seen and self._history.is_cleanup()
+        return not self.is_seen and self._history.is_cleanup
 
     def is_due(self) -> bool:
-        return self.is_pending() and self.shields == 0
+        return self._history.is_cleanup and not self.is_seen and self.shields == 0
 
     def is_sticking(self) -> bool:
         return self.is_seen and _EntryKind.STICKY_CANCEL.entry() in self._history
@@ -80,13 +80,15 @@ class _Cancellation:
         return cancelled
 
     def check_may_start(self) -> None:
+        if not self.is_seen:
+            return
         if self.shields == 0 and self.is_sticking():
             self._repeats += 1
             if self._repeats > self.MAX_REPEATS:
                 raise self._steps.run.refuse(f"the handler has caught its cancel {self.MAX_REPEATS} times, and goes on;"
                                              " let Cancelled leave the loop")
             raise Cancelled(self.MESSAGE)
-        self.has_started_since = self.is_seen
+        self.has_started_since = True
 
     def may_await(self, pending: Pending[Any]) -> bool:
         """Lets a sticky clean-up ask only for outcomes from before the cancel, such as a booking."""
@@ -97,5 +99,5 @@ class _Cancellation:
             not isinstance(pending, _Signal) and any(0 <= position(it) < cancel for it in outcomes))
 
     def check_may_await(self, pending: Pending[Any]) -> None:
-        if self.is_sticking() and not self.may_await(pending):
+        if self.is_seen and self.is_sticking() and not self.may_await(pending):
             self.check_may_start()

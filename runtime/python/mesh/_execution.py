@@ -141,11 +141,11 @@ class _Execution:
                     try:
                         result = self.flow.values.checked((await handler()).get(), place)
                     except Exception as error:
-                        if not _is_cancel(error) or not self.history.is_cleanup():
+                        if not _is_cancel(error) or not self.history.is_cleanup:
                             raise
                         result = b""
                     (await self.flow.await_end()).get()
-                    self.flow.check_replayed("has ended")
+                    self.flow.check_replayed(None)
                     return _field("result", await self.run.upload_aside("the result", result))
                 except BaseException:
                     if self.flow.interceptors.runs or self.run.end:

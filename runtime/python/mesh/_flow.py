@@ -6,7 +6,6 @@ import contextlib
 import threading
 from typing import Any, Callable, Coroutine, Iterable, Iterator
 
-from ._blocks import _block
 from ._cancellation import _Cancellation
 from ._caught import _CaughtFailures
 from ._checkpoints import _Checkpoints
@@ -51,13 +50,6 @@ class _Flow:
         self.payload_type = payload_type
         self.interceptors = interceptors
         self.task_run = TaskRun(run.claimed) if interceptors.all else None
-        # An async handler replaces these four, and the host.
-        self.is_handler: Callable[[], bool] = lambda: False  # whether the caller is a branch of that handler
-        self.note_call: Callable[[], None] = lambda: None
-        self.wrap_request: Callable[[Any], Any] = lambda it: it
-        self.refuse_caller: Callable[[], _Left] = lambda: run.refuse(
-            "the handler uses its steps on another thread, or inside a step; use one step after the other,"
-            " or let start() run them in parallel. An async handler takes a mesh.AsyncTask")
         self.history = _History(run)
         self.values = _RunValues(self.history, rules.is_strict)
         self.steps = _Steps(run, self.history)
@@ -69,7 +61,7 @@ class _Flow:
         self.children = _Children(self.history, self.cancels, self.steps.stacks, interceptors)
         self.key_state = _KeyState(self.history, self.values, self.cancels)
         self.turns = _Turns(self.steps, self.signals, self.cancels, self.begin_new)
-        self.host = _Host(self.turns)
+        self.use_plain_host()
         self.on_claim: list[Callable[[Json], None]] = []  # each gets the claim with which a parked run goes on
         self.has_branches = False  # whether several asyncio tasks make calls
         self.has_result = False  # whether the handler has returned, so that its calls come too late
@@ -81,12 +73,24 @@ class _Flow:
         self._is_in_call = False
         self._versions: dict[str, bool] = {}
 
+    def use_plain_host(self) -> None:
+        """Sets all that an async handler replaces."""
+        run = self.run
+        self.host = _Host(self.turns)
+        self.is_handler: Callable[[], bool] = lambda: False  # whether the caller is a branch of an async handler
+        self.note_call: Callable[[], None] = lambda: None
+        self.wrap_request: Callable[[Any], Any] = lambda it: it
+        self.refuse_caller: Callable[[], _Left] = lambda: run.refuse(
+            "the handler uses its steps on another thread, or inside a step; use one step after the other,"
+            " or let start() run them in parallel. An async handler takes a mesh.AsyncTask")
+
     def close(self) -> None:
         """Breaks the reference cycles of a run that has ended, which spares the garbage collector most of its work."""
         self.steps.all.clear()
         self.cancels.known.clear()
         self.on_claim.clear()
         self.turns.close()
+        self.host.release()
 
     def resume(self) -> None:
         """Lets a parked run go on with its new claim."""
@@ -99,14 +103,17 @@ class _Flow:
 
     # -- the calls of the handler
 
-    @_block
-    def call(self, pending: Iterable[Pending[Any]] = ()) -> Iterator[_Flow]:
+    def call(self, pending: Iterable[Pending[Any]] = ()) -> _Flow:
+        """Begins a call that does not wait. Use it in a `with`, whose end is that of the call."""
         self.check_call(pending)
+        return self
+
+    def __enter__(self) -> _Flow:
         self._is_in_call = True
-        try:
-            yield self
-        finally:
-            self._is_in_call = False
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self._is_in_call = False
 
     def check_call(self, pending: Iterable[Pending[Any]] = ()) -> None:
         if self.has_result and threading.current_thread() is not self._thread:
@@ -130,12 +137,8 @@ class _Flow:
 
     def block(self, call: Callable[..., Coroutine[Any, Any, T]], *args: Any) -> T:
         """Makes a call that may wait for a plain handler."""
-        self.check_call()
-        self._is_in_call = True  # as call() does, without the cost of a context manager
-        try:
+        with self.call():
             return _finish(call(*args))
-        finally:
-            self._is_in_call = False
 
     def _is_own_caller(self) -> bool:
         if (current := _current_try.get()) and current.step._flow is self:
@@ -306,7 +309,7 @@ class _Flow:
         self.cancels.replay(_EntryKind.CONTINUE_AS_NEW.entry())
         (await self._await_started()).get()
         self.begin_new(_EntryKind.CONTINUE_AS_NEW.entry())
-        if self.history.is_cleanup():
+        if self.history.is_cleanup:
             raise self.cancels.cancel()
 
     async def await_end(self) -> _Outcome:
@@ -339,13 +342,14 @@ class _Flow:
 
     def begin_new(self, call: str) -> None:
         self.values.choices.bar_old_workers()
-        self.check_replayed(f"asks for '{_EntryKind.START.subject(call)}'")
+        self.check_replayed(call)
         self.history.wait_ahead.clear()
         self.cancels.deliver(call)
 
-    def check_replayed(self, what: str) -> None:
-        """Stops the run unless it has met the whole history. Then stores what it has seen."""
+    def check_replayed(self, call: str | None) -> None:
+        """Stops the run unless it has met the whole history. Then stores what it has seen. call: None at the end"""
         if not self.history.is_replayed():
+            what = "has ended" if call is None else f"asks for '{_EntryKind.START.subject(call)}'"
             raise self.run.wrong_version(self.history.left_out(what))
         self.names.store_note()
         self.history.add_tags()

@@ -49,6 +49,7 @@ class _History:
         self._moved: dict[str, int] = {}
         self._late: dict[str, int] = {}  # the reached position at the last late timer, by the timer's prefix
         self.awaited: list[str] = []  # by the latest wait, unless the history shows a later call
+        self.is_cleanup = False  # whether this task cleans up after a cancelled one
         self.last_call = ""
         self.state: bytes | None = None
         self.tags: dict[str, str] = {}  # set by the handler, and not yet requested
@@ -78,10 +79,6 @@ class _History:
         """Returns whether a call has neither an outcome nor the start of a timer or a child."""
         return not (call in self or _EntryKind.FAILED.entry(call) in self or _EntryKind.START.entry(call) in self)
 
-    def is_cleanup(self) -> bool:
-        """Returns whether this task cleans up after a cancelled one."""
-        return _EntryKind.CANCEL.entry() in self.entries
-
     def key_state(self) -> bytes | None:
         """Returns the state of the task's key at the start of the task; None if the task has no key."""
         entry = self.entries.get(_EntryKind.KEY_STATE.entry())
@@ -103,6 +100,7 @@ class _History:
         self.first_fresh = next(self.positions)
         if not self.entries:
             return
+        self.is_cleanup = _EntryKind.CANCEL.entry() in self.entries
         self.unreplayed.update((name, None) for name in self.entries if _kind_of(name).is_replayed)
         self.run.is_begun_stored = any(map(_shows_steps, self.entries))
         note = _WaitNote.parse(self.text(_EntryKind.NOTE.entry()))
@@ -159,8 +157,9 @@ class _History:
 
     def meet(self, name: str) -> None:
         """Notes that the handler has come across the entries of a step, a timer or a child."""
-        for entry in (name, _EntryKind.START.entry(name), _EntryKind.FAILED.entry(name)):
-            self.unreplayed.pop(entry, None)
+        if self.unreplayed:
+            for entry in (name, _EntryKind.START.entry(name), _EntryKind.FAILED.entry(name)):
+                self.unreplayed.pop(entry, None)
         self.open_steps.pop(name, None)
 
     def meet_call(self, name: str) -> None:

@@ -11,6 +11,7 @@ from ._values import Seconds, T, _millis
 P = TypeVar("P")
 R = TypeVar("R")
 
+_VALID_NAME = re.compile(r"[A-Za-z0-9._-]{1,100}")
 _BUILT_IN_KINDS = ("echo", "sleep", "sha256", "wordcount", "exec", "agree", "notify")
 
 # The kinds for which this process has a handler; None if that handler has only the name.
@@ -20,7 +21,7 @@ _WINNER_KIND = "mesh.winner"  # built in: waits for the task whose id is its pay
 
 
 def _valid_name(name: str) -> str:
-    if not isinstance(name, str) or not re.fullmatch(r"[A-Za-z0-9._-]{1,100}", name):
+    if not isinstance(name, str) or not _VALID_NAME.fullmatch(name):
         raise ValueError(f"the name {name!r:.120} is not 1 to 100 letters, digits, '.', '_' or '-'; choose another")
     return name
 

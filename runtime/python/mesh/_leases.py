@@ -40,9 +40,10 @@ class _Lease(Protocol):
 class _LeaseKeeper:
     """A child process that renews a worker's leases while the worker's own thread cannot.
 
-    That happens while a call holds the interpreter's lock. The worker writes lines of JSON to the
+    That happens while a call holds the interpreter's lock. The worker writes lines with lists of JSON to the
     child's standard input: first the settings, then [id, token, time] for each lease that it has got or
-    renewed at that time, and [id, token, null] for each that it has given up. Thread-safe.
+    renewed at that time, and [id, token, null] for each that it has given up. The leases of a claim share one
+    line, with the leases that the mesh has ended since the last one. Thread-safe.
     """
 
     MAX_RESTARTS = 5
@@ -54,6 +55,8 @@ class _LeaseKeeper:
         self._process: subprocess.Popen[bytes] | None = None
         self._pipe: tuple[int, ...] = ()  # with its reading end, so that a write never raises SIGPIPE
         self._held: set[_Lease] = set()
+        self._untold: list[Any] = []
+        self._must_flush = False
         self._restarts = 0
         self._why_none = "" if is_wanted else "lease_process is False"
 
@@ -72,10 +75,11 @@ class _LeaseKeeper:
                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
             except (OSError, RuntimeError) as error:
                 self.stop(f"it has not started: {_describe(error)}")
-            self._tell({"parent": os.getpid(), "lease": self._lease, "ca": client._ca,
-                        "urls": [it.geturl() for it in client._peers], "headers": client._headers})
+            self._untold = [{"parent": os.getpid(), "lease": self._lease, "ca": client._ca,
+                             "urls": [it.geturl() for it in client._peers], "headers": client._headers}]
             for run in list(self._held):
                 self.hold(run)
+            self.flush(is_forced=True)
 
     @staticmethod
     def _obstacle() -> str:
@@ -115,23 +119,38 @@ class _LeaseKeeper:
             os.close(end)
 
     def hold(self, run: _Lease) -> None:
+        """Takes a lease, of which the child learns with the next flush()."""
         with self._lock:
             self._held.add(run)
-            self.note_renewal(run)
+            self._untold.append([run.id, run.token, time.time() - (time.monotonic() - run.renewed_at)])
+            self._must_flush = True
 
     def note_renewal(self, run: _Lease) -> None:
         with self._lock:
             if run in self._held:
-                self._tell([run.id, run.token, time.time() - (time.monotonic() - run.renewed_at)])
+                self.hold(run)
+                self.flush()
 
-    def release(self, run: _Lease) -> None:
+    def release(self, run: _Lease, may_wait: bool = False) -> None:
+        """may_wait: whether the mesh has ended the lease, so that a renewal would do no harm"""
         with self._lock:
             if run in self._held:
                 self._held.remove(run)
-                self._tell([run.id, run.token, None])
+                self._untold.append([run.id, run.token, None])
+                if not may_wait:
+                    self.flush(is_forced=True)
 
-    def _tell(self, message: Any) -> None:
-        line, end = _dump(message) + b"\n", time.monotonic() + 2
+    def flush(self, is_forced: bool = False) -> None:
+        """Returns when the child has each lease. is_forced: also tells it of those that may wait"""
+        if self._must_flush or is_forced:
+            with self._lock:
+                untold, self._untold = self._untold, []
+                if untold and self._process:
+                    self._tell(untold)
+                self._must_flush = False
+
+    def _tell(self, messages: list[Any]) -> None:
+        line, end = _dump(messages) + b"\n", time.monotonic() + 2
         while line and self._process and self._process.returncode is None:
             try:
                 line = line[os.write(self._pipe[1], line):]
@@ -167,15 +186,14 @@ class _LeaseProcess:
 
     def run(self) -> None:
         signal.signal(signal.SIGTERM, signal.SIG_IGN)  # a service manager sends it to all processes
-        lines = iter(sys.stdin.buffer)
-        settings = json.loads(next(lines))
+        messages = (it for line in sys.stdin.buffer for it in json.loads(line))
+        settings = next(messages)
         self._parent, self._lease = settings["parent"], settings["lease"]
         self._client = _Transport(settings["urls"], ca=settings["ca"])
         self._client._headers = settings["headers"]
         threading.Thread(target=self._watch_parent, daemon=True).start()
         threading.Thread(target=self._renew_due, daemon=True).start()
-        for line in lines:
-            task_id, token, renewed_at = json.loads(line)
+        for task_id, token, renewed_at in messages:
             with self._lock:
                 if renewed_at is None:
                     self._due.pop((task_id, token), None)

@@ -8,7 +8,7 @@ import time
 from typing import Any, Awaitable, Callable, cast
 
 from ._background import _running_loop
-from ._branches import _Awaits, _Branch, _Branches, _is_in_group, _OwnFuture, _TimeLimit
+from ._branches import _Awaits, _Branch, _Branches, _is_in_group, _OwnFuture, _time_limits_in, _TimeLimit
 from ._entries import _EntryKind
 from ._errors import Cancelled, _Left
 from ._flow import _Flow
@@ -116,8 +116,8 @@ class _LoopHost(_Host):
 
     def rivals_of(self, series: str, entry: str, effect: object) -> list[str]:
         branch, earlier = asyncio.current_task(), self._calls.setdefault(series, [])
-        rivals = [other for owner, other, its_effect in (earlier if self._has_lookup or self._is_shaken else ())
-                  if owner is not branch and (effect is None or effect != its_effect)]
+        rivals = [other for owner, other, its_effect in earlier if owner is not branch
+                  and (effect is None or effect != its_effect)] if self._has_lookup or self._is_shaken else []
         earlier.append((branch, entry, effect))
         return rivals
 
@@ -185,8 +185,7 @@ class _LoopHost(_Host):
         """Returns when each branch awaits a call, a lock or another branch, or when no call is open."""
         rounds = 0
         while True:
-            suspended = self.branches.suspended() if self._is_watching() else {}
-            lookups = [it for it, awaits in suspended.items() if awaits is _Awaits.LOOKUP and it not in self._strays]
+            lookups = self._lookups() if self.may_have_branches and self._is_watching() else []
             self._has_lookup |= bool(lookups)
             if rounds < self.MAX_ROUNDS and self.branches.is_stirring(rounds):
                 rounds += 1
@@ -201,6 +200,10 @@ class _LoopHost(_Host):
                 self._is_between_turns = not lookups
                 return
             rounds = 0
+
+    def _lookups(self) -> list[asyncio.Task[Any]]:
+        suspended = self.branches.suspended()
+        return [it for it, awaits in suspended.items() if awaits is _Awaits.LOOKUP and it not in self._strays]
 
     def _is_watching(self) -> bool:
         """Spares a handler that makes all calls itself the search for its branches."""
@@ -269,8 +272,10 @@ class _LoopHost(_Host):
         if self._futures and self._is_watching():
             found = branches.time_limits([task for task, awaits in branches.suspended().items()
                                           if awaits in (_Awaits.CALL, _Awaits.BRANCH)])
-        elif self._futures and branches.main:
-            found = branches.time_limits([branches.main])
+        elif self._futures:
+            found = list(_time_limits_in(branches.handler))
+        if not (found or self._limits):
+            return
         for wait, limit in list(self._limits.items()):
             if not limit.is_active() or any(it.owner is limit.owner for it in found):
                 self.drop(wait)
@@ -303,3 +308,8 @@ class _LoopHost(_Host):
         for wait in list(self.turns.open):
             self.drop(wait)
         self.branches.release_cancels(is_forced=True)
+
+    def release(self) -> None:
+        if self.branches.release():  # or else a branch may still make a call
+            self._flow.steps.on_end = None
+            self._flow.use_plain_host()

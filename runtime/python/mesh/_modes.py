@@ -45,7 +45,8 @@ def _finish(work: Coroutine[Any, Any, T]) -> T:
     try:
         work.send(None)
     except StopIteration as end:
-        return cast(T, end.value)
+        result: T = end.value
+        return result
     raise TypeError("this call needs a mesh.Client, and has got a mesh.AsyncClient")
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from typing import Callable
 
 from ._entries import _EntryKind
@@ -41,7 +40,7 @@ class _CallNames:
         self._uncertain: set[str] = set()  # the entries with the word 0=?
         self._suspect: _Namesakes | None = None  # the name that has given a sign of a swap
         self._suspect_pauses = 0  # at that sign; a later pause ends the suspicion
-        self._counts: Counter[str] = Counter()
+        self._counts: dict[str, int] = {}
         self._words: dict[str, dict[int, str]] = {}
         self._room = self.MAX_NOTE_BYTES
         self._is_changed = False
@@ -166,11 +165,11 @@ class _CallNames:
 
     def next_step(self, series: str) -> str:
         """Returns the name of a step of the library, like mesh.now.1."""
-        self._counts[series] += 1
-        return self._check_order(series, f"{series}.{self._counts[series]}")
+        number = self._counts[series] = self._counts.get(series, 0) + 1
+        return self._check_order(series, f"{series}.{number}")
 
     def next(self, kind: _EntryKind, subject: str = "", effect: object = None) -> str:
         """Returns the entry of a call that is known by its order. Calls with the same effect may change places."""
         series = kind.entry(f"{subject}")
-        self._counts[series] += 1
-        return self._check_order(series, kind.numbered(subject, self._counts[series]), effect)
+        number = self._counts[series] = self._counts.get(series, 0) + 1
+        return self._check_order(series, kind.numbered(subject, number), effect)

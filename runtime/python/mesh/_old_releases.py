@@ -27,6 +27,8 @@ from ._values import _MAX_VALUE_BYTES, Json, _dump
 class _Feature(enum.Enum):
     """The features of levels 2 and 3. Each comment says what a worker does without the feature."""
 
+    __hash__ = object.__hash__  # that of Enum is slow
+
     NOTES = enum.auto()  # sends no note; a reply, a tag, a chunk or a vote fails the task
     POLICIES = enum.auto()  # warns that the retries, the time-out and the retention of a Kind are ignored
     LARGE_VALUES = enum.auto()  # takes no value for a reference; a large value fails the task

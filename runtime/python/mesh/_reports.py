@@ -12,12 +12,14 @@ from ._transport import _Call, _Peers
 from ._values import Json
 from ._waiting import _bell_for, _uncut
 
+_encode_report = json.JSONEncoder(check_circular=False, separators=(",", ":")).encode
+
 
 class _Report:
     def __init__(self, field: str, task_id: str, body: Json, may_suspend: bool) -> None:
         self.field = field
         self.id = task_id
-        self.text = json.dumps({"id": task_id, **body})
+        self.text = _encode_report({"id": task_id, **body})
         self.is_taken = False
         self.is_recorded: bool | None = None
         self.bell = _bell_for(may_suspend)  # rings for an answer, or for this report's turn to send
@@ -86,7 +88,8 @@ class _Reports:
             return batch
 
     async def _send(self, batch: list[_Report]) -> None:
-        running, results = (",".join(it.text for it in batch if it.field == field) for field in ("running", "results"))
+        running, results = (",".join([it.text for it in batch if it.field == field])
+                            for field in ("running", "results"))
         body = f'{{"running":[{running}],"results":[{results}]}}'.encode()
         refused = {it.id for it in batch}
         try:

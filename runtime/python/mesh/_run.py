@@ -28,6 +28,8 @@ from ._transport import _Answer, _Call, _Peers
 from ._values import _MAX_VALUE_BYTES, Json, T, _bytes_of, _checked, _field
 from ._waiting import _awaited_outcome, _call_on, _Outcome, _outcome_of, _settle
 
+_REQUEST_BYTES = 800  # the most that the mesh adds to the size of a value
+
 
 class _Request(NamedTuple):
     entry: str
@@ -36,11 +38,11 @@ class _Request(NamedTuple):
 
 
 def _request(entry: str, body: Json, value_bytes: int = 0) -> _Request:
-    return _Request(entry, body, value_bytes + 800)  # the most that the mesh adds to the size of a value
+    return _Request(entry, body, value_bytes + _REQUEST_BYTES)
 
 
 def _storing(name: str, value: bytes = b"") -> _Request:
-    return _request(name, {"name": name, **_field("value", value)}, len(value))
+    return _Request(name, {"name": name, **_field("value", value)}, len(value) + _REQUEST_BYTES)
 
 
 _BEGUN = _storing(_EntryKind.BEGUN.entry())
@@ -118,9 +120,10 @@ class _Run:
         self.renewed_at, self.renewal_error = asked_at, None
         self.is_parked = self.is_released = False
         self._keeper.hold(self)
+        self._keeper.flush()
 
     def release_lease(self) -> None:
-        self._keeper.release(self)
+        self._keeper.release(self, may_wait=self.is_released)
 
     def is_over(self) -> bool:
         """Returns whether the run is lost, or has ended and waits for no more steps."""
@@ -231,7 +234,7 @@ class _Run:
         """Returns a small value as it is. Stores any other one, and returns its reference."""
         if len(data) > _MAX_VALUE_BYTES:
             self.require(_Feature.LARGE_VALUES, f"{what} has {len(data)} bytes, more than {_MAX_VALUE_BYTES}")
-        if not (self.has(_Feature.LARGE_VALUES) and _needs_reference(data)):
+        if not (_needs_reference(data) and self.has(_Feature.LARGE_VALUES)):
             return data
         tries = 0
         while despite_loss or not self.is_lost:
@@ -338,11 +341,14 @@ class _Run:
         with self._lock:
             self._users += _call_on(self.loop or _shared.loop(), use)
 
-    def spawn_on_loop(self, work: Coroutine[Any, Any, Any], is_cancellable: bool) -> asyncio.Task[Any]:
-        """Does the work of a step on the caller's event loop."""
+    def spawn_on_loop(self, work: Coroutine[Any, Any, Any], is_cancellable: bool,
+                      on_cancel: Callable[[], None]) -> asyncio.Task[Any]:
+        """Does the work of a step on the caller's event loop. on_cancel: is called if that task ends as cancelled"""
         def end(task: asyncio.Task[Any]) -> None:
             del self._on_loop[task]
             self.let_go()
+            if task.cancelled():
+                on_cancel()
 
         with self._lock:
             self._users += 1
@@ -354,8 +360,7 @@ class _Run:
         return task
 
     def later(self, seconds: float, action: Callable[[], None]) -> None:
-        with contextlib.suppress(RuntimeError):  # without a thread, the handler's next call does the same
-            _shared.later(seconds, action)
+        _shared.later(seconds, action)  # without a thread, the handler's next call does the same
 
     def await_on_loop(self, work: Awaitable[Any], is_cancellable: bool = True) -> Any:
         """Blocks until async work that plain code has returned has ended on the event loop."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from typing import Any
 
 from ._entries import _EntryKind, _signal_entry
@@ -17,7 +16,7 @@ class _Signals:
 
     def __init__(self, history: _History) -> None:
         self.history = history
-        self.taken: Counter[str] = Counter()
+        self.taken: dict[str, int] = {}
         self.marks: dict[str, bytes] = {}  # stored as soon as the handler goes on
 
     def mark_taken(self, name: str, number: int) -> None:
@@ -59,13 +58,12 @@ class _Signal(Pending[Any]):
             raise self._flow.unhandled from None
 
     def _entry(self) -> str:
-        return _signal_entry(self._name, self._number or self._signals.taken[self._name] + 1)
+        return _signal_entry(self._name, self._number or self._signals.taken.get(self._name, 0) + 1)
 
     def _first_entry(self) -> str:
         return _signal_entry(self._name, 1)
 
     def _take(self) -> None:
         if not self._number:
-            self._signals.taken[self._name] += 1
-            self._number = self._signals.taken[self._name]
+            self._number = self._signals.taken[self._name] = self._signals.taken.get(self._name, 0) + 1
             self._signals.mark_taken(self._name, self._number)

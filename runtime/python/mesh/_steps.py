@@ -49,6 +49,9 @@ class _Steps:
     def add(self, step: _Step) -> None:
         history = self.history
         self.all.append(step)
+        if not history.first_fresh:  # no earlier run has left anything to meet
+            self._queued[step] = None
+            return
         history.meet(step.name)
         while (start := _EntryKind.START.entry(step.retry_timer(1))) in history:
             step.retried += 1
@@ -124,7 +127,8 @@ class _Steps:
 
     def want(self, step: _Step) -> None:
         step.is_wanted, step.is_given_up = True, False
-        self._enqueue(step)
+        if step not in self._queued:
+            self._enqueue(step)
 
     def _enqueue(self, step: _Step) -> None:
         if not (step.is_given_up or step in self.running or step in self.paused or step.failure
@@ -151,7 +155,7 @@ class _Steps:
         return not self._done.empty()
 
     def take_due(self, may_start: Callable[[_Step], bool]) -> list[_Step]:
-        for step in [it for it in self.paused if it.retry_timer() in self.history]:
+        for step in [it for it in self.paused if it.retry_timer() in self.history] if self.paused else ():
             del self.paused[step]
             self._enqueue(step)
         due = list(itertools.islice(filter(may_start, self._queued), self.MAX_PARALLEL - len(self.running)))
@@ -191,7 +195,8 @@ class _Steps:
             else:
                 data = self._write(step, result)
                 self._hand_in(step, data, self.run.upload(step.subject(), data, step.may_end_late))
-                _finish(self.history.unsent.late.send_if_lost())
+                if step.may_end_late:
+                    _finish(self.history.unsent.late.send_if_lost())
         except BaseException as error:
             self._end(step, error)
 
@@ -217,16 +222,15 @@ class _Steps:
             self._end(step, current.time_out())
             task.cancel()
 
-        def end_if_never_begun(_: object) -> None:
-            if task.cancelled() and not current.has_timed_out:
+        def end_unbegun() -> None:
+            if not current.has_timed_out:
                 cancel = asyncio.CancelledError()
                 self._end(step, _outcome_of(current.close_interceptors, cancel).error or cancel)
 
         step = current.step
         context = current.rest[1] if current.rest else (step.context or contextvars.copy_context()).copy()
         context.run(_current_try.set, current)
-        task = self._on_loop[step] = context.run(self.run.spawn_on_loop, attempt(), not step.is_shielded)
-        task.add_done_callback(end_if_never_begun)
+        task = self._on_loop[step] = context.run(self.run.spawn_on_loop, attempt(), not step.is_shielded, end_unbegun)
 
     def _write(self, step: _Step, result: Any) -> bytes:
         try:
@@ -236,8 +240,9 @@ class _Steps:
 
     def _hand_in(self, step: _Step, data: bytes, stored: bytes) -> None:
         step.fresh = data
-        needs_additions = (step._hint is not bytes and _ADDITIONS_STEP not in self.history
-                           and _changes_value(_split_additions(data)[1]))
+        tags = _split_additions(data)[1]
+        needs_additions = (bool(tags) and step._hint is not bytes and _ADDITIONS_STEP not in self.history
+                           and _changes_value(tags))
         with self._ending:
             if step.may_end_late:
                 self.history.unsent.late.add(step.name, stored, needs_additions)

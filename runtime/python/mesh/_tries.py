@@ -28,6 +28,8 @@ from ._typed import _is_beyond_json
 from ._values import _MAX_LARGE_BYTES, _check_size, _dump
 from ._variables import _StepVariables
 
+_BUILT_IN_VALUES = frozenset((str, int, float, bool, bytes, list, dict, type(None)))  # spares the search for an await
+
 
 class _Failure(NamedTuple):
     """A failure that the handler has not acted on, so that a retry of the task may undo it."""
@@ -124,6 +126,8 @@ def _result_hint(work: Callable[..., Any], is_trusted: bool) -> Any:
         return Any
     if hint is Any or hint is None:
         return Any
+    if is_trusted and type(hint) is type:
+        return hint
     origin = typing.get_origin(hint)
     if origin is concurrent.futures.Future or hasattr(origin, "__await__"):
         hint = (Any, *typing.get_args(hint))[-1]
@@ -274,6 +278,8 @@ _current_try: contextvars.ContextVar[_Try | None] = contextvars.ContextVar("mesh
 
 def _value_of(returned: Any, run: _Run, is_cancellable: bool = True) -> Any:
     """Returns what a handler or the work of a step has returned, or the value of that future or coroutine."""
+    if type(returned) in _BUILT_IN_VALUES:
+        return returned
     if isinstance(returned, concurrent.futures.Future):
         return _value_of(returned.result(), run, is_cancellable)
     if inspect.isawaitable(returned):
@@ -283,6 +289,7 @@ def _value_of(returned: Any, run: _Run, is_cancellable: bool = True) -> Any:
 
 async def _awaited_value_of(returned: Any) -> Any:
     """Is _value_of() for a caller on the event loop."""
-    while inspect.isawaitable(returned) or isinstance(returned, concurrent.futures.Future):
+    while type(returned) not in _BUILT_IN_VALUES and (
+            inspect.isawaitable(returned) or isinstance(returned, concurrent.futures.Future)):
         returned = await (returned if inspect.isawaitable(returned) else asyncio.wrap_future(returned))
     return returned

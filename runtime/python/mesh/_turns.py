@@ -71,6 +71,9 @@ class _Host:
     def resume(self) -> None:
         """Learns that a parked run goes on with another claim."""
 
+    def release(self) -> None:
+        """Breaks the host's reference cycles after the end of the run."""
+
     async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
         await self.turns.steps.history.flush()
         self.turns.steps.start(due, awaited == due)
@@ -110,10 +113,10 @@ class _Turns:
     def position_of(self, pending: Pending[Any]) -> int | None:
         """Returns the position of an outcome in the history; None if there is none yet."""
         entries, name = self._history.entries, pending._entry()
-        if failed := entries.get(_EntryKind.FAILED.entry(name)):
+        if failed := entries.get(_EntryKind.FAILED.prefix + name):
             return failed.position
         found: _Entry | _Failure | None = entries.get(name)
-        if self._cancels.is_due():
+        if self._history.is_cleanup and self._cancels.is_due():
             cancel = entries[_EntryKind.CANCEL.entry()]
             if found and not isinstance(pending, _Step) and found.position > cancel.position:
                 found = None  # the cancel came first, and has caused the ends of the children
@@ -165,7 +168,7 @@ class _Turns:
 
     def choose(self) -> _Wait | None:
         """Returns the wait that has the next turn, if any can end. A due cancel ends one only when no outcome does."""
-        if len(self.open) == 1 and not self._history.is_cleanup():
+        if len(self.open) == 1 and not self._history.is_cleanup:
             return None if self._position(self.open[0]) is None else self.open[0]
         stored = self._history.text(self._turn()) if len(self.open) > 1 else ""
         candidates = [it for it in self.open if it.call == stored] if stored else self.open
@@ -200,7 +203,7 @@ class _Turns:
 
     def is_simple(self, wait: _Wait) -> bool:
         """Returns whether the only open wait just needs the outcome of one source, with no race and no cancel."""
-        return len(wait.sources) == 1 and not (wait.needs_all or wait.is_race or self._history.is_cleanup())
+        return len(wait.sources) == 1 and not (wait.needs_all or wait.is_race or self._history.is_cleanup)
 
     def finish_simple(self, wait: _Wait) -> None:
         self._crossed.clear()
@@ -250,10 +253,14 @@ class _Turns:
         self._cancels.shields = oldest.shields
         self._begin_new(oldest.call)
         self._crossed = set(self.open)
-        own = {it: None for it in awaited if isinstance(it, _Step)}
-        events = [it._entry() for it in awaited if not isinstance(it, _Step)]
-        for step in own:
-            steps.want(step)
+        own: dict[_Step, None] = {}
+        events: list[str] = []
+        for source in awaited:
+            if isinstance(source, _Step):
+                own[source] = None
+                steps.want(source)
+            else:
+                events.append(source._entry())
         due = steps.take_due(lambda it: not self._cancels.is_pending() or it.is_shielded or it in own)
         if not steps.running:
             return await self._wait_for(events + [it.retry_timer() for it in (*own, *steps.paused)])

@@ -24,7 +24,7 @@ from ._waiting import _call_on, _FairLock, _start_task
 
 
 def _has_note(requests: list[_Request]) -> bool:
-    return any(it.entry == _EntryKind.NOTE.entry() for it in requests)
+    return _EntryKind.NOTE.prefix in [it.entry for it in requests]
 
 
 class _UnsentRequests:
@@ -220,19 +220,24 @@ class _UnsentRequests:
         while batch := self._next_batch(queued, is_flush):
             if run.is_lost:
                 raise _Left()
-            shows_steps = any(_shows_steps(it.entry) for it in batch)
+            shows_steps = run.is_begun_stored or any(_shows_steps(it.entry) for it in batch)
             self._has_reported = self._has_reported or shows_steps
             await run.ask("POST", body={"token": run.token, "steps": [it.body for it in batch]})
             run.is_begun_stored = run.is_begun_stored or shows_steps
             self.late.confirm(batch)
-            sent = {id(it) for it in batch}
-            with self._lock:
-                if run.is_begun_stored or _has_note(batch):
-                    self._start = []
-                self._results = [it for it in self._results if id(it) not in sent]
-                self._others = [it for it in self._others if id(it) not in sent]
-                self._riders = {name: it for name, it in self._riders.items() if id(it) not in sent}
-                self._bytes = sum(it.size for it in self._results + self._others)
+            self._forget(batch)
+            if not (queued or self._start):
+                return
+
+    def _forget(self, batch: list[_Request]) -> None:
+        sent = set(map(id, batch))
+        with self._lock:
+            if self._run.is_begun_stored or _has_note(batch):
+                self._start = []
+            self._results = [it for it in self._results if id(it) not in sent]
+            self._others = [it for it in self._others if id(it) not in sent]
+            self._riders = {name: it for name, it in self._riders.items() if id(it) not in sent}
+            self._bytes = 0 if self.is_empty() else sum(it.size for it in self._results + self._others)
 
     def _next_batch(self, queued: collections.deque[_Request], is_flush: bool) -> list[_Request]:
         with self._lock:

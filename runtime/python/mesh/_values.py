@@ -34,11 +34,12 @@ def _dump(value: Any) -> bytes:
 
 def _decode(data: bytes) -> Any:
     """Reads JSON, or else text, or else bytes."""
-    with contextlib.suppress(ValueError):
+    try:
         return _DECODER.decode(data.decode()) if data else None
-    with contextlib.suppress(ValueError):
+    except UnicodeDecodeError:
+        return data
+    except ValueError:
         return data.decode()
-    return data
 
 
 def _checked(what: str, value: Any, encode: Callable[[Any], bytes], max_bytes: int) -> bytes:

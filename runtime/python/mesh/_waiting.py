@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import collections
-import contextlib
 import contextvars
 import threading
 from typing import Any, Awaitable, Callable, Coroutine, NamedTuple
@@ -48,10 +47,11 @@ def _settle(future: asyncio.Future[Any], value: object) -> None:
 
 def _call_on(loop: asyncio.AbstractEventLoop, action: Callable[..., object], *args: Any) -> bool:
     """Lets a loop call an action soon. Returns False if the loop is closed. Thread-safe."""
-    with contextlib.suppress(RuntimeError):
+    try:
         loop.call_soon_threadsafe(action, *args)
-        return True
-    return False
+    except RuntimeError:
+        return False
+    return True
 
 
 def _start_task(work: Callable[..., Coroutine[Any, Any, None]], *args: Any) -> None:

@@ -233,6 +233,7 @@ class Worker:
     def _new_run(self, claimed: Json, asked_at: float) -> _Run:
         run = _Run(self.client, claimed, self._keeper, asked_at)
         run.line, run.loop_line, run.loop = self._line, self._loop_line, self._loop
+        self._keeper.hold(run)
         return run
 
     def _declare(self, kind: Kind[Any, Any]) -> None:
@@ -253,7 +254,7 @@ class Worker:
         keeper, handler = self._keeper, self._handlers[run.claimed["kind"]]
         _own_worker.set(_OwnWorker(run, self._handlers, functools.partial(slots.lend, run), set()))
         try:
-            keeper.hold(run)
+            keeper.flush()
             if self._stopped.is_set() and run.has(_Feature.RETURNS):
                 run.is_lost = True  # nothing would renew its lease
             elif time.monotonic() - run.renewed_at > self._lease / 2:
@@ -276,7 +277,7 @@ class Worker:
             run.is_lost = True
             raise
         finally:
-            keeper.release(run)
+            run.release_lease()
             if run.is_lost:
                 await run.aside(run.let_go)  # a stop waits until the task is given back
             else:
@@ -298,6 +299,7 @@ class Worker:
         known: dict[_Run, _Slots] = {}
         while not stopped.wait(self._lease / 4):
             self._keeper.restart_if_ended()
+            self._keeper.flush(is_forced=True)
             for run, slots in known.items():
                 if run not in slots.runs:
                     continue
