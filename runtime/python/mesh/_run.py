@@ -164,7 +164,7 @@ class _Run:
                 self.renewal_error = error
                 _log.warning("cannot renew the lease of task '%s': %s", self.id, error)
             elif not self.is_parked and token == self.token:  # or else its own wait has ended that lease
-                self.is_lost = True
+                self.is_released = self.is_lost = True
         else:
             self.renewed_at, self.renewal_error = asked_at, None
             self._keeper.note_renewal(self)
@@ -184,7 +184,7 @@ class _Run:
                 raise
             if error.status != 409:
                 _log.warning("the run of task '%s' is dropped: %s", self.id, error)
-            self.is_lost = True
+            self.is_released, self.is_lost = error.status == 409, True
             raise _Left() from error
 
     async def report_end(self, end: Json) -> None:

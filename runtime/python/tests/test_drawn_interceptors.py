@@ -109,7 +109,8 @@ class Workflow:
         self.layers = [Layer(it, chance.choice("ax")) for it in ("outer", "inner")[:chance.randrange(3)]]
         self.obstacle = Obstacle()
         self.interceptors = [*self.layers, self.obstacle] if self.layers else []
-        self.kinds = {it: mesh.Kind(f"{it}-{self.id}", backoff=(0.001, 0.001)) for it in MODES}
+        self.kinds = {it: mesh.Kind(f"{it}-{self.id}", backoff=(0.001, 0.001), keep_alive=seed % 3)
+                      for it in MODES}
         self.seen: list[tuple[Any, ...]] = []  # each entry of a handler and of a step's work
         self.failed: set[tuple[str, str]] = set()
 

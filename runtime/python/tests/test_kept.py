@@ -164,6 +164,20 @@ class Plain(unittest.TestCase):
             self.assertLess(len(json.dumps(self.client.claims[-1])), 4000)
             self.assertEqual(1 if keep_alive else 13, self.runs(task))
 
+    def test_a_task_goes_back_to_the_worker_that_keeps_its_run(self) -> None:
+        self.start(self.echo, concurrency=2)
+        task = self.waiting()
+        (other := mesh.Worker(self.client, lease_process=False)).handle(self.kind)(self.handler_of(self.echo))
+        with other:
+            self.assertEqual(["A"] * 5, [self.client.ask(task.id, "say", "a") for _ in range(5)])
+        self.assertEqual(1, self.runs(task))
+
+    def test_a_worker_that_the_mesh_refuses_ends_with_the_reason(self) -> None:
+        worker = mesh.Worker(self.client, name="no name", lease_process=False)
+        worker.handle(mesh.Kind("refused", keep_alive=1))(self.handler_of(self.echo))
+        with self.assertLogs("mesh", "ERROR"), self.assertRaisesRegex(mesh.MeshError, "no name"), worker:
+            until(worker._stopping.is_set)
+
     def test_the_oldest_run_beyond_the_bound_is_unwound_and_replayed_from_the_cache(self) -> None:
         self.start(self.echo, keep_alive=1)
         old = self.waiting()
