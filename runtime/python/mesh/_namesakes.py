@@ -71,6 +71,9 @@ class _Namesakes:
 
         is_next_round: whether a pause lies between this call and the previous one, so that the order alone decides
         """
+        if not (self.taken or self.noted or call.containers or self._history.first_fresh):  # the usual first call
+            self._called.add(call.text)
+            return 1, {1: _Use(_EXACT, [call.text])}
         changes = self._watch(call) if call.containers else {}
         number = self._begin_round() if is_next_round else self._choose(call.text)
         self._called.add(call.text)

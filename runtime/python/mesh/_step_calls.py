@@ -59,11 +59,13 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
     step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
     if returns is _UNSET and not flow.rules.trusts_annotations:
         step.loose = _LooseAnnotation(entry, work, hint)
-    step.timeout = None if timeout is None else _seconds(timeout)
-    step.is_final, step.is_at_most_once = is_final, is_at_most_once
+    if timeout is not None:
+        step.timeout = _seconds(timeout)
+    if is_final:
+        step.is_final, step.is_at_most_once = is_final, is_at_most_once
     step.names_no_retries = options.get("retries") == 0
-    step.is_shielded = flow.cancels.shields > 0
-    step.may_end_late = step.is_shielded and flow.run.has(_Feature.LATE_RESULTS)
+    if flow.cancels.shields > 0:
+        step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS)
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
     if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
         step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)

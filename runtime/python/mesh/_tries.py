@@ -25,7 +25,7 @@ from ._run import _Run
 from ._tagger import _Undeclared
 from ._transport import OutcomeUnknown
 from ._typed import _is_beyond_json
-from ._values import _MAX_LARGE_BYTES, _check_size, _dump
+from ._values import _MAX_LARGE_BYTES, _check_size, _checked, _dump
 from ._variables import _StepVariables
 
 _BUILT_IN_VALUES = frozenset((str, int, float, bool, bytes, list, dict, type(None)))  # spares the search for an await
@@ -44,39 +44,45 @@ class _GivenUp(asyncio.CancelledError):
 
 
 class _Step(Pending[Any]):
+    """A call of step() or start(). The class has the defaults, because most steps keep them."""
+
+    context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
+    guards_variables = False  # whether _StepVariables applies, if it has no context
+    has_async_handler = False
+    around: Callable[[], _Around] | None = None  # makes the interceptors of one try
+    timeout: float | None = None  # for each try, in seconds
+    is_final = False  # whether its last failure counts as permanent
+    is_at_most_once = False
+    names_no_retries = False  # whether the 0 retries are its own
+    is_shielded = False  # whether it was started inside uncancellable()
+    may_end_late = False  # whether its result still reaches the clean-up after a stop
+    is_wanted = True  # whether the task waits for it; not after it has lost in first()
+    is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
+    is_drained = False  # whether a failed attempt waits for it, although it is not wanted
+    is_seen = False
+    may_use_loop = False  # whether its async work needs no thread that waits for it
+    is_async = False  # whether its work is an async function
+    loose: _LooseAnnotation | None = None  # set if the result need not fit its annotation
+    retried = 0
+    forgiven = 0  # the retries before the latest manual retry, which no longer count
+    unseen = 0  # the number of its entries UNSEEN
+    failure: _Failure | None = None
+    fresh: bytes | None = None  # a result of this run until the handler gets it, which saves a download
+    _scalar: object = None  # the same result itself, if it is immutable and arrives as it was
+
     def __init__(self, flow: _Waits, name: str, work: Callable[[], Any], retries: int,
                  backoff: tuple[float, float], hint: Any) -> None:
         super().__init__(flow, name, hint)
-        self.context: contextvars.Context | None = None  # of its start; without one, that of the handler's wait
-        self.guards_variables = False  # whether _StepVariables applies, if it has no context
-        self.has_async_handler = False
         self.name = name
         self.work = work
-        self.around: Callable[[], _Around] | None = None  # makes the interceptors of one try
         self.retries = retries
         self.backoff = backoff
-        self.timeout: float | None = None  # for each try, in seconds
-        self.is_final = False  # whether its last failure counts as permanent
-        self.is_at_most_once = False
-        self.names_no_retries = False  # whether the 0 retries are its own
-        self.is_shielded = False  # whether it was started inside uncancellable()
-        self.may_end_late = False  # whether its result still reaches the clean-up after a stop
-        self.is_wanted = True  # whether the task waits for it; not after it has lost in first()
-        self.is_given_up = False  # whether it neither starts nor is retried, until it is wanted again
-        self.is_drained = False  # whether a failed attempt waits for it, although it is not wanted
-        self.is_seen = False
-        self.may_use_loop = False  # whether its async work needs no thread that waits for it
-        self.is_async = False  # whether its work is an async function
-        self.loose: _LooseAnnotation | None = None  # set if the result need not fit its annotation
-        self.retried = 0
-        self.forgiven = 0  # the retries before the latest manual retry, which no longer count
-        self.unseen = 0  # the number of its entries UNSEEN
-        self.failure: _Failure | None = None
-        self.fresh: bytes | None = None  # a result of this run until the handler gets it, which saves a download
 
     def _read(self, stored: bytes) -> Any:
-        fresh, self.fresh = self.fresh, None
-        return super()._read(stored) if fresh is None else self._convert(fresh)
+        fresh, scalar, self.fresh, self._scalar = self.fresh, self._scalar, None, None
+        if fresh is None:
+            return super()._read(stored)
+        return self._convert(fresh) if scalar is None else scalar
 
     def _convert(self, data: bytes) -> Any:
         hint = Any if self.loose and self.loose.is_plain(data) else self._hint
@@ -88,7 +94,10 @@ class _Step(Pending[Any]):
 
     def write(self, result: Any) -> bytes:
         """Returns the bytes to store. Raises PermanentFailure."""
-        values, subject = self._flow.values, self.subject()
+        values, subject, self._scalar = self._flow.values, self.subject(), None
+        if type(result) is self._hint and self._hint in (str, int, bool) and not self.loose:
+            self._scalar = result
+            return _checked(subject, result, _dump, _MAX_LARGE_BYTES)
         if self.loose and (plain := self.loose.write_misfit(result, values.warn)):
             return _check_size(subject, plain, _MAX_LARGE_BYTES)
         place = _Place(f"the result of step '{self.name}'", self._hint, write=self._json_of, is_own=True, is_open=False,
