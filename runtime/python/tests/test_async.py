@@ -65,14 +65,15 @@ class Mesh:
             self.token += 1
             token, run = self.token, Run(self)
         end = self.worker.run(run, handler) if self.worker else internals.execute(run, handler, False, self.kind)
-        if not (end and self.store(token, end["steps"])):
+        waits = [{"name": "note:", "value": ""}] if end and "waitFor" in end else []  # the mesh replaces that note
+        if not (end and self.store(token, end["steps"] + waits)):
             return None
         if self.worker:
             self.worker.note_stored(token, end)
         if "waitFor" not in end:
             return end
         event = self.random.choice(end["waitFor"])
-        self.history.update({"note:": "", event: json.dumps(event) if event.startswith(("signal", "child")) else ""})
+        self.history[event] = json.dumps(event) if event.startswith(("signal", "child")) else ""
         return None
 
     def finish(self, handler: Any) -> Any:

@@ -8,6 +8,7 @@ import functools
 import json
 import logging
 import os
+import re
 import threading
 import time
 import unittest
@@ -53,29 +54,28 @@ class Options(unittest.TestCase):
         self.assertEqual([1, 2], runs)
 
 
-class Spy(mesh.Client):
-    """Notes the claims, and may lose the answer to each report of a wait."""
-
-    def __init__(self, **options: Any) -> None:
-        super().__init__(**options)
-        self.claims: list[Any] = []
-        self.loses_answers = False
-
-    async def _exchange(self, index: int, target: str, call: Any) -> Any:
-        answer = await super()._exchange(index, target, call)
-        if target == "/v1/work" and answer.status < 300:
-            self.claims += answer.value
-        elif self.loses_answers and "waitFor" in str(call.body) and answer.status < 300 and "reports" in target:
-            raise ConnectionResetError()
-        return answer
-
-
 @unittest.skipUnless(os.environ.get("MESH_URL"), "MESH_URL names no peer")
 class Plain(unittest.TestCase):
     """A program is a generator that yields calls, so that it serves as a plain and as an async handler."""
 
     def setUp(self) -> None:
-        self.client = Spy()
+        async def spy(client: Any, index: int, target: str, call: Any) -> Any:
+            answer = await exchange(client, index, target, call)
+            self.chunks.update(re.findall(r"note:chunk:[\w:]+", str(call.body)))
+            if target == "/v1/work" and answer.status < 300:
+                self.claims += answer.value
+            elif self.answers_to_lose and "waitFor" in str(call.body) and answer.status < 300:
+                self.answers_to_lose -= 1
+                raise ConnectionResetError()
+            return answer
+
+        self.claims: list[Any] = []
+        self.chunks: set[str] = set()
+        self.answers_to_lose = 0  # to the reports of waits
+        exchange, spying = internals._Peers._exchange, mock.patch.object(internals._Peers, "_exchange", spy)
+        spying.start()
+        self.addCleanup(spying.stop)
+        self.client = mesh.Client()
         self.addCleanup(self.client.close)
         self.events: list[tuple[str, str]] = []  # the begin and the end of each run, with its task
 
@@ -149,6 +149,7 @@ class Plain(unittest.TestCase):
             task.signal("end", task.id)
             self.assertEqual((task.id, 1), (task.result(PATIENCE), self.runs(task)))
         self.assertEqual(sorted(set(tokens[:3])), tokens[:3])
+        self.assertEqual({"note:chunk:1:flaky"}, {it for it in self.chunks if it.endswith("flaky")})
         shown: list[Any] = []
         for event in self.client.stream(tasks[0].id):
             shown = [it for it in shown if not event.withdraws(it)] + [event]
@@ -161,7 +162,7 @@ class Plain(unittest.TestCase):
             for _ in range(12):
                 self.assertEqual("A" * 1000, self.client.ask(task.id, "say", "a" * 1000))
                 until(lambda task=task: task.get()["status"] == "queued")
-            self.assertLess(len(json.dumps(self.client.claims[-1])), 4000)
+            self.assertLess(len(json.dumps(self.claims[-1])), 4000)
             self.assertEqual(1 if keep_alive else 13, self.runs(task))
 
     def test_a_task_goes_back_to_the_worker_that_keeps_its_run(self) -> None:
@@ -186,7 +187,7 @@ class Plain(unittest.TestCase):
         until(lambda: ("end", old.id) in self.events)
         self.assertNotIn(("end", new.id), self.events)
         self.assertEqual("B", self.client.ask(old.id, "say", "b"))
-        self.assertEqual((2, "note:cached"), (self.runs(old), self.client.claims[-1]["steps"][0]["name"]))
+        self.assertEqual((2, "note:cached"), (self.runs(old), self.claims[-1]["steps"][0]["name"]))
 
     def test_a_run_is_evicted_in_time_and_its_task_goes_on_without_a_cache(self) -> None:
         with mock.patch.object(internals._Parking, "LONGEST_STAY", 0.01):
@@ -237,10 +238,10 @@ class Plain(unittest.TestCase):
                 yield functools.partial(task.step, "work", works.append, turn)
                 yield lambda: task.sleep(0.01)
 
-        self.client.loses_answers = True
+        self.answers_to_lose = 3
         self.start(program, concurrency=2)
         self.client.run(self.kind, wait=PATIENCE)
-        self.assertEqual([0, 1, 2], works)
+        self.assertEqual(([0, 1, 2], 0), (works, self.answers_to_lose))
 
     def test_an_invalid_wait_fails_the_task(self) -> None:
         def program(task: Any) -> Any:
@@ -270,7 +271,7 @@ class Plain(unittest.TestCase):
                 finally:
                     ends.append((task.outcome, task.attempt))
 
-        self.client = Spy(interceptors=[Watcher()])
+        self.client = mesh.Client(interceptors=[Watcher()])
         self.addCleanup(self.client.close)
         with contextlib.ExitStack() as stack:
             stack.callback(self.start(self.echo).stop)
