@@ -215,7 +215,7 @@ class _TaskCalls(_Peers):
 
         async def send(data: bytes) -> None:
             path = _path(task_id, "signals", _name_in(name)) + _query(id=id)
-            await self._fetch(_Call("POST", path, await _store_large(self, task_id, None, data)))
+            await self._fetch(_Call("POST", path, await _store_large(self, task_id, None, data)).briefly())
 
         await _send_signal(send, _signal_data(name, value, is_strict))
 
@@ -239,7 +239,7 @@ class _TaskCalls(_Peers):
 
             async def post(data: bytes) -> str:
                 body = {"task": stored, **_field("value", await _store_large(self, task["id"], task["kind"], data))}
-                return str((await _send_task(self, _Call("POST", path, body), task))["id"])
+                return str((await _send_task(self, _Call("POST", path, body).briefly(), task))["id"])
 
             return await _send_signal(post, packed)
 

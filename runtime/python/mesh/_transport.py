@@ -52,6 +52,10 @@ class _Call(NamedTuple):
     is_repeatable: bool = True  # otherwise it is sent again only if it has surely had no effect
     wants: Literal["json", "bytes", "connection"] = "json"  # the value of a success; the caller closes a connection
 
+    def briefly(self) -> _Call:
+        """Asks for an answer without the task's history. Peers of 0.4 ignore that."""
+        return self._replace(headers={**self.headers, "Prefer": "return=minimal"})
+
 
 class _Answer(NamedTuple):
     status: int
