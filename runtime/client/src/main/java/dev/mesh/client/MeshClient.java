@@ -103,7 +103,9 @@ public final class MeshClient {
             .executor(
                 Runnable::run) // no body handler blocks, so an answer needs no thread of a pool
             .connectTimeout(CONNECT_TIMEOUT);
-    credentials.tls().ifPresent(builder::sslContext);
+    credentials
+        .tls()
+        .ifPresentOrElse(builder::sslContext, () -> NoTls.applyIfPlain(builder, peers));
     this.http = builder.build();
     this.forms = new SafeForms();
     this.interceptors = new Interceptors();
