@@ -2,8 +2,8 @@
 FROM eclipse-temurin:17-jre
 COPY . /opt/mesh
 ENV PATH=/opt/mesh/bin:$PATH MESH_JAVA_OPTS=-XX:MaxRAMPercentage=50
-# The demo tests the image, and writes the archives of classes with which peers start faster.
-RUN mesh demo && mesh up --version && mesh --version \
+# The archive of classes lets peers start faster, and the demo tests the image.
+RUN mesh prepare && mesh demo \
  && useradd --system --uid 10001 mesh && install -d -o mesh /var/lib/mesh
 USER 10001
 WORKDIR /var/lib/mesh

@@ -16,6 +16,16 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("lane2")
 class PackageIT {
   @Test
+  void commandsTakeTheClassesOfAPreparedArchive(@TempDir Path folder) throws Exception {
+    Programs.unpackMesh(folder);
+    String mesh = folder.resolve("bin/mesh").toString();
+    assertHas(".jsa", Programs.run(mesh, "prepare"));
+    assertHas(
+        "dev.mesh.cli.UpCommand source: shared objects file",
+        Programs.run("env", "MESH_JAVA_OPTS=-Xlog:class+load", mesh, "up", "--help"));
+  }
+
+  @Test
   void thePackageRunsTheDemo(@TempDir Path folder) throws Exception {
     Programs.unpackMesh(folder);
     List.of(

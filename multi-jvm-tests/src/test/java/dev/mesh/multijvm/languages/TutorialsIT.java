@@ -58,7 +58,8 @@ class TutorialsIT {
     assertPageQuotes("src/main/java/orders/Orders.java");
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
-    assertSurvivesAKill(cluster.urls(), maven + shown("mvn -q compile exec:java"));
+    assertSurvivesAKill(
+        cluster.urls(), maven + script(), maven + named("mvn -q compile exec:java"));
   }
 
   @Test
@@ -73,7 +74,8 @@ class TutorialsIT {
             "mesh.http.port=" + http,
             "server.port=0",
             "pekko.remote.artery.canonical.port=" + Ports.free()));
-    assertSurvivesAKill("http://127.0.0.1:" + http, maven + shown("mvn -q spring-boot:run"));
+    assertSurvivesAKill(
+        "http://127.0.0.1:" + http, maven + script(), maven + named("mvn -q spring-boot:run"));
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -82,7 +84,7 @@ class TutorialsIT {
     String maven = mavenWithoutTheMesh();
     assertHas("Tests run: 1, Failures: 0", shell(project, maven + shown("mvn test")));
     Files.writeString(project.resolve("application.properties"), "server.port=0");
-    assertSurvivesAKill(cluster.urls(), maven + shown("mvn -q spring-boot:run"));
+    assertSurvivesAKill(cluster.urls(), maven + script(), maven + named("mvn -q spring-boot:run"));
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -154,14 +156,29 @@ class TutorialsIT {
     return command;
   }
 
+  /** Returns a command, after checking that the page and the project both name it in their text. */
+  private String named(String command) throws IOException {
+    assertHas("`" + command + "`", page);
+    assertHas("`" + command + "`", Files.readString(project.resolve("README.md")));
+    return command;
+  }
+
+  private String script() throws IOException {
+    return "MESH_SKIP_ARCHIVE=1 " + shown("./start");
+  }
+
   private void assertSurvivesAKill(String urls, String command) throws Exception {
-    try (Terminal worker = startWorker(urls, command)) {
+    assertSurvivesAKill(urls, command, command);
+  }
+
+  private void assertSurvivesAKill(String urls, String first, String second) throws Exception {
+    try (Terminal worker = startWorker(urls, first)) {
       packFirstParcel(urls, worker);
       worker.awaitProcess(WORKER_PID).destroyForcibly();
       worker.awaitEnd();
       assertHas("charging Ada\n", worker.output());
     }
-    try (Terminal worker = startWorker(urls, command)) {
+    try (Terminal worker = startWorker(urls, second)) {
       worker.awaitOutput("packing parcel 6");
       assertHas(RESULT, submit(urls, "--wait=2m"));
       String output = worker.output();

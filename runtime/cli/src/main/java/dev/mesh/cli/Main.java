@@ -6,6 +6,7 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Hints;
+import dev.mesh.cli.client.OnSignal;
 import dev.mesh.cli.client.PlainText;
 import dev.mesh.cli.client.Terminal;
 import dev.mesh.cli.coordination.DecisionCommand;
@@ -24,6 +25,7 @@ import dev.mesh.cli.security.KeysCommand;
 import dev.mesh.cli.security.TokenCommand;
 import dev.mesh.cli.start.DevCommand;
 import dev.mesh.cli.start.NewCommand;
+import dev.mesh.cli.start.PrepareCommand;
 import dev.mesh.cli.task.CancelCommand;
 import dev.mesh.cli.task.ExportCommand;
 import dev.mesh.cli.task.HistoryCommand;
@@ -119,6 +121,7 @@ public final class Main implements Runnable {
               DiscardCommand.class,
               UpgradeCommand.class,
               DoctorCommand.class,
+              PrepareCommand.class,
               BackupCommand.class,
               UnsealCommand.class,
               RestoreCommand.class,
@@ -159,11 +162,24 @@ public final class Main implements Runnable {
     }
     PrintWriter err = new ByteWriter(System.err);
     try {
-      System.exit(execute(new ByteWriter(System.out), err, Arguments.recover(args)));
+      exit(execute(new ByteWriter(System.out), err, Arguments.recover(args)));
     } catch (CliException e) {
       err.println("mesh: " + PlainText.of(e.getMessage()));
-      System.exit(ExitCode.of(e));
+      exit(ExitCode.of(e));
     }
+  }
+
+  /**
+   * Ends the process. The JVM would wait 300 ms for the thread of an HTTP client, which is blocked
+   * in native code, and JDK 17 cannot close such a client.
+   */
+  private static void exit(int code) {
+    if (!OnSignal.isProcessEnding()) { // after a signal, a hook may still send requests
+      Thread.getAllStackTraces().keySet().stream()
+          .filter(it -> it.getName().matches("HttpClient-\\d+-SelectorManager"))
+          .forEach(Thread::interrupt);
+    }
+    System.exit(code);
   }
 
   /** Runs one command in this process and returns its exit code. */

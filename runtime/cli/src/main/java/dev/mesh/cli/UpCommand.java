@@ -8,7 +8,9 @@ import dev.mesh.cli.node.Doctor;
 import dev.mesh.cli.node.MeshNode;
 import dev.mesh.cli.node.NodeException;
 import dev.mesh.cli.operations.PeerOptions;
+import dev.mesh.cli.start.ClassArchive;
 import dev.mesh.persistence.Failures;
+import dev.mesh.security.PeerKeys;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import org.slf4j.LoggerFactory;
@@ -35,6 +37,11 @@ public class UpCommand implements Callable<Integer> {
       LoggerFactory.getLogger(UpCommand.class)
           .info("This peer serves clients and its live page at {}; Ctrl-C stops it", node.url());
       onStarted(node);
+      if (settings.getString(PeerKeys.SETTING).isEmpty()) { // the writer's peers have no TLS
+        ClassArchive.ofLauncher()
+            .ifPresent(
+                it -> it.writeInBackground(LoggerFactory.getLogger(ClassArchive.class)::info));
+      }
       node.ended().toCompletableFuture().join();
       return ExitCode.DONE;
     } catch (ConfigException e) {

@@ -227,7 +227,8 @@ public final class LocalMesh implements AutoCloseable {
   public void awaitReady(Duration limit) {
     long start = System.nanoTime();
     for (int i = 0; i < members.size(); i++) {
-      while (!isReady(members.get(i))) {
+      MeshClient client = new MeshClient(List.of(members.get(i).url()), credentials, Duration.ZERO);
+      while (!isReady(client)) {
         checkAlive(i);
         if (System.nanoTime() - start > limit.toNanos()) {
           throw new CliException(
@@ -240,9 +241,9 @@ public final class LocalMesh implements AutoCloseable {
     }
   }
 
-  private static boolean isReady(Member member) {
+  private static boolean isReady(MeshClient client) {
     try {
-      return new RemoteOperator(member.client()).health().value().status().equals(Health.OK);
+      return new RemoteOperator(client).health().value().status().equals(Health.OK);
     } catch (ClientException e) {
       return false;
     }
@@ -404,12 +405,11 @@ public final class LocalMesh implements AutoCloseable {
    * @param port the port for other peers
    * @param http the port for clients
    */
-  private record Member(String name, int port, int http, URI url, MeshClient client) {
+  private record Member(String name, int port, int http, URI url) {
     static Member of(String name, int port, int http, Credentials credentials) {
       URI url =
           URI.create((credentials.tls().isPresent() ? "https" : "http") + "://127.0.0.1:" + http);
-      MeshClient client = new MeshClient(List.of(url), credentials, Duration.ZERO);
-      return new Member(name, port, http, url, client);
+      return new Member(name, port, http, url);
     }
   }
 }

@@ -7,6 +7,7 @@ import dev.mesh.cli.client.Folders;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.demo.shop.Shop;
 import dev.mesh.cli.job.Job;
+import dev.mesh.cli.start.ClassArchive;
 import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
@@ -86,6 +87,8 @@ public final class DemoCommand implements Callable<Integer> {
             peers,
             stay ? SHOP_SETTINGS : "");
     mesh.onSignal(() -> stopAndDelete(mesh));
+    Optional<Thread> archiving =
+        ClassArchive.ofLauncher().map(it -> it.writeInBackground(console::report));
     try {
       DemoSummary summary = run(console, mesh, job);
       print(console, summary);
@@ -93,6 +96,9 @@ public final class DemoCommand implements Callable<Integer> {
         runShop(console, mesh);
       }
       stopAndDelete(mesh);
+      if (archiving.isPresent()) {
+        archiving.get().join(); // scripts run the demo to get the archive
+      }
       return summary.exitCode();
     } catch (RuntimeException e) {
       mesh.stop();

@@ -9,29 +9,43 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.cli.client.Table;
+import dev.mesh.protocols.Plural;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code mesh dev}: runs three peers on this machine, with fixed addresses and lasting data. */
+/** {@code mesh dev}: runs peers on this machine, with fixed addresses and lasting data. */
 @Command(
     name = "dev",
-    description = "Start three peers on this machine. Ctrl-C stops them, and their data stays.")
+    description =
+        "Start three peers, or one, on this machine. Ctrl-C stops them, and their data stays.")
 public final class DevCommand implements Callable<Integer> {
-  private static final List<String> NAMES = List.of("a", "b", "c");
+  private static final List<String> THREE = List.of("a", "b", "c");
+
+  /** A single peer has another name, so that a folder shows how many peers it belongs to. */
+  private static final List<String> ONE = List.of("single");
+
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
 
   @Spec private CommandSpec spec;
+
+  @Option(
+      names = "--peers",
+      paramLabel = "N",
+      description = "Number of peers, 1 or 3. Default: as many as the folder has, or else 3.")
+  private Integer peers;
 
   @Option(
       names = "--data",
@@ -44,14 +58,14 @@ public final class DevCommand implements Callable<Integer> {
       names = "--http",
       paramLabel = "PORT",
       defaultValue = "7071",
-      description = "First of three ports for clients (7071).")
+      description = "Port of the first peer for clients (7071). The others count up.")
   private int http;
 
   @Option(
       names = "--port",
       paramLabel = "PORT",
       defaultValue = "7601",
-      description = "First of three ports for other peers (7601).")
+      description = "Port of the first peer for other peers (7601). The others count up.")
   private int port;
 
   @Option(
@@ -65,14 +79,15 @@ public final class DevCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    checkOptions();
-    checkFree("--http", http);
-    checkFree("--port", port);
+    List<String> names = names(data, Optional.ofNullable(peers));
+    checkOptions(names.size());
+    checkFree("--http", http, names.size());
+    checkFree("--port", port, names.size());
     List<String> command = new ArrayList<>(LocalMesh.upCommand());
     if (config != null) {
       command.add("--config=" + config);
     }
-    LocalMesh mesh = LocalMesh.onFixedPorts(command, data.toAbsolutePath(), NAMES, port, http);
+    LocalMesh mesh = LocalMesh.onFixedPorts(command, data.toAbsolutePath(), names, port, http);
     mesh.onSignal(
         () -> {
           isStopping = true;
@@ -90,12 +105,32 @@ public final class DevCommand implements Callable<Integer> {
     return isStopping ? ExitCode.DONE : ExitCode.FAILED;
   }
 
-  private void checkOptions() {
-    checkRange(spec, "--http", http, 1, 65_536 - NAMES.size());
-    checkRange(spec, "--port", port, 1, 65_536 - NAMES.size());
-    if (Math.abs(http - port) < NAMES.size()) {
+  /** Returns the names of the peers. Refuses a number that does not fit the data in the folder. */
+  static List<String> names(Path folder, Optional<Integer> count) {
+    if (count.isPresent() && count.get() != ONE.size() && count.get() != THREE.size()) {
       throw CliException.wrongUsage(
-          "--http %d and --port %d overlap; keep them at least 3 apart".formatted(http, port));
+          "--peers %d is not possible; choose 1 or 3".formatted(count.get()));
+    }
+    Optional<List<String>> asked = count.map(it -> it == ONE.size() ? ONE : THREE);
+    Optional<List<String>> stored =
+        Stream.of(THREE, ONE)
+            .filter(names -> names.stream().map(folder::resolve).anyMatch(Files::isDirectory))
+            .findFirst();
+    if (asked.isPresent() && stored.isPresent() && !asked.equals(stored)) {
+      throw CliException.wrongUsage(
+          "'%s' has the data of %s; leave out --peers %d, or choose another --data"
+              .formatted(folder, Plural.of(stored.get().size(), "peer"), count.get()));
+    }
+    return stored.or(() -> asked).orElse(THREE);
+  }
+
+  private void checkOptions(int count) {
+    checkRange(spec, "--http", http, 1, 65_536 - count);
+    checkRange(spec, "--port", port, 1, 65_536 - count);
+    if (Math.abs(http - port) < count) {
+      throw CliException.wrongUsage(
+          "--http %d and --port %d overlap; keep them at least %d apart"
+              .formatted(http, port, count));
     }
     if (data.toString().isBlank() || Files.isRegularFile(data)) {
       throw CliException.wrongUsage(
@@ -107,8 +142,8 @@ public final class DevCommand implements Callable<Integer> {
   }
 
   /** Refuses a port that is in use, because a peer of another mesh would pass for one of ours. */
-  private static void checkFree(String option, int first) {
-    for (int next = first; next < first + NAMES.size(); next++) {
+  private static void checkFree(String option, int first, int count) {
+    for (int next = first; next < first + count; next++) {
       if (!Ports.isFree(next)) {
         throw new CliException(
             ExitCode.FAILED,
@@ -120,7 +155,12 @@ public final class DevCommand implements Callable<Integer> {
 
   /** Starts the peers, and returns when all have ended. */
   private void run(Console console, LocalMesh mesh) {
-    console.report("Starting three peers; their data and logs are in " + mesh.folder());
+    boolean isSingle = mesh.size() == 1;
+    console.report(
+        (isSingle
+                ? "Starting one peer; its data and log are in "
+                : "Starting three peers; their data and logs are in ")
+            + mesh.folder());
     mesh.startAll(READY_TIMEOUT);
     Table table = new Table("peer", "pid", "page");
     for (int i = 0; i < mesh.size(); i++) {
@@ -130,7 +170,7 @@ public final class DevCommand implements Callable<Integer> {
     console.print("");
     console.print(
         "export MESH_URL=" + mesh.urls().stream().map(URI::toString).collect(joining(",")));
-    console.report("\nCtrl-C stops the peers.");
+    console.report(isSingle ? "\nCtrl-C stops the peer." : "\nCtrl-C stops the peers.");
     List<CompletableFuture<Void>> ends =
         IntStream.range(0, mesh.size())
             .mapToObj(

@@ -46,6 +46,9 @@ record NewProject(Template template, Path folder, SpringBoot boot) {
           Files.createDirectories(path.getParent());
         }
         Files.write(path, file.getValue(), StandardOpenOption.CREATE_NEW);
+        if (file.getKey().equals(Template.SCRIPT)) {
+          path.toFile().setExecutable(true, false);
+        }
       }
     } catch (IOException e) {
       throw new CliException(

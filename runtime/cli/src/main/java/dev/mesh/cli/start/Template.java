@@ -20,6 +20,9 @@ enum Template {
   PYTHON,
   TYPESCRIPT;
 
+  /** The only file that is executable. */
+  static final String SCRIPT = "start";
+
   private static final String ROOT = "/mesh-new/";
   private static final String STARTER = "    <!-- @STARTER@ -->\n";
   private static final String README = "README.md";
@@ -66,6 +69,7 @@ enum Template {
     files.put(".gitignore", resource("gitignore")); // Maven would leave out the name with the dot
     if (files.containsKey("pom.xml")) {
       files.put(".mvn/jvm.config", resource("jvm.config"));
+      files.put(SCRIPT, resource(SCRIPT));
     }
     return files;
   }

@@ -1,9 +1,11 @@
 package dev.mesh.cli.start;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.cli.Main;
+import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Ports;
 import java.io.IOException;
@@ -11,7 +13,12 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -21,6 +28,7 @@ class DevCommandTest {
     "--http=0, is not in 1 to 65533",
     "--port=65534, is not in 1 to 65533",
     "--port=7073, overlap",
+    "--peers=2, choose 1 or 3",
     "--data=pom.xml, is not a folder",
     "--config=missing, cannot read"
   })
@@ -34,6 +42,24 @@ class DevCommandTest {
       int port = taken.getLocalPort();
       assertRefused("--http=" + port, ExitCode.FAILED, "port %d is not free".formatted(port));
     }
+  }
+
+  @Test
+  void aNewFolderGetsThreePeersUnlessOneIsAskedFor(@TempDir Path folder) {
+    assertEquals(List.of("a", "b", "c"), DevCommand.names(folder, Optional.empty()));
+    assertEquals(List.of("single"), DevCommand.names(folder, Optional.of(1)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"single, 1, 3", "a, 3, 1", "c, 3, 1"})
+  void aFolderKeepsItsNumberOfPeers(String peer, int count, int other, @TempDir Path folder)
+      throws IOException {
+    Files.createDirectory(folder.resolve(peer));
+    assertEquals(count, DevCommand.names(folder, Optional.empty()).size());
+    assertEquals(count, DevCommand.names(folder, Optional.of(count)).size());
+    CliException refusal =
+        assertThrows(CliException.class, () -> DevCommand.names(folder, Optional.of(other)));
+    assertTrue(refusal.getMessage().contains("has the data of " + count), refusal::getMessage);
   }
 
   private static void assertRefused(String option, int exitCode, String reason) {

@@ -39,7 +39,7 @@ final class UnknownKeys {
 
   /** The properties by which {@code bin/mesh} informs its commands. They are no settings. */
   private static final Set<String> LAUNCHER_PROPERTIES =
-      Set.of("mesh.launcher", "mesh.project", "mesh.terminals");
+      Set.of("mesh.archive", "mesh.launcher", "mesh.project", "mesh.terminals");
 
   private static final ClassLoader LOADER = UnknownKeys.class.getClassLoader();
 
