@@ -16,7 +16,7 @@ from typing import Any, Protocol
 
 from ._errors import MeshError, _describe, _log
 from ._routes import _path
-from ._transport import _Transport
+from ._transport import _Call, _Transport
 from ._values import _dump
 
 # The package's first file, or the single file.
@@ -229,8 +229,8 @@ class _LeaseProcess:
     def _renew(self, held: tuple[str, int]) -> None:
         due = time.monotonic() + self._lease / 4
         try:
-            self._client.request("POST", _path(held[0], "progress"), {"token": held[1]},
-                                 timeout=min(5, self._lease / 4), patience=0)
+            call = _Call("POST", _path(held[0], "progress"), {"token": held[1]}, timeout=min(5, self._lease / 4))
+            self._client._repeat(call.briefly(), patience=0)
         except MeshError as error:
             due = math.inf if error.status in (404, 409, 410) else 0
         with self._lock:

@@ -158,7 +158,7 @@ class _Run:
         asked_at, token = time.monotonic(), self.token
         try:
             body = {"token": token, "progress": note}
-            self.client._repeat(_Call("POST", _path(self.id, "progress"), body, timeout=5), patience=0)
+            self.client._repeat(_Call("POST", _path(self.id, "progress"), body, timeout=5).briefly(), patience=0)
         except MeshError as error:
             if error.status not in (404, 409, 410):
                 self.renewal_error = error

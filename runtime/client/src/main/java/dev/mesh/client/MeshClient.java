@@ -232,9 +232,9 @@ public final class MeshClient {
     return json(send(new Call("POST", path, wait, OCTETS, publisherOf(body))));
   }
 
-  /** Posts bytes for a caller that does not read the answer, which the peer may then shorten. */
-  void postBriefly(String path, Bytes body) {
-    send(new Call("POST", path, Duration.ZERO, OCTETS, publisherOf(body), MINIMAL, true));
+  /** Posts bytes for a caller that does not need the steps of a task in the answer. */
+  JsonNode postBriefly(String path, Bytes body, Duration wait) {
+    return json(send(new Call("POST", path, wait, OCTETS, publisherOf(body), MINIMAL, true)));
   }
 
   /** Reads tasks whose steps the caller does not need. */

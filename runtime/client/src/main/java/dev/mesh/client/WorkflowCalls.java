@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import org.apiguardian.api.API;
 
 /** The routes of replies, streams, histories, repairs and retentions. Thread-safe. */
@@ -29,24 +30,36 @@ public record WorkflowCalls(TaskCalls tasks) {
   /** Queues a signal, and waits for the reply. If the wait is over, the JSON is the task. */
   public Reply<Answers.Replied> request(
       String id, String name, String requestId, byte[] value, Duration wait) {
-    return requestStored(
-        id, name, requestId, tasks.values().store(id, Optional.empty(), Bytes.wrap(value)), wait);
+    Bytes stored = tasks.values().store(id, Optional.empty(), Bytes.wrap(value));
+    return poll(id, name, requestId, wait, (path, next) -> tasks.client().post(path, stored, next));
   }
 
-  /** Does the same with a value from {@link ValueCalls#store}. */
+  /** Does the same with a value from {@link ValueCalls#store}, and does not ask for the steps. */
   public Reply<Answers.Replied> requestStored(
       String id, String name, String requestId, Bytes value, Duration wait) {
+    return poll(
+        id, name, requestId, wait, (path, next) -> tasks.client().postBriefly(path, value, next));
+  }
+
+  private static Reply<Answers.Replied> poll(
+      String id,
+      String name,
+      String requestId,
+      Duration wait,
+      BiFunction<String, Duration, JsonNode> post) {
     String path = signalPath(id, name) + "?id=" + Urls.encode(requestId) + "&wait=";
     return TaskCalls.poll(
         wait,
-        next -> Reply.of(tasks.client().post(path + next, value, next), Answers.Replied.class),
+        next -> Reply.of(post.apply(path + next, next), Answers.Replied.class),
         it -> it.reply().isPresent());
   }
 
   /** Queues a signal, and does not ask for the task. */
   public void postSignal(String id, String name, String signalId, byte[] value) {
     Bytes stored = tasks.values().store(id, Optional.empty(), Bytes.wrap(value));
-    tasks.client().postBriefly(signalPath(id, name) + "?id=" + Urls.encode(signalId), stored);
+    tasks
+        .client()
+        .postBriefly(signalPath(id, name) + "?id=" + Urls.encode(signalId), stored, Duration.ZERO);
   }
 
   /** Signals a task, which is the JSON of a {@link NewTask} with an id, or starts it. */

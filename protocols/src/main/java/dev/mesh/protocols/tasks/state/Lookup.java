@@ -41,9 +41,10 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
         List<String> awaitedBy = state.watchers.first(row.get(), MAX_AWAITED_BY);
         return of(new Answer.Found(call.number(), view, true, awaitedBy));
       }
-      boolean isBrief =
-          call instanceof Call.Glance || (call instanceof Call.Signal signal && signal.isBrief());
-      return of(task.isOpen() ? found(call, isBrief ? view.brief() : view) : ended(call, task));
+      return of(
+          task.isOpen()
+              ? found(call, isBrief(state, call) ? view.brief() : view)
+              : ended(call, task));
     }
     if (!state.ended().isKnown(id)) {
       return state.isKnown(id) ? of(gone(call, id)) : unknown(state, call, id);
@@ -52,6 +53,13 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
     return new Lookup(
         () -> page.find(id).map(task -> ended(call, task)).orElseGet(() -> gone(call, id)),
         !page.isInHeap());
+  }
+
+  /** Returns whether a call needs no history of an open task, which may be long. */
+  private static boolean isBrief(LedgerState state, Call call) {
+    return call instanceof Call.Glance
+        || (call instanceof Call.Signal signal && signal.isBrief())
+        || (call instanceof Call.GetReply && state.has(Behaviour.BRIEF_ANSWERS));
   }
 
   /** Lets callers wait for the clean-up of any stopped task, see {@link Cleanups#absentCleanup}. */

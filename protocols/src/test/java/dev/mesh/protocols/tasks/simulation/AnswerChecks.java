@@ -108,6 +108,7 @@ final class AnswerChecks {
 
   private static boolean isBrief(Call call) {
     return call instanceof Call.Glance
+        || call instanceof Call.GetReply
         || (call instanceof Call.Signal signal && signal.isBrief())
         || (call instanceof Call.SignalOrStart start && start.signal().isBrief());
   }

@@ -13,6 +13,7 @@ import dev.mesh.http.values.Inliner;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
+import dev.mesh.task.calls.BriefReads;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Requests;
@@ -69,7 +70,8 @@ public record SignalRoutes(ServedPeer mesh, Duration maxWait, Inliner inliner) {
     return reply.isPresent()
         ? CompletableFuture.completedStage(
             JsonResponses.ok(Wire.write(new Answers.Replied(id, reply))))
-        : mesh.tasks().get(id).thenCompose(task -> inliner.answer(call, 202, TaskJson.write(task)));
+        : (call.prefersMinimal() ? BriefReads.glance(mesh.tasks(), id) : mesh.tasks().get(id))
+            .thenCompose(task -> inliner.answer(call, 202, TaskJson.write(task)));
   }
 
   private CompletionStage<Response> signalOrStart(Call call) {
