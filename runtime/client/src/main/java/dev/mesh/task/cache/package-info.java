@@ -4,4 +4,7 @@
  *
  * <p>Begin with {@link dev.mesh.task.cache.Turn}. The ledger's side is {@code WorkerCaches}.
  */
+@API(status = API.Status.INTERNAL)
 package dev.mesh.task.cache;
+
+import org.apiguardian.api.API;
