@@ -23,7 +23,8 @@ final class Caching {
     cache =
         plan.replaysEveryStep()
             ? RunCache.none()
-            : new RunCache(0, BYTES[random.nextInt(BYTES.length)]);
+            : new RunCache(
+                0, BYTES[random.nextInt(BYTES.length)], random.nextInt(4) == 0 ? 10_000 : 1 << 30);
   }
 
   <P, R> Kind<P, R> keeping(Kind<P, R> kind) {

@@ -52,8 +52,12 @@ final class KeyBatches {
   /** A batch delays the result of its head, which must have this much time to spare. */
   private static final long SPARE_MILLIS = 1_000;
 
-  /** The kind whose worker takes batches, and the size of the next batch. */
-  private record Demand(String kind, int tasks) {}
+  /**
+   * The kind whose worker takes batches, and the size of the next batch.
+   *
+   * @param alone how many heads get no batch first
+   */
+  private record Demand(String kind, int tasks, int alone) {}
 
   /** The end of a run in a batch. */
   private record Reported(String ticket, Optional<Bytes> next, Bytes result) {}
@@ -78,6 +82,13 @@ final class KeyBatches {
     TaskRow head = demand == null ? null : state.heldTask(award.id()).orElse(null);
     Optional<Bytes> seen = head == null ? Optional.empty() : Keys.soleInputOf(head);
     if (seen.isEmpty() || !head.kind().equals(demand.kind()) || !hasTime(head.spec())) {
+      return award;
+    } else if (award.attempt() > 1 && head.record().tries().failures() == 0) {
+      // A task of the last batch may have killed its worker, and must not take others with it.
+      int alone = Math.max(demand.alone(), demand.tasks() + 1);
+      demands.put(key.get(), new Demand(demand.kind(), demand.tasks(), alone));
+      return award;
+    } else if (award.attempt() > 1 || demand.alone() > 0) {
       return award;
     }
     List<BatchedTask> batch = new ArrayList<>();
@@ -152,13 +163,16 @@ final class KeyBatches {
    */
   Optional<String> write(TaskRow head, Result report) {
     String key = head.spec().serial().orElseThrow().key();
-    demands.remove(key);
+    int alone = Optional.ofNullable(demands.remove(key)).map(it -> it.alone() - 1).orElse(0);
     if (!state.has(Behaviour.KEY_BATCHES)
         || report.commands().stream().noneMatch(it -> EntryKind.BATCH.matches(it.name()))) {
       return state.keys().next(key);
     }
     List<Reported> runs = runsIn(report);
-    demands.put(key, new Demand(head.kind(), Math.min(MAX_TASKS, FIRST_TASKS + 2 * runs.size())));
+    demands.put(
+        key,
+        new Demand(
+            head.kind(), Math.min(MAX_TASKS, FIRST_TASKS + 2 * runs.size()), Math.max(0, alone)));
     if (demands.size() > MAX_KEYS) {
       demands.remove(demands.keySet().iterator().next());
     }

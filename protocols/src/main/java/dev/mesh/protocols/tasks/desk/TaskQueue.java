@@ -273,7 +273,7 @@ final class TaskQueue {
    */
   void award(
       Position task, WorkerId winner, boolean isInTurn, Consumer<Optional<TaskRecord>> then) {
-    reservations.take(task.id());
+    reservations.take(task.id(), desk.now());
     lines.withhold(task.id());
     awardingBytes += task.bytes();
     Runnable refund = lines.countStart(task.id());

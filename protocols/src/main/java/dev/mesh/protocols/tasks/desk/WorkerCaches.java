@@ -48,6 +48,8 @@ final class WorkerCaches {
     /** The number of the cached entries, once the run has ended with a wait. */
     Optional<Integer> size = Optional.empty();
 
+    boolean isKept;
+
     /** False once the task has waited for that worker in vain. */
     boolean isPreferred = true;
 
@@ -62,8 +64,9 @@ final class WorkerCaches {
    * A worker that has cached a history.
    *
    * @param savedBytes how much smaller the award is for this worker
+   * @param isKept whether the run itself is alive there
    */
-  record Holder(WorkerId worker, int savedBytes) {}
+  record Holder(WorkerId worker, int savedBytes, boolean isKept) {}
 
   private final LedgerState state;
 
@@ -88,7 +91,7 @@ final class WorkerCaches {
         .map(
             it -> {
               int replaced = it.replaced.values().stream().mapToInt(Integer::intValue).sum();
-              return new Holder(it.run.worker(), Math.max(0, it.bytes - replaced));
+              return new Holder(it.run.worker(), Math.max(0, it.bytes - replaced), it.isKept);
             });
   }
 
@@ -154,6 +157,7 @@ final class WorkerCaches {
         size.ifPresent(count -> reads(task, count)); // a run that has read nothing misses nothing
         if (isFollowed(task)) {
           copies.get(task.id()).size = size;
+          copies.get(task.id()).isKept = CachedPart.isKept(it.value());
         }
       }
     }

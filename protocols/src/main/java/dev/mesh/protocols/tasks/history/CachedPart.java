@@ -17,6 +17,8 @@ import java.util.stream.Stream;
  *     the cached ones
  */
 public record CachedPart(long token, int size, List<Integer> replaced) {
+  private static final String KEPT = " kept";
+
   public HistoryEntry toEntry() {
     String text =
         Stream.concat(Stream.of(token, size), replaced.stream())
@@ -38,9 +40,20 @@ public record CachedPart(long token, int size, List<Integer> replaced) {
             Stream.of(numbers).skip(2).map(Integer::valueOf).toList()));
   }
 
+  /** Returns the value of a worker's note. */
+  public static Bytes noteOf(int size, boolean isKept) {
+    return Bytes.utf8(size + (isKept ? KEPT : ""));
+  }
+
+  /** Returns whether a worker's note says that the run itself stays alive. */
+  public static boolean isKept(Bytes note) {
+    return note.asUtf8().endsWith(KEPT);
+  }
+
   /** Reads the number of entries from a worker's note; empty if it is no such number. */
   public static Optional<Integer> sizeIn(Bytes note) {
-    String text = note.asUtf8();
+    String whole = note.asUtf8();
+    String text = isKept(note) ? whole.substring(0, whole.length() - KEPT.length()) : whole;
     boolean isNumber =
         !text.isEmpty()
             && text.length() < 10

@@ -101,7 +101,7 @@ public enum EntryKind {
    * Says how many entries the worker has cached. In an award, it stands for these entries, see
    * {@link CachedPart}.
    */
-  CACHED("note:cached", 10, EXACT, REQUEST),
+  CACHED("note:cached", 20, EXACT, REQUEST),
   /** Says that no retry can end otherwise than this failed attempt. */
   LAST_ATTEMPT("note:last", 0, EXACT, REQUEST),
   /**

@@ -172,6 +172,21 @@ class LongHistoriesTest {
   }
 
   @Test
+  void aTaskWaitsForItsKeptRunUntilItsWorkerMustHaveDroppedIt() {
+    program.await(program.start("t"), nextSignal(), steps());
+    wake();
+    AwardedTask run = claimAs("one").orElseThrow();
+    String note = run.entries().size() + " kept";
+    program.await(run, nextSignal(), new StepCommand.Store("note:cached", Bytes.utf8(note)));
+    wake();
+    assertEquals(Optional.empty(), claimAs("other"));
+    desk.pass(2_000);
+    assertEquals(Optional.empty(), claimAs("other"));
+    desk.pass(1_000);
+    assertEquals("s0", names(claimAs("other").orElseThrow()).get(0));
+  }
+
+  @Test
   void noTaskWaitsForAProgramThatHasStoppedAsking() {
     waitAt("one");
     desk.pass(1_000);

@@ -40,7 +40,8 @@ final class Caches {
         last.stream().filter(it -> !Handler.isNote(it)).map(StepCommand::entry).toList();
     copies.put(
         run.id() + "@" + run.token(), new Copy(worker, run.attempt(), List.copyOf(read), entries));
-    return new StepCommand.Store(NOTE, Bytes.utf8("" + read.size()));
+    return new StepCommand.Store(
+        NOTE, Bytes.utf8(read.size() + (run.token() % 3 == 0 ? " kept" : "")));
   }
 
   static boolean isBrief(AwardedTask award) {

@@ -103,6 +103,7 @@ final class SignalChecks {
       if (waits && ledger.isAtLevel3()) {
         old.get().starting.add(signal);
         old.get().next = content;
+        world.values.used(content.payload());
       }
     } else if (verdict == Verdict.DONE) {
       assertFalse(

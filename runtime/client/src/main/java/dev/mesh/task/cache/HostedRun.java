@@ -2,6 +2,7 @@ package dev.mesh.task.cache;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.history.CachedPart;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
@@ -99,16 +100,17 @@ final class HostedRun extends ForwardingHost implements Parking {
 
   private void end(RunOutput report) {
     boolean mayReturn = mayCache && report.outcome() == Outcome.SUSPENDED;
-    RunOutput noted = mayReturn ? withNote(report) : report;
+    RunOutput noted = mayReturn ? withNote(report, false) : report;
     turn.end(mayReturn && cache.putHistory(turn.task.id(), history) ? noted : report);
   }
 
-  private RunOutput withNote(RunOutput wait) {
+  private RunOutput withNote(RunOutput wait, boolean isKept) {
     history.token = turn.task.token();
     List<StepRequest> requests = new ArrayList<>(wait.requests());
     requests.add(
         new StepRequest.Plain(
-            new StepCommand.Store(EntryKind.CACHED.entry(), Bytes.utf8("" + history.size()))));
+            new StepCommand.Store(
+                EntryKind.CACHED.entry(), CachedPart.noteOf(history.size(), isKept))));
     return new RunOutput(wait.outcome(), wait.output(), requests);
   }
 
@@ -120,25 +122,24 @@ final class HostedRun extends ForwardingHost implements Parking {
   }
 
   @Override
-  public Optional<RunInput> park(RunOutput wait) {
+  public Optional<RunInput> park(RunOutput wait, long heapBytes) {
     Turn last = turn;
     RunInput task = last.task;
     if (!last.release()) {
       throw new CancellationException("the result of the task is no longer wanted");
     }
-    RunOutput noted = withNote(wait);
+    RunOutput noted = withNote(wait, true);
     leaveTurn.run();
     isInTurn = false;
     isParked.set(true);
     cache.putHistory(task.id(), history);
-    cache.putRun(task.kind(), task.id(), this, maxKept);
+    cache.putRun(task.kind(), task.id(), this, maxKept, heapBytes);
     last.end(noted);
 
     Optional<RunInput> next = awaitWakeUp();
+    cache.forgetRun(task.kind(), task.id(), this);
     if (next.isPresent()) {
       leaveTurn = turn.host.enterThread();
-    } else {
-      cache.forgetRun(task.kind(), task.id(), this);
     }
     return next;
   }

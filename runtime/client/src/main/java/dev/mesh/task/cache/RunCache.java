@@ -19,52 +19,16 @@ public final class RunCache {
   /** What an entry takes in the heap beyond its size in the ledger. */
   private static final int HEAP_OVERHEAD = 60;
 
-  /** The histories of all workers in this JVM. */
-  private static final Histories SHARED = new Histories(Runtime.getRuntime().maxMemory() / 8);
+  private record Key(RunCache cache, String task) {}
 
-  /** Histories within a bound, the oldest first. */
-  private static final class Histories {
-    private record Key(RunCache cache, String task) {}
+  // The workers of a JVM share these parts of its heap.
+  private static final BoundedMap<Key, HistoryCopy> SHARED_HISTORIES =
+      new BoundedMap<>(Runtime.getRuntime().maxMemory() / 8);
+  private static final BoundedMap<HostedRun, HostedRun> SHARED_RUNS =
+      new BoundedMap<>(Runtime.getRuntime().maxMemory() / 4);
 
-    private final long maxBytes;
-    private final Map<Key, HistoryCopy> copies = new LinkedHashMap<>();
-    private long bytes;
-
-    Histories(long maxBytes) {
-      this.maxBytes = maxBytes;
-    }
-
-    /** Returns whether the copy fits. */
-    synchronized boolean put(Key key, HistoryCopy copy) {
-      take(key);
-      if (heapOf(copy) > maxBytes) {
-        return false;
-      }
-      copies.put(key, copy);
-      bytes += heapOf(copy);
-      for (Iterator<HistoryCopy> oldest = copies.values().iterator(); bytes > maxBytes; ) {
-        bytes -= heapOf(oldest.next());
-        oldest.remove();
-      }
-      return true;
-    }
-
-    synchronized Optional<HistoryCopy> take(Key key) {
-      Optional<HistoryCopy> copy = Optional.ofNullable(copies.remove(key));
-      bytes -= copy.map(Histories::heapOf).orElse(0L);
-      return copy;
-    }
-
-    synchronized void dropAllOf(RunCache cache) {
-      copies.keySet().stream().filter(it -> it.cache().equals(cache)).toList().forEach(this::take);
-    }
-
-    private static long heapOf(HistoryCopy copy) {
-      return copy.bytes() + (long) HEAP_OVERHEAD * copy.size();
-    }
-  }
-
-  private final Histories histories;
+  private final BoundedMap<Key, HistoryCopy> histories;
+  private final BoundedMap<HostedRun, HostedRun> runsBySize;
   private final int minBytes;
 
   /** The parked runs by kind and task. */
@@ -72,21 +36,23 @@ public final class RunCache {
 
   private volatile boolean isClosed;
 
-  /** Creates the cache of a worker. All workers of a JVM share an eighth of its heap. */
+  /** Creates the cache of a worker. */
   public RunCache() {
-    this.histories = SHARED;
+    this.histories = SHARED_HISTORIES;
+    this.runsBySize = SHARED_RUNS;
     this.minBytes = MIN_BYTES;
   }
 
-  /** Creates a cache with a bound of its own, for the histories from a size on. */
-  public RunCache(int minBytes, long maxBytes) {
-    this.histories = new Histories(maxBytes);
+  /** Creates a cache with bounds of its own, for the histories from a size on. */
+  public RunCache(int minBytes, long historyBytes, long runBytes) {
+    this.histories = new BoundedMap<>(historyBytes);
+    this.runsBySize = new BoundedMap<>(runBytes);
     this.minBytes = minBytes;
   }
 
   /** Returns a cache that keeps nothing. */
   public static RunCache none() {
-    RunCache none = new RunCache(0, 0);
+    RunCache none = new RunCache(0, 0, 0);
     none.close();
     return none;
   }
@@ -97,18 +63,19 @@ public final class RunCache {
 
   /** Keeps a history if that pays, and returns whether so. */
   boolean putHistory(String task, HistoryCopy copy) {
+    long heap = copy.bytes() + (long) HEAP_OVERHEAD * copy.size();
     return !isClosed
         && copy.bytes() >= minBytes
-        && histories.put(new Histories.Key(this, task), copy);
+        && !histories.put(new Key(this, task), copy, heap).contains(copy);
   }
 
   Optional<HistoryCopy> takeHistory(String task) {
-    return histories.take(new Histories.Key(this, task));
+    return histories.take(new Key(this, task));
   }
 
-  /** Keeps a parked run, and evicts the oldest ones of its kind beyond {@code max}. */
-  void putRun(String kind, String task, HostedRun run, int max) {
-    List<HostedRun> surplus = new ArrayList<>();
+  /** Keeps a parked run, and evicts the oldest ones beyond {@code max} of its kind, or the heap. */
+  void putRun(String kind, String task, HostedRun run, int max, long heapBytes) {
+    List<HostedRun> surplus = new ArrayList<>(runsBySize.put(run, run, heapBytes));
     synchronized (this) {
       Map<String, HostedRun> ofKind = parked.computeIfAbsent(kind, any -> new LinkedHashMap<>());
       Optional.ofNullable(ofKind.remove(task)).ifPresent(surplus::add);
@@ -126,7 +93,9 @@ public final class RunCache {
     return Optional.ofNullable(parked.get(kind)).map(it -> it.remove(task));
   }
 
+  /** Notes that a run is no longer parked. */
   synchronized void forgetRun(String kind, String task, HostedRun run) {
+    runsBySize.take(run);
     Optional.ofNullable(parked.get(kind)).ifPresent(it -> it.remove(task, run));
   }
 
@@ -144,6 +113,6 @@ public final class RunCache {
   public void close() {
     isClosed = true;
     evictRuns();
-    histories.dropAllOf(this);
+    histories.removeIf(it -> it.cache().equals(this));
   }
 }

@@ -258,7 +258,7 @@ public final class HandlerRun implements KindHandler.Run {
     }
     RunOutput output = report.ofWait(wait);
     host.room().ifPresent(RunRoom::close);
-    Optional<RunInput> next = parking.park(output);
+    Optional<RunInput> next = parking.park(output, history.heapBytes());
     if (next.isPresent()) {
       task = next.get();
       end.checkGoesOn();

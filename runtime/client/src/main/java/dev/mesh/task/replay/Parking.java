@@ -12,7 +12,7 @@ public interface Parking {
         }
 
         @Override
-        public Optional<RunInput> park(RunOutput wait) {
+        public Optional<RunInput> park(RunOutput wait, long heapBytes) {
           throw new IllegalStateException("this worker keeps no run alive");
         }
       };
@@ -23,8 +23,9 @@ public interface Parking {
    * Reports a wait, and returns when the task is awarded again. The history of that award has only
    * the entries that the run has not read.
    *
+   * @param heapBytes about what the run takes, without the objects of its handler
    * @return empty if the run must end, and report nothing more
    * @throws java.util.concurrent.CancellationException if the run was stopped before
    */
-  Optional<RunInput> park(RunOutput wait);
+  Optional<RunInput> park(RunOutput wait, long heapBytes);
 }

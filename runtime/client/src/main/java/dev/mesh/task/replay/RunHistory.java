@@ -28,6 +28,9 @@ final class RunHistory {
   /** The entry at a position. The handler's own entries count in the order of their requests. */
   record Entry(int position, Bytes value) {}
 
+  /** What a run keeps for each entry beside its value: names, handles and the work of a step. */
+  private static final int HEAP_PER_ENTRY = 600;
+
   private final RunHost host;
   private final UnsentRequests unsent;
   private final Map<String, Entry> entries = new HashMap<>();
@@ -69,6 +72,7 @@ final class RunHistory {
   private int read;
 
   private int positions;
+  private long valueBytes;
   private boolean isCut;
   private boolean hasUndone;
 
@@ -89,11 +93,11 @@ final class RunHistory {
 
   /** Reads the events that have happened during this run. */
   void refresh() throws InterruptedException {
-    HistoryPage next;
+    HistoryPage page;
     do {
-      next = host.read(read);
-      take(next, false);
-    } while (next.isCut());
+      page = host.read(read);
+      take(page, false);
+    } while (page.isCut());
   }
 
   /** Takes what has happened while the run was parked, and reads on if that page is cut. */
@@ -112,7 +116,7 @@ final class RunHistory {
           || EntryKind.ENDED.matches(name)
           || EntryKind.CAUSE.matches(name)
           || EntryKind.RETRIED.matches(name)) {
-        entries.put(name, new Entry(positions++, step.result()));
+        entries.put(name, next(step.result()));
       } else if (EntryKind.START.matches(name)) {
         entries.put(name, new Entry(known.position(), step.result()));
       }
@@ -132,6 +136,16 @@ final class RunHistory {
     }
     read += page.entries().size();
     isCut = isOfEarlierRuns && page.isCut();
+  }
+
+  private Entry next(Bytes value) {
+    valueBytes += value.length();
+    return new Entry(positions++, value);
+  }
+
+  /** Returns about what the run takes in the heap. */
+  long heapBytes() {
+    return valueBytes + (long) HEAP_PER_ENTRY * entries.size();
   }
 
   Optional<Entry> find(String name) {
@@ -326,7 +340,7 @@ final class RunHistory {
 
   /** Adds the result of a step, which is in the outbox already. */
   void addResult(String step, Bytes value) {
-    entries.putIfAbsent(step, new Entry(positions++, value));
+    entries.putIfAbsent(step, next(value));
   }
 
   void startTimer(String name, long millis, String note) throws InterruptedException {
@@ -340,7 +354,8 @@ final class RunHistory {
   private void add(Bytes value, StepRequest request) throws InterruptedException {
     String entry = request.entry();
     unsent.add(request);
-    entries.put(entry, new Entry(positions++, value));
+    Entry replaced = entries.put(entry, next(value));
+    valueBytes -= replaced == null ? 0 : replaced.value().length();
     if (EntryKind.isCall(entry)) {
       lastCall = entry;
       awaited = List.of();

@@ -38,7 +38,7 @@ class TurnTest {
   private static final HistoryEntry FIRST = new HistoryEntry("signal:go", 0, Bytes.utf8("1"));
   private static final HistoryEntry SECOND = new HistoryEntry("signal:go:2", 0, Bytes.utf8("2"));
 
-  private final RunCache cache = new RunCache(0, 1 << 20);
+  private final RunCache cache = new RunCache(0, 1 << 20, 10_000);
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   private final List<String> warnings = new CopyOnWriteArrayList<>();
   private final List<Integer> reads = new CopyOnWriteArrayList<>();
@@ -161,6 +161,12 @@ class TurnTest {
     expect("begins a", "begins b", "leaves a");
     assertEquals(Outcome.SUCCESS, turn("a", 3, part(1, 1), SECOND).run(kept).outcome());
     assertEquals(List.of(), reads);
+  }
+
+  @Test
+  void aRunThatIsTooLargeForTheHeapIsEvicted() throws Exception {
+    turn("t", 1, new HistoryEntry("signal:other", 0, Bytes.wrap(new byte[10_000]))).run(kept);
+    expect("begins t", "leaves t");
   }
 
   @Test
