@@ -41,6 +41,9 @@ class RemoteClientTest {
   class Keys extends KeyCases {}
 
   @Nested
+  class KeptRuns extends KeptRunCases {}
+
+  @Nested
   class Interceptors extends InterceptorCases {}
 
   @Nested

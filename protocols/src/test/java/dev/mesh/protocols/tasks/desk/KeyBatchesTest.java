@@ -99,6 +99,17 @@ class KeyBatchesTest {
   }
 
   @Test
+  void theTasksOfABatchThatWasLostRunOneByOne() {
+    submit("a", "b", "c");
+    desk.giveBack(A, head());
+    desk.pass(100);
+    AwardedTask again = desk.award(A);
+    assertEquals(List.of(), idsIn(again));
+    report(again);
+    assertEquals(List.of(), idsIn(desk.award(A)));
+  }
+
+  @Test
   void aWorkerThatDoesNotAskGetsNoBatch() {
     submit("a", "b", "c");
     desk.complete(A, head());

@@ -42,7 +42,7 @@ final class Claims {
   private final Slots slots;
   private final Sessions sessions;
   private final Strays strays;
-  private final RunCache cache = new RunCache();
+  final RunCache cache = new RunCache();
   private final Reports reports;
   private final Declarations declarations;
   private final Executor pool;

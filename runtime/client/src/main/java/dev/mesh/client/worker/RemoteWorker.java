@@ -52,7 +52,7 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
   private final ExecutorService pool;
 
   private final ScheduledExecutorService checks =
-      Executors.newScheduledThreadPool(3, daemons("mesh-worker-checks-"));
+      Executors.newScheduledThreadPool(4, daemons("mesh-worker-checks-"));
 
   RemoteWorker(
       RemoteMesh mesh, WorkerOptions options, HandlerThreads threads, Instruments instruments) {
@@ -65,6 +65,9 @@ public final class RemoteWorker implements HandlerRegistry, AutoCloseable {
     Supervisor supervisor = new Supervisor(client, slots, sessions, pool);
     repeat(supervisor::askMesh);
     repeat(supervisor::abandonStuck);
+    KeptRuns kept = new KeptRuns(client, slots, claims.cache);
+    repeat(kept::evictAtStandstill);
+    repeat(kept::askMesh);
     this.nestedWaits = NestedWaits.open(client, slots, claims);
     repeat(nestedWaits::check);
   }

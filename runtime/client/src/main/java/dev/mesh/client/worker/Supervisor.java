@@ -21,7 +21,7 @@ final class Supervisor {
   private static final Set<String> HELD = Set.of("awarded", "running");
 
   /** So many of the longest ids fit into the URL of a request. */
-  private static final int IDS_PER_REQUEST = 30;
+  static final int IDS_PER_REQUEST = 30;
 
   /** A handler has this many intervals to follow its interrupt. */
   private static final int PATIENCE = 2;

@@ -33,13 +33,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * ledger hears nothing more of it. Thread-safe.
  */
 final class HostedRun extends ForwardingHost implements Parking {
-  /** After this time, a parked run is evicted. Its task may have gone elsewhere, or have ended. */
+  /** After this time, a parked run is evicted. A replay costs little beside such a wait. */
   private static final long PARKED_MINUTES = 10;
 
   /** How long a new run waits for the {@code finally} blocks of an evicted one. */
   private static final long LEAVE_MILLIS = 1_000;
 
   final HistoryCopy history;
+
+  /** When the run has parked, or the worker has last asked about its task. */
+  volatile long askedAtNanos;
 
   private final RunCache cache;
   private final TaskHandler handler;
@@ -131,6 +134,7 @@ final class HostedRun extends ForwardingHost implements Parking {
     RunOutput noted = withNote(wait, true);
     leaveTurn.run();
     isInTurn = false;
+    askedAtNanos = System.nanoTime();
     isParked.set(true);
     cache.putHistory(task.id(), history);
     cache.putRun(task.kind(), task.id(), this, maxKept, heapBytes);
@@ -176,6 +180,18 @@ final class HostedRun extends ForwardingHost implements Parking {
     if (isParked.compareAndSet(true, false)) {
       wakeUps.add(Optional.empty());
     }
+  }
+
+  void evictAfter(Turn last) {
+    if (turn.equals(last)) {
+      evict();
+    }
+  }
+
+  /** Returns the run for a question about its task, which counts as asked from now on. */
+  ParkedRun toAsk(long nowNanos) {
+    askedAtNanos = nowNanos;
+    return new ParkedRun(this, turn);
   }
 
   void evictAndWait() {

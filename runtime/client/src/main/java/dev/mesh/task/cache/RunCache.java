@@ -1,18 +1,29 @@
 package dev.mesh.task.cache;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The histories and the kept runs of a worker's waiting tasks. When there are too many, those that
  * have waited longest go first. A task leaves the cache for as long as it runs. Thread-safe.
  */
 public final class RunCache {
+  /**
+   * A worker evicts its kept runs when the runs in all their slots are this old. Those may wait for
+   * something that a kept run holds, and the ledger will soon give the kept tasks to others.
+   */
+  public static final long STANDSTILL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long UNASKED_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final int MAX_ASKED = 300;
+
   /** A shorter history is not worth that its task waits for this worker. */
   private static final int MIN_BYTES = 4 * 1024;
 
@@ -97,6 +108,34 @@ public final class RunCache {
   synchronized void forgetRun(String kind, String task, HostedRun run) {
     runsBySize.take(run);
     Optional.ofNullable(parked.get(kind)).ifPresent(it -> it.remove(task, run));
+  }
+
+  public synchronized boolean hasRuns() {
+    return parked.values().stream().anyMatch(it -> !it.isEmpty());
+  }
+
+  /**
+   * Returns the runs whose tasks may have gone on elsewhere, or have ended. Nothing else would tell
+   * the worker of that. Call this about twice a second.
+   */
+  public synchronized List<ParkedRun> toAsk(long nowNanos) {
+    return parked.values().stream()
+        .flatMap(it -> it.values().stream())
+        .map(it -> Map.entry(it, nowNanos - it.askedAtNanos))
+        .filter(it -> it.getValue() >= UNASKED_NANOS)
+        .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+        .limit(MAX_ASKED)
+        .map(it -> it.getKey().toAsk(nowNanos))
+        .toList();
+  }
+
+  /** Evicts the runs of a kind, see {@link #STANDSTILL_NANOS}. */
+  public void evictRuns(String kind) {
+    Optional<Map<String, HostedRun>> all;
+    synchronized (this) {
+      all = Optional.ofNullable(parked.remove(kind));
+    }
+    all.ifPresent(it -> it.values().forEach(HostedRun::evict));
   }
 
   /** Evicts all runs. Their handlers leave their waits on their own threads. */

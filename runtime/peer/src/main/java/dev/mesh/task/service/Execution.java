@@ -232,6 +232,11 @@ final class Execution implements RunHost, Runnable {
     return turn.thread().isPresent();
   }
 
+  /** Returns whether the handler has worked for so long in this turn. */
+  boolean isOlderThan(long nanos) {
+    return isInHandler() && System.nanoTime() - startedAtNanos >= nanos;
+  }
+
   boolean isReported() {
     return isReported.get();
   }

@@ -1,5 +1,6 @@
 package dev.mesh.task.service;
 
+import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
@@ -13,6 +14,9 @@ import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.cache.ParkedRun;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.StartWindow;
@@ -22,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
@@ -49,6 +54,8 @@ public final class Executions implements AutoCloseable {
   /** A typed kind has so many slots that its first runs alone could fill the heap. */
   private static final int TYPED_SLOW_SECONDS = 5;
 
+  private static final long KEPT_CHECK_MILLIS = 500;
+
   private final Map<String, StartWindow> windows = new ConcurrentHashMap<>();
   final RunCache cache = new RunCache();
   final DeclaredRetentions retentions;
@@ -61,6 +68,9 @@ public final class Executions implements AutoCloseable {
   private final Supplier<RunCalls> calls;
   private final AttemptCounts counts;
   final Supplier<OpenTelemetry> telemetry;
+
+  /** Only for {@link #tick}. */
+  private long keptCheckedAt = Long.MIN_VALUE / 2;
 
   /** The runs that wait for a slot or have not ended. */
   private final Map<AwardId, Execution> open = new ConcurrentHashMap<>();
@@ -169,7 +179,38 @@ public final class Executions implements AutoCloseable {
       shown = isBuiltIn ? shown : shown.plus(use);
     }
     counts.update(shown);
+    if (nowMillis - keptCheckedAt >= KEPT_CHECK_MILLIS && cache.hasRuns()) {
+      keptCheckedAt = nowMillis;
+      handlers.ownSlots().forEach(this::evictAtStandstill);
+      cache.toAsk(System.nanoTime()).forEach(this::ask);
+    }
     return shared;
+  }
+
+  private void evictAtStandstill(String kind, int count) {
+    Slots pool = ownSlots.get(kind);
+    long old =
+        open.values().stream()
+            .filter(it -> it.slots == pool && it.isOlderThan(RunCache.STANDSTILL_NANOS))
+            .count();
+    if (old >= count) {
+      cache.evictRuns(kind);
+    }
+  }
+
+  private void ask(ParkedRun run) {
+    calls()
+        .glance(run.task())
+        .whenComplete(
+            (task, failure) -> {
+              if (failure == null && !task.stale()) {
+                run.judge(!task.status().terminal(), task.token());
+              } else if (failure != null
+                  && Failures.unwrap(failure) instanceof TasksException it
+                  && Set.of(Code.NOT_FOUND, Code.GONE).contains(it.code())) {
+                run.judge(false, 0);
+              }
+            });
   }
 
   private SlotUse tick(Slots pool, long nowMillis) {
@@ -179,6 +220,7 @@ public final class Executions implements AutoCloseable {
   /** Returns whether {@link #tick} has nothing to do. */
   public boolean isIdle() {
     return open.isEmpty()
+        && !cache.hasRuns()
         && slots.isIdle()
         && ownSlots.values().stream().allMatch(Slots::isIdle)
         && counts.slots().isNormal();

@@ -1,6 +1,7 @@
 package dev.mesh.task.service;
 
 import dev.mesh.protocols.tasks.data.KindRetention;
+import dev.mesh.task.TaskView;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.task.values.StoredValues;
 import java.util.concurrent.CompletionStage;
@@ -8,6 +9,9 @@ import java.util.concurrent.CompletionStage;
 /** The calls to the ledgers that running handlers need. */
 public interface RunCalls extends StoredValues {
   StepClaims claims();
+
+  /** Returns a task, perhaps without its steps. */
+  CompletionStage<TaskView> glance(String id);
 
   /** Sets the retention of a kind in all ledgers. */
   CompletionStage<Void> storeRetention(KindRetention retention);
