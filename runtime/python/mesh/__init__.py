@@ -26,7 +26,7 @@ The modules stand in floors, from the ground up. A module imports only those tha
     flow      _turns _flow _parking _execution
     handler   _replies _step_calls _base_task _task
     async     _loop_host _awaiting _async_task
-    worker    _batches _handlers _claims _slots _worker
+    worker    _batches _handlers _claims _slots _evictions _worker
 
 Begin with Client, Worker and Task. _Flow has the rules of a replay, _Turns those of waits, and _Execution ends a run.
 They follow docs/histories.md, like the Java package dev.mesh.task.replay. _Driver and _LoopHost apply the same rules

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections
 import threading
+import time
 from typing import Callable, NamedTuple
 
 from ._cache import _CachedClaim, _HistoryCache
@@ -21,6 +22,7 @@ class _Stay:
         self.place = run.token, length  # as a claim that resumes the run names it
         self.bell = _bell_for(run.may_suspend())  # rings at the end
         self.is_resumed = False
+        self.began_at = self.checked_at = time.monotonic()  # the second: when the worker has last asked for the task
 
 
 class _KeptRuns:
@@ -65,6 +67,10 @@ class _KeptRuns:
             stay.is_resumed = True
             self._end(stay)
             return True
+
+    def parked_before(self, moment: float) -> list[_Stay]:
+        with self._lock:
+            return [it for it in self._stays.values() if it.began_at <= moment]
 
     def evict(self, stay: _Stay) -> None:
         """Does nothing if the stay has ended."""

@@ -14,10 +14,10 @@ from ._run import _storing
 from ._values import Json
 
 
-def _cache_history(home: _Home, history: _History) -> Json:
+def _cache_history(home: _Home, history: _History, is_parked: bool = False) -> Json:
     """Caches what a run has read, and returns the request that tells the mesh. Call it before the report leaves."""
     home.cache.put(history.run.id, history.run.token, history.read)
-    return _storing(_EntryKind.CACHED.entry(), b"%d" % len(history.read.all)).body
+    return _storing(_EntryKind.CACHED.entry(), (b"%d kept" if is_parked else b"%d") % len(history.read.all)).body
 
 
 class _Parking:
@@ -94,7 +94,8 @@ class _Parking:
         """Returns whether the mesh has confirmed the report. The next claim may come before that answer."""
         home, run = self._home, self._run
         try:
-            await run.report_end({**report, "steps": [*report["steps"], _cache_history(home, self._flow.history)]})
+            note = _cache_history(home, self._flow.history, is_parked=True)
+            await run.report_end({**report, "steps": [*report["steps"], note]})
         except MeshError as error:
             self._refused = report, error
             return False

@@ -7,6 +7,7 @@ import functools
 import queue
 import sys
 import threading
+import time
 import traceback
 from typing import Any, Callable, Coroutine, Iterator
 
@@ -41,7 +42,9 @@ class _Slots:
         self.home = _Home(cache, kept, self._stays_known, self._may_park, self._vacate)
         self.claims = _Claims(client, count, lease, stopping, self._take)
         self.runs: dict[_Run, _Claimed] = {}
+        self.kept_kinds = {kind for kind, it in handlers.items() if it.rules.policy and it.rules.policy.keep_alive}
         self._count = count
+        self._moved_at = time.monotonic()  # when a run has last taken a slot, ended or parked
         self._handlers = handlers
         self._new_run = new_run
         self._work_on = work_on
@@ -58,7 +61,7 @@ class _Slots:
     def start(self, claim: Json) -> None:
         for _ in range(self._count if self._has_threads else 0):
             self._add_thread()
-        if any(it.rules.policy and it.rules.policy.keep_alive for it in self._handlers.values()):
+        if self.kept_kinds:
             self.claims.need_lasting_session()
         self.claims.start({**claim, "kinds": list(self._handlers)})
 
@@ -66,12 +69,18 @@ class _Slots:
         """Returns whether tasks may still come, or a run other than the given one has a slot."""
         return self._is_claiming or any(it is not besides and it not in self._hanging for it in self.runs.copy())
 
+    def full_since(self) -> float | None:
+        """Returns since when the same runs have had all slots; None if a slot is free."""
+        with self._lock:
+            return self._moved_at if len(self.runs) - len(self._hanging) >= self._count + self._lent else None
+
     def _take(self, claimed: _Claimed | None) -> None:
         if claimed is None:
             self._is_claiming = False
             self._plain_runs.put(None)
             self._close_if_done()
             return
+        self._moved_at = time.monotonic()
         if self.home.kept.resume(claimed.task, functools.partial(self._seat, claimed)):
             return
         run = self._new_run(claimed.task, claimed.asked_at)
@@ -97,6 +106,7 @@ class _Slots:
             except RuntimeError:
                 return False
             self._thread_owners.add(run)
+        self._moved_at = time.monotonic()
         return True
 
     def _vacate(self, run: _Run) -> None:
@@ -143,6 +153,8 @@ class _Slots:
             claimed, hangs = self.runs.pop(run, None), run in self._hanging
             self._hanging.discard(run)
             self._threads.pop(run, None)
+            if claimed:
+                self._moved_at = time.monotonic()
         if claimed:
             claimed.session.end(claimed.task, run.is_released)
             if not hangs:
@@ -192,3 +204,5 @@ class _Slots:
             self.claims.free(-is_lent)
             with self._lock:
                 self._lent -= is_lent
+                if is_lent:
+                    self._moved_at = time.monotonic()

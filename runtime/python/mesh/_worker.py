@@ -22,6 +22,7 @@ from ._cache import _HistoryCache
 from ._client import AsyncClient, Client
 from ._entries import _EntryKind, _kind_of
 from ._errors import MeshError, _log
+from ._evictions import _Evictions
 from ._handlers import _Handler
 from ._interceptors import _interceptors_of
 from ._kept import _KeptRuns
@@ -168,6 +169,7 @@ class Worker:
                               self._cache, self._kept) for count, handlers in self._shares()]
         for slots in self._slots:
             slots.start({**self._claim, "worker": name})
+        _Evictions(self.client, self._kept, self._stopping).start(self._slots)
         _start_thread("mesh-leases", functools.partial(self._keep_leases, self._stopped))
         return self
 

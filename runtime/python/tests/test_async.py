@@ -94,7 +94,8 @@ class Keeper:
         self.cached: tuple[int, int] | None = None  # the token and the length that the last run has noted
 
     def note_stored(self, token: int, end: Any) -> None:
-        self.cached = next(((token, int(it["value"])) for it in end["steps"] if it["name"] == "note:cached"), None)
+        notes = (it["value"] for it in end["steps"] if it["name"] == "note:cached")
+        self.cached = next(((token, int(it.removesuffix(" kept"))) for it in notes), None)
         assert "waitFor" in end or not self.cached
 
     def run(self, run: Run, handler: Any) -> Any:

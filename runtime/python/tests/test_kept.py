@@ -54,6 +54,54 @@ class Options(unittest.TestCase):
         self.assertEqual([1, 2], runs)
 
 
+class Checks(unittest.TestCase):
+    """Asks a mock for the tasks of parked runs, which all have the token 7."""
+
+    def setUp(self) -> None:
+        self.kept, self.client = internals._KeptRuns(), mock.Mock()
+        self.evictions = internals._Evictions(self.client, self.kept, threading.Event())
+
+    def park(self, task_id: object, seconds_ago: float = 2) -> None:
+        run = mock.Mock(id=str(task_id), token=7, claimed={"kind": "k"}, is_async=False, may_suspend=bool)
+        stay = internals._Stay(run, 0)
+        stay.began_at -= seconds_ago
+        self.kept.park(stay, 1000)
+
+    def check(self, tasks: Any, **headers: str) -> list[str]:
+        """Returns the tasks whose runs are still parked."""
+        self.client._repeat.side_effect = lambda *_, **__: internals._Answer(200, tasks, None, headers)
+        self.evictions.check_tasks()
+        return [it.run.id for it in self.kept.parked_before(time.monotonic())]
+
+    def test_only_a_sure_answer_evicts_a_run(self) -> None:
+        staying = [{"status": "queued", "token": 7}, {"status": "running", "token": 7},
+                   {"status": "cancelled", "token": 8, "stale": True}, {"error": "other"}, None]
+        leaving = [{"status": "queued", "token": 8}, {"error": "not-found"}, {"error": "gone"},
+                   *({"status": it, "token": 7} for it in ("completed", "failed", "cancelled", "expired"))]
+        ids = [str(it) for it in range(len(staying + leaving))]
+        for task_id in ids:
+            self.park(task_id)
+        self.client._repeat.side_effect = mesh.MeshError("no leader", 503)
+        self.evictions.check_tasks()
+        self.assertEqual(ids, self.check("no list"))
+        self.assertEqual(ids, self.check(staying + leaving, **{"mesh-stale": "true"}))
+        self.assertEqual(ids[:len(staying)], self.check(staying + leaving))
+
+    def test_asks_for_300_long_stays_at_a_time_and_for_each_in_turn(self) -> None:
+        self.park("young", -PATIENCE)
+        self.check([])
+        self.client._repeat.assert_not_called()
+        for task_id in range(400):
+            self.park(task_id)
+        self.check([])
+        self.check([])
+        calls = [it.args[0] for it in self.client._repeat.call_args_list]
+        asked = [it.path.partition("?ids=")[2].split(",") for it in calls]
+        self.assertEqual([30] * 20, [len(it) for it in asked])
+        self.assertEqual([*range(400), *range(200)], [int(it) for ids in asked for it in ids])
+        self.assertEqual({"return=minimal"}, {it.headers["Prefer"] for it in calls})
+
+
 @unittest.skipUnless(os.environ.get("MESH_URL"), "MESH_URL names no peer")
 class Plain(unittest.TestCase):
     """A program is a generator that yields calls, so that it serves as a plain and as an async handler."""
@@ -62,6 +110,8 @@ class Plain(unittest.TestCase):
         async def spy(client: Any, index: int, target: str, call: Any) -> Any:
             answer = await exchange(client, index, target, call)
             self.chunks.update(re.findall(r"note:chunk:[\w:]+", str(call.body)))
+            self.notes += re.findall(r"note:cached\W+value\W+\d+( kept)?", str(call.body))
+            self.checks += target.startswith("/v1/tasks?ids=")
             if target == "/v1/work" and answer.status < 300:
                 self.claims += answer.value
             elif self.answers_to_lose and "waitFor" in str(call.body) and answer.status < 300:
@@ -71,10 +121,15 @@ class Plain(unittest.TestCase):
 
         self.claims: list[Any] = []
         self.chunks: set[str] = set()
+        self.notes: list[str] = []  # the values of note:cached, without their numbers
+        self.checks = 0  # of the tasks of parked runs
         self.answers_to_lose = 0  # to the reports of waits
         exchange, spying = internals._Peers._exchange, mock.patch.object(internals._Peers, "_exchange", spy)
         spying.start()
         self.addCleanup(spying.stop)
+        patient = mock.patch.object(internals._Evictions, "LONGEST_STANDSTILL", PATIENCE)  # for a slow machine
+        patient.start()
+        self.addCleanup(patient.stop)
         self.client = mesh.Client()
         self.addCleanup(self.client.close)
         self.events: list[tuple[str, str]] = []  # the begin and the end of each run, with its task
@@ -164,6 +219,7 @@ class Plain(unittest.TestCase):
                 until(lambda task=task: task.get()["status"] == "queued")
             self.assertLess(len(json.dumps(self.claims[-1])), 4000)
             self.assertEqual(1 if keep_alive else 13, self.runs(task))
+            self.assertEqual(" kept" if keep_alive else "", self.notes[-1])
 
     def test_a_task_goes_back_to_the_worker_that_keeps_its_run(self) -> None:
         self.start(self.echo, concurrency=2)
@@ -196,6 +252,48 @@ class Plain(unittest.TestCase):
             for turn in range(1, 4):
                 until(lambda turn=turn: len(self.events) == 2 * turn)
                 self.assertEqual("A", self.client.ask(task.id, "say", "a"))
+
+    def test_slots_that_stand_still_evict_the_kept_runs_and_leave_their_histories(self) -> None:
+        unwound = threading.Event()  # stands for a permit that the kept run holds
+
+        def program(task: Any) -> Any:
+            if task.payload:
+                return (yield lambda: task.step("wait", unwound.wait, PATIENCE))
+            try:
+                return (yield from self.echo(task))
+            finally:
+                unwound.set()
+
+        with mock.patch.object(internals._Evictions, "LONGEST_STANDSTILL", 0.2):
+            self.start(program)
+            kept = self.waiting()
+            self.assertEqual("A", self.client.ask(kept.id, "say", "a"))
+            self.assertIs(True, self.client.run(self.kind, True, wait=PATIENCE))
+        self.assertEqual("B", self.client.ask(kept.id, "say", "b"))
+        self.assertEqual((2, "note:cached"), (self.runs(kept), self.claims[-1]["steps"][0]["name"]))
+
+    def test_a_long_step_evicts_nothing_while_a_slot_is_free(self) -> None:
+        def program(task: Any) -> Any:
+            if task.payload:
+                return (yield lambda: task.step("long", until, lambda: self.checks >= 20))
+            return (yield from self.echo(task))
+
+        with mock.patch.multiple(internals._Evictions, LONGEST_STANDSTILL=0.01, CHECK_INTERVAL=0.01,
+                                 SHORTEST_CHECKED_STAY=0):
+            self.start(program, concurrency=3)
+            kept = self.waiting()
+            self.checks = 0
+            self.client.run(self.kind, True, wait=PATIENCE)
+        self.assertEqual(("A", 1), (self.client.ask(kept.id, "say", "a"), self.runs(kept)))
+
+    def test_a_run_whose_task_has_ended_is_evicted_without_a_claim(self) -> None:
+        with mock.patch.multiple(internals._Evictions, CHECK_INTERVAL=0.01, SHORTEST_CHECKED_STAY=0), \
+                mock.patch.object(internals._KeptRuns, "make_way", mock.AsyncMock()):  # as if others clean up
+            self.start(lambda task: self.echo(task) if ":" not in task.id else (it for it in ()), concurrency=3)
+            ended, waiting = self.waiting(), self.waiting()
+            ended.cancel()
+            until(lambda: ("end", ended.id) in self.events)
+        self.assertEqual(("A", 1), (self.client.ask(waiting.id, "say", "a"), self.runs(waiting)))
 
     def test_a_stop_unwinds_the_kept_runs(self) -> None:
         worker = self.start(self.echo)
