@@ -4,8 +4,9 @@ import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
 import pLimit from "p-limit";
-import { Client, type ContextHandler, type Interceptor, kind, Worker } from "../src/index.js";
+import { Client, type ContextHandler, type Interceptor, kind, type Task, Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
+import { hasMovedOn } from "../src/worker/checks.js";
 import { deltaOf, HistoryCache, type RawHistory } from "../src/workflow/history-cache.js";
 import { Leftovers } from "../src/workflow/leftovers.js";
 import { WaitingTasks } from "../src/workflow/waiting-tasks.js";
@@ -89,13 +90,37 @@ test("the oldest run beyond the bound is evicted, and any run after 10 minutes",
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const [waiting, evicted] = [new WaitingTasks(0), [] as string[]];
   for (const [id, declared] of [["other", kind("other", { keepAlive: 1 })], ["a", loop], ["b", loop], ["c", loop]] as const) {
-    const parked = { resume: () => undefined, evict: async () => evicted.push(id) && waiting.remove(id, parked) };
+    const parked = { token: 1, resume: () => undefined, evict: async () => evicted.push(id) && waiting.remove(id, parked) };
     waiting.park(id, declared, parked);
   }
   t.mock.timers.tick(599_999);
   assert.deepEqual(evicted, ["a"]);
   t.mock.timers.tick(1);
   assert.deepEqual(evicted.sort(), ["a", "b", "c", "other"]);
+});
+
+test("only a parked run says that it is kept", async () => {
+  for (const [keepAlive, value] of [[0, "2"], [1, "2 kept"]] as const) {
+    const ledger = keeping();
+    ledger.entries.push({ name: "signal:large", value: "1".repeat(5_000) });
+    const report = await ledger.run(kind("said", { keepAlive }), (_, task) => task.signal("go"));
+    assert.deepEqual(report?.steps.at(-1), { name: "note:cached", value });
+  }
+});
+
+test("parked runs are checked after 2 s, in turn, and evicted only by a certain answer", (t) => {
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  const waiting = new WaitingTasks(0);
+  const next = (): string => waiting.nextToCheck(2).map(([id]) => id).join("");
+  for (const id of "abc") waiting.park(id, kind("many", { keepAlive: 3 }), { token: 1, resume: () => undefined, evict: async () => 0 });
+  now = 1_999;
+  assert.equal(next(), "");
+  now = 2_000;
+  assert.deepEqual([next(), next(), next()], ["ab", "ca", "bc"]);
+  const staying = [{}, { error: "unavailable" }, { status: "queued", token: 1 }, { status: "running", token: 1 }, { status: "completed", stale: true }] as const;
+  const leaving = [{ error: "gone" }, { error: "not-found" }, { status: "queued", token: 2 }, { status: "failed", token: 1 }, { status: "cancelled" }] as const;
+  assert.deepEqual([staying.filter((it) => hasMovedOn(1, it)), leaving.filter((it) => !hasMovedOn(1, it))], [[], []]);
 });
 
 test("an earlier claim can neither abort nor evict the run that a later one has resumed", async () => {
@@ -131,6 +156,12 @@ test("the kit takes the option, and replays at each wait", async () => {
 });
 
 describe("a worker's waiting tasks", atPeer, () => {
+  async function waits(_: unknown, task: Task): Promise<void> {
+    task.publish("waits");
+    await task.signal("go");
+    await task.signal("go");
+  }
+
   for (const [keepAlive, historyCacheBytes] of [[0, undefined], [1, undefined], [1, 0]]) {
     it(`read only the new entries, with keepAlive ${keepAlive} and the cache ${historyCacheBytes}`, async (t) => {
       let [reads, tops] = [0, 0];
@@ -172,6 +203,38 @@ describe("a worker's waiting tasks", atPeer, () => {
     await until(() => ends.length === 3);
     await worker.stop();
     assert.deepEqual(ends, [`${a} waiting`, `${b} waiting`, `${b} completed`, `${c} waiting`]);
+  });
+
+  it("are evicted when the slots of their kind are jammed", async (t) => {
+    const [ends, shared, own, busy] = [[] as string[], kind(unique(), { keepAlive: 1 }), kind(unique(), { keepAlive: 1, concurrency: 1 }), kind(unique())];
+    const worker = new Worker(new Client({ urls: url, interceptors: [watching(ends)] }), { concurrency: 1 });
+    worker.handle(shared, waits).handle(own, waits).handle(busy, () => until(() => ends.length > 0)).start();
+    t.after(() => worker.stop());
+    const tasks = [await direct.start(shared, null), await direct.start(own, null)];
+    for (const task of tasks) await until(() => task.state());
+    await direct.run(busy, null);
+    assert.deepEqual(ends.filter((it) => it.endsWith("waiting")), [`${tasks[0]!.id} waiting`]);
+  });
+
+  it("are evicted when another worker has run their task, but not by a failed check", async (t) => {
+    const [ends, served] = [[] as string[], kind(unique(), { keepAlive: 2 })];
+    let [checks, isCutOff] = [0, false];
+    const [client] = await through(t, (line) => {
+      if (line.includes("?ids=") && line.includes(",") && ++checks === 1) return { status: 400, json: {} };
+      return isCutOff && line === "POST /v1/work" ? "drop request" : undefined;
+    }, [watching(ends)]);
+    const worker = new Worker(client).handle(served, waits).start();
+    t.after(() => worker.stop());
+    const [moving, staying] = [await direct.start(served, null), await direct.start(served, null)];
+    await until(() => checks > 2);
+    assert.equal(ends.length, 0);
+    isCutOff = true;
+    worker.handle(kind(unique()), () => 0); // replaces the waiting claim
+    const other = new Worker(direct).handle(served, waits).start();
+    t.after(() => other.stop());
+    await moving.signal("go", 1);
+    await until(() => ends.length > 0);
+    assert.deepEqual([ends, (await staying.describe()).status], [[`${moving.id} waiting`], "queued"]);
   });
 
   it("must not wait with a lock that they have taken after an earlier wait", async (t) => {

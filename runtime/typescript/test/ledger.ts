@@ -108,7 +108,7 @@ export class Ledger {
     for (const { name, value = "", timerMillis, task, check } of requests) {
       const entry = task || timerMillis !== undefined ? `start:${name}` : name;
       this.requests.push(name);
-      if (name === "note:cached") this.cached = { token: this.token, length: Number(value) };
+      if (name === "note:cached") this.cached = { token: this.token, length: Number(value.replace(/ kept$/, "")) };
       if (name === "note:") this.note = value;
       if (/^note:(calls|checkpoints|stack|warnings)$/.test(name)) this.notes.set(name, value);
       if (name.startsWith("note:") || this.has(entry)) continue;

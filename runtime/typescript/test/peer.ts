@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { Client, type Handler, type Kind, kind, Worker, type WorkerOptions } from "../src/index.js";
+import { Client, type Handler, type Interceptor, type Kind, kind, Worker, type WorkerOptions } from "../src/index.js";
 
 export const url = process.env.MESH_URL?.split(",")[0];
 export const atPeer = { skip: !url && "needs MESH_URL", timeout: 120_000, concurrency: true };
@@ -45,7 +45,7 @@ export function serve<P, R>(t: TestContext, handler: Handler<P, R>, client = dir
 type Fault = "drop request" | "drop answer" | { cutAfterBytes: number } | { status: number; json: object } | undefined;
 
 /** Starts a proxy in front of the peer. Returns a client with two addresses of that proxy, and its warnings. */
-export async function through(t: TestContext, faultOf: (line: string) => Fault | Promise<Fault>): Promise<[Client, string[]]> {
+export async function through(t: TestContext, faultOf: (line: string) => Fault | Promise<Fault>, interceptors?: Interceptor[]): Promise<[Client, string[]]> {
   async function forward(request: http.IncomingMessage, response: http.ServerResponse): Promise<unknown> {
     const { method, headers } = request;
     const body = await buffer(request);
@@ -71,5 +71,5 @@ export async function through(t: TestContext, faultOf: (line: string) => Fault |
   t.after(() => server.close().closeAllConnections());
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const warnings: string[] = [];
-  return [new Client({ urls: [address, `${address}/second/`], log: (it) => warnings.push(it) }), warnings];
+  return [new Client({ urls: [address, `${address}/second/`], interceptors, log: (it) => warnings.push(it) }), warnings];
 }

@@ -57,7 +57,8 @@ export class Claims {
   constructor(private readonly api: Api, private readonly settings: Settings, waiting: WaitingTasks) {
     const { signal } = this.#stopped;
     this.#name = settings.name ?? `${hostname().replace(/[^\w.-]/g, "-").slice(0, 60)}-${randomUUID().slice(0, 8)}`;
-    this.#runs = new Runs(api, settings.concurrency);
+    // Parked runs get no slot in a jam, so the mesh will soon give their tasks to other workers.
+    this.#runs = new Runs(api, settings.concurrency, () => settings.handlers.forEach((_, kind) => waiting.evictKind(kind)));
     const block: Host["block"] = (run, kind) => (settings.handlers.has(kind) ? this.#runs.block(run, kind) : () => undefined);
     this.#host = { api, signal, block, waiting, reports: new Reports(api, signal) };
     this.ended = this.#claimAll().finally(() => this.#shutDown());

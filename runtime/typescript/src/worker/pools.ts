@@ -1,5 +1,6 @@
 import type { Api } from "../http/api.js";
 import { WaitingTasks } from "../workflow/waiting-tasks.js";
+import { watchParked } from "./checks.js";
 import { Claims, type Settings } from "./claims.js";
 import type { Registered } from "./remote-run.js";
 
@@ -12,7 +13,8 @@ export class Pools {
   readonly ended: Promise<void>;
   readonly #pools = new Map<string, { readonly claims: Claims; readonly handlers: Map<string, Registered> }>();
   readonly #waiting: WaitingTasks;
-  #isStopping = false;
+  readonly #stopping = new AbortController();
+  #watching: Promise<void> | undefined;
   #onStop = (): void => undefined;
 
   constructor(private readonly api: Api, private readonly settings: Omit<Settings, "handlers">) {
@@ -21,8 +23,10 @@ export class Pools {
   }
 
   add(registered: Registered): void {
-    if (this.#isStopping) return;
-    const { name, concurrency } = registered.kind;
+    const { signal } = this.#stopping;
+    if (signal.aborted) return;
+    const { name, concurrency, keepAlive } = registered.kind;
+    if (keepAlive) this.#watching ??= watchParked(this.api, this.#waiting, signal);
     const poolName = concurrency === undefined ? SHARED : name;
     const pool = this.#pools.get(poolName) ?? this.#open(poolName, concurrency);
     pool.handlers.set(name, registered);
@@ -30,7 +34,7 @@ export class Pools {
   }
 
   stop(): void {
-    this.#isStopping = true;
+    this.#stopping.abort();
     for (const { claims } of this.#pools.values()) claims.stop();
     this.#onStop();
   }
@@ -45,7 +49,7 @@ export class Pools {
 
   async #awaitAll(): Promise<void> {
     const ends = Array.from(this.#pools.values(), (it) => it.claims.ended);
-    await Promise.allSettled([...ends, this.#waiting.close()]);
+    await Promise.allSettled([...ends, this.#watching, this.#waiting.close()]);
     await Promise.all(ends);
   }
 }

@@ -1,12 +1,12 @@
-import type { TaskView } from "../client/views.js";
-import { type Api, BRIEFLY } from "../http/api.js";
+import type { Api } from "../http/api.js";
 import type { Session } from "../session/session.js";
-import { Cancelled, PermanentFailure } from "../workflow/errors.js";
+import { PermanentFailure } from "../workflow/errors.js";
+import { askFor, IDS_PER_REQUEST, whyUnwanted } from "./checks.js";
 import type { RemoteRun } from "./remote-run.js";
 
 export const CHECK_MILLIS = 500;
-/** So many of the longest ids fit into the URL of a request. */
-const IDS_PER_REQUEST = 30;
+/** The slots are jammed when all have been taken for so long, and no run has ended or parked. */
+const JAM_MILLIS = 1_000;
 /** How long code may take to follow its abort, before it loses its slot. */
 const ABORT_MILLIS = 1_000;
 /** The most runs beyond the slots, while all others wait for tasks of this worker. */
@@ -27,8 +27,9 @@ export class Runs {
   /** The waits of runs for tasks that this worker could run. */
   readonly #blocks = new Set<{ readonly run: RemoteRun; readonly kind: string }>();
   #wake: (() => void) | undefined;
+  #jamTimer: NodeJS.Timeout | undefined;
 
-  constructor(private readonly api: Api, private readonly slots: number) {}
+  constructor(private readonly api: Api, private readonly slots: number, private readonly onJam: () => void) {}
 
   get room(): number {
     return Math.min(this.slots - this.#withSlot.size, 2 * this.slots - this.#all.size);
@@ -80,6 +81,7 @@ export class Runs {
   /** Sees a run through to its end. */
   async follow(run: RemoteRun): Promise<void> {
     for (const set of [this.#all, this.#withSlot, this.unreported]) set.add(run);
+    this.#watchForJam();
     const report = await run.report;
     const delivery = report && run.deliver(report);
     const idle = run.execution.isIdle ? this.#freeSlot(run) : this.#awaitIdle(run);
@@ -112,7 +114,14 @@ export class Runs {
 
   #remove(run: RemoteRun, set: Set<RemoteRun>): void {
     set.delete(run);
+    clearTimeout(this.#jamTimer);
+    this.#jamTimer = undefined;
+    this.#watchForJam();
     this.wake();
+  }
+
+  #watchForJam(): void {
+    if (this.room <= 0) this.#jamTimer ??= setTimeout(this.onJam, JAM_MILLIS).unref();
   }
 
   /** Aborts the runs that the mesh no longer wants, and sends the progress of the others. Short runs cause no request. */
@@ -120,10 +129,9 @@ export class Runs {
     const old = [...this.#withSlot].filter((it) => performance.now() - it.startedAt > CHECK_MILLIS / 2);
     while (old.length > 0) {
       const runs = old.splice(0, IDS_PER_REQUEST);
-      const path = `/v1/tasks?ids=${runs.map((it) => it.claimed.id).join()}`;
-      const tasks = await this.api.json<Partial<TaskView>[]>({ method: "GET", path, headers: BRIEFLY, signal, timeoutMillis: 3_000, patienceMillis: 0 });
+      const tasks = await askFor(this.api, runs.map((it) => it.claimed.id), signal);
       for (const [index, run] of runs.entries()) {
-        const reason = whyUnwanted(run, tasks[index] ?? {});
+        const reason = whyUnwanted(run.claimed, tasks[index] ?? {});
         if (reason) run.execution.abort(reason);
       }
       await Promise.all(runs.map((it) => it.sendProgress()));
@@ -144,11 +152,4 @@ export class Runs {
     while (this.unreported.size > 0 && performance.now() < end) await this.changed();
     clearInterval(timer);
   }
-}
-
-function whyUnwanted({ claimed }: RemoteRun, { status, token, error, stale }: Partial<TaskView>): Error | undefined {
-  const isUnknown = stale || (!status && error !== "gone" && error !== "not-found");
-  if (isUnknown || ((status === "awarded" || status === "running") && token === claimed.token)) return undefined;
-  if (status === "cancelled" || status === "expired") return new Cancelled(`task '${claimed.id}' is ${status}`);
-  return new Error(`the run of task '${claimed.id}' has timed out, or the task has gone to another worker`);
 }

@@ -72,7 +72,7 @@ export class Keeping {
   withCache(end: End | undefined, steps: StepRequest[], isKept = false): StepRequest[] {
     const { history: { raw }, host: { isEvicted, run: { claimed } } } = this.flow;
     const isCached = end?.waitFor && !isEvicted && this.waiting?.histories.put(claimed.id, claimed.token, raw, isKept);
-    return isCached ? [...steps, { name: CACHED, value: String(raw.length) }] : steps;
+    return isCached ? [...steps, { name: CACHED, value: `${raw.length}${isKept ? " kept" : ""}` }] : steps;
   }
 
   /** Ends the stint with a wait, and resolves when a claim has resumed the run. Throws LEFT if the run is not kept, or is evicted. */
@@ -119,6 +119,7 @@ export class Keeping {
         resolve(isResumed);
       };
       const parked: Parked = {
+        token,
         resume: (run) => {
           const delta = deltaOf(run.claimed);
           if (delta?.token !== token || !history.raw.isBaseOf(delta) || !this.isIntact(end)) return undefined;
