@@ -20,7 +20,7 @@ class Agent {
     String run(String id, String call);
   }
 
-  static final Kind<String, String> ASK = Kind.of("ask", String.class, String.class);
+  static final Kind<String, String> ASK = Kind.of("ask", String.class, String.class).keepAlive(100);
 
   static void register(Workflows workflows, Model model, Tools tools) {
     workflows.handle(

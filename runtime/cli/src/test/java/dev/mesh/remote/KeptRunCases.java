@@ -12,6 +12,7 @@ import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -81,12 +82,7 @@ abstract class KeptRunCases extends RemoteFixture {
         kind,
         (none, steps) -> {
           allBegun.countDown();
-          pool.acquire();
-          try {
-            return steps.request(ADD).value();
-          } finally {
-            pool.release();
-          }
+          return holding(pool, () -> steps.request(ADD).value());
         });
     List<TaskHandle<Integer>> tasks =
         List.of(door.start(kind.task(null)), door.start(kind.task(null)));
@@ -95,6 +91,29 @@ abstract class KeptRunCases extends RemoteFixture {
     tasks.forEach(it -> it.signal(ADD.signal(), 7));
     for (TaskHandle<Integer> task : tasks) {
       assertEquals(7, task.result(LONG));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aKeptRunGivesUpAPermitThatItsChildNeeds(boolean isOutside) throws Exception {
+    Kind<Void, Integer> parent = kind("kept-parent", isOutside);
+    Kind<Void, Integer> child = Kind.of("kept-child-" + isOutside, Void.class, Integer.class);
+    Semaphore pool = new Semaphore(1);
+    Workflows door = door(isOutside);
+    door.handle(child, (none, steps) -> holding(pool, () -> 7));
+    door.handle(
+        parent, (none, steps) -> holding(pool, () -> steps.start("child", child.task(null)).get()));
+
+    assertEquals(7, door.start(parent.task(null)).result(LONG));
+  }
+
+  private static int holding(Semaphore pool, Callable<Integer> work) throws Exception {
+    pool.acquire();
+    try {
+      return work.call();
+    } finally {
+      pool.release();
     }
   }
 

@@ -348,6 +348,7 @@ class StarterTest {
     assertEquals(
         Set.of(
             "advised",
+            "count",
             "flaky",
             "invoice",
             "entries",

@@ -20,6 +20,9 @@ record KeptRuns(MeshClient client, Slots slots, RunCache cache) {
         && seated.stream().allMatch(it -> it.ageNanos() >= RunCache.STANDSTILL_NANOS)) {
       cache.evictRuns();
     }
+    if (!slots.alive().stream().filter(RemoteRun::waitsForLock).toList().isEmpty()) {
+      RunCache.evictEverywhere();
+    }
   }
 
   /** Evicts the runs whose tasks have gone on without them. */

@@ -146,6 +146,11 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     turn.stop();
   }
 
+  /** See {@link Turn#waitsForLock}. */
+  boolean waitsForLock() {
+    return turn.waitsForLock();
+  }
+
   /** Returns whether none of the handler's threads works. */
   boolean isBlocked() {
     return threads.stream().noneMatch(it -> it.getState() == Thread.State.RUNNABLE);

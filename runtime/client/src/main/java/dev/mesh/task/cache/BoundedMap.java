@@ -43,7 +43,11 @@ final class BoundedMap<K, V> {
     return taken.map(Sized::value);
   }
 
+  synchronized List<K> keys() {
+    return List.copyOf(all.keySet());
+  }
+
   synchronized void removeIf(Predicate<K> isDropped) {
-    all.keySet().stream().filter(isDropped).toList().forEach(this::take);
+    keys().stream().filter(isDropped).forEach(this::take);
   }
 }

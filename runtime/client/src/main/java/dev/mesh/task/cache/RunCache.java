@@ -138,6 +138,11 @@ public final class RunCache {
     all.ifPresent(it -> it.values().forEach(HostedRun::evict));
   }
 
+  /** Evicts the runs of all workers in this JVM, because one may hold a lock that others need. */
+  public static void evictEverywhere() {
+    SHARED_RUNS.keys().forEach(HostedRun::evict);
+  }
+
   /** Evicts all runs. Their handlers leave their waits on their own threads. */
   public void evictRuns() {
     List<HostedRun> all = new ArrayList<>();

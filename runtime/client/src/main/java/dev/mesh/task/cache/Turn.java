@@ -26,6 +26,7 @@ public final class Turn {
   final RunInput task;
   final RunHost host;
   private final RunCache cache;
+  private final LockWait lockWait = new LockWait();
   private final CountDownLatch ended = new CountDownLatch(1);
 
   // Guarded by this object. A kept run outlives its turn, and then is no longer the turn's to stop.
@@ -131,6 +132,11 @@ public final class Turn {
   /** Returns the thread that runs the handler now. */
   public Optional<Thread> thread() {
     return present().flatMap(HandlerRun::thread);
+  }
+
+  /** Returns whether the handler has waited for a lock for a while. Ask about twice a second. */
+  public boolean waitsForLock() {
+    return lockWait.lasts(thread());
   }
 
   /** See {@link HandlerRun#stoppedReport}. */

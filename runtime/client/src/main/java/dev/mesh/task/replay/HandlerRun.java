@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -258,7 +259,9 @@ public final class HandlerRun implements KindHandler.Run {
     }
     RunOutput output = report.ofWait(wait);
     host.room().ifPresent(RunRoom::close);
-    Optional<RunInput> next = parking.park(output, history.heapBytes());
+    // The handler has the payload as bytes, and as its own objects.
+    long payloadBytes = 2L * (task.payload().length() + LargeValue.lengthBehind(task.payload()));
+    Optional<RunInput> next = parking.park(output, history.heapBytes() + payloadBytes);
     if (next.isPresent()) {
       task = next.get();
       end.checkGoesOn();

@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Tags;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
@@ -139,7 +140,7 @@ final class RunHistory {
   }
 
   private Entry next(Bytes value) {
-    valueBytes += value.length();
+    valueBytes += (long) value.length() + LargeValue.lengthBehind(value);
     return new Entry(positions++, value);
   }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.CachedPart;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
@@ -166,6 +167,13 @@ class TurnTest {
   @Test
   void aRunThatIsTooLargeForTheHeapIsEvicted() throws Exception {
     turn("t", 1, new HistoryEntry("signal:other", 0, Bytes.wrap(new byte[10_000]))).run(kept);
+    expect("begins t", "leaves t");
+  }
+
+  @Test
+  void aLargeValueCountsWithItsOwnSize() throws Exception {
+    Bytes reference = LargeValue.of(Bytes.wrap(new byte[300_000])).reference();
+    turn("t", 1, new HistoryEntry("signal:other", 0, reference)).run(kept);
     expect("begins t", "leaves t");
   }
 

@@ -237,6 +237,11 @@ final class Execution implements RunHost, Runnable {
     return isInHandler() && System.nanoTime() - startedAtNanos >= nanos;
   }
 
+  /** See {@link Turn#waitsForLock}. */
+  boolean waitsForLock() {
+    return turn.waitsForLock();
+  }
+
   boolean isReported() {
     return isReported.get();
   }

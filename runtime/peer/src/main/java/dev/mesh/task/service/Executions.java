@@ -182,6 +182,9 @@ public final class Executions implements AutoCloseable {
     if (nowMillis - keptCheckedAt >= KEPT_CHECK_MILLIS && cache.hasRuns()) {
       keptCheckedAt = nowMillis;
       handlers.ownSlots().forEach(this::evictAtStandstill);
+      if (!open.values().stream().filter(Execution::waitsForLock).toList().isEmpty()) {
+        RunCache.evictEverywhere();
+      }
       cache.toAsk(System.nanoTime()).forEach(this::ask);
     }
     return shared;
