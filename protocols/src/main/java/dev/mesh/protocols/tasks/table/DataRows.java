@@ -52,7 +52,16 @@ final class DataRows {
 
   /** Returns whether a checkpoint would write a history in segments. */
   boolean needsSegments(History history) {
-    return history.entries().size() > SEGMENT && entry.ledgerHas(Behaviour.HISTORY_SEGMENTS);
+    return history.entries().size() > SEGMENT && allowsSegments();
+  }
+
+  boolean allowsSegments() {
+    return entry.ledgerHas(Behaviour.HISTORY_SEGMENTS);
+  }
+
+  /** Returns whether the rows have a long history in the form of a lower feature level. */
+  boolean lacksSegments(TaskRecord stored) {
+    return needsSegments(stored.history()) && !isInSegments(stored);
   }
 
   Data read(String id) {
@@ -79,12 +88,12 @@ final class DataRows {
    *
    * @param stored the record whose data the rows have now, if they have any
    */
-  void write(TaskRecord task, Optional<TaskRecord> stored) {
+  void write(TaskRecord task, Optional<TaskRecord> stored, boolean mayHaveSegments) {
     Optional<TaskRecord> inSegments = stored.filter(this::isInSegments);
     History before = inSegments.map(TaskRecord::history).orElse(History.NONE);
     History history = History.of(task.history().entries());
     Bytes payload = task.content().payload();
-    if (!needsSegments(history)) {
+    if (!mayHaveSegments || !needsSegments(history)) {
       deleteSegments(task.id(), 0, before);
       BinaryWriter out = new BinaryWriter(task.bytes()).bytes(payload);
       history.writeTo(out);
@@ -127,7 +136,7 @@ final class DataRows {
     forget(id);
   }
 
-  /** A long history from a lower feature level has no segments until it changes. */
+  /** A long history from a lower feature level has no segments until its task changes. */
   private boolean isInSegments(TaskRecord stored) {
     return needsSegments(stored.history())
         && (cache.containsKey(stored.id()) || rows.get(segmentKey(stored.id(), 0)).isPresent());

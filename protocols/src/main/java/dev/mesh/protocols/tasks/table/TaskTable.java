@@ -39,6 +39,12 @@ public final class TaskTable {
     /** The record from which the task's second row was written, if there is such a row. */
     Optional<TaskRecord> data = Optional.empty();
 
+    /**
+     * Whether the level allowed segments at the task's latest change. The level at the checkpoint
+     * must not decide that, because replicas write their checkpoints at different times.
+     */
+    boolean mayHaveSegments;
+
     /** The stored history that the next checkpoint only extends, as the task was counted. */
     History inSegments = History.NONE;
 
@@ -191,6 +197,7 @@ public final class TaskTable {
 
   public void add(TaskRow task) {
     Slot slot = new Slot(task);
+    slot.mayHaveSegments = data.allowsSegments();
     inHeap.put(task.id(), slot);
     count(slot);
     lines.announce(Optional.empty(), Optional.of(task));
@@ -204,6 +211,7 @@ public final class TaskTable {
     boolean wasInHeap = inHeap.containsKey(before.id());
     Slot slot = takeOut(before);
     slot.row = after;
+    slot.mayHaveSegments = data.allowsSegments();
     if (!wasInHeap && !after.record().isHeld() && slot.isDataStored()) {
       store(slot);
     } else {
@@ -279,8 +287,9 @@ public final class TaskTable {
     sizes.merge(task.table(), 1L, Long::sum);
     if (!TaskRowCodec.hasDataRow(task.record())) {
       slot.data.ifPresent(data::delete);
-    } else if (!slot.isDataStored()) {
-      data.write(task.record(), slot.data);
+    } else if (!slot.isDataStored()
+        || (slot.mayHaveSegments && data.lacksSegments(task.record()))) {
+      data.write(task.record(), slot.data, slot.mayHaveSegments);
     }
     ListIndex.keysOf(task).forEach(key -> rows.put(key, Bytes.EMPTY));
     task.places().forEach(lines::write);

@@ -123,6 +123,16 @@ class LongHistoriesTest {
   }
 
   @Test
+  void theFormOfAHistoryDoesNotDependOnWhenItsCheckpointComes() {
+    desk.level = Build.LEVEL_2;
+    program.await(program.start("t"), nextSignal(), steps());
+    upgrade();
+    desk.submit("other");
+    desk.checkpoint();
+    assertEquals(0, desk.disk.size(Table.SEGMENTS));
+  }
+
+  @Test
   void aFreshStartAndAnEndLeaveNoSegments() {
     program.report(program.start("t"), Outcome.STEP, steps());
     AwardedTask other = program.start("other");
