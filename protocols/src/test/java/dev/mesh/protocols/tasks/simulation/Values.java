@@ -66,7 +66,7 @@ final class Values {
       return value;
     }
     int length =
-        draws.below(400) == 0 ? PIECE_BYTES + draws.below(2) : draws.pick(List.of(100, 400));
+        draws.below(400) < 4 ? PIECE_BYTES + draws.below(2) : draws.pick(List.of(100, 400));
     hasSeveralPieces |= length >= PIECE_BYTES;
     String text = beginningOf(value);
     Bytes content = Bytes.utf8(text + " ".repeat(length - text.length()));
