@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
 final class BenchLoopsCommand implements Callable<Integer> {
   private static final int MAX_STEPS = 15_000;
   private static final int MAX_WORKFLOWS = 1_000;
-  private static final int MAX_TURNS = 4_000;
+  private static final int MAX_TURNS_EACH = 4_000;
   private static final Duration RETRY_TIME = Duration.ofMinutes(1);
 
   @Spec private CommandSpec spec;
@@ -72,7 +72,7 @@ final class BenchLoopsCommand implements Callable<Integer> {
   public Integer call() {
     checkRange(spec, "--steps", steps, LoopRun.SHORT, MAX_STEPS);
     checkRange(spec, "--workflows", workflows, 1, MAX_WORKFLOWS);
-    checkRange(spec, "--turns", turns, 1, MAX_TURNS);
+    checkRange(spec, "--turns", turns, 1, workflows * MAX_TURNS_EACH);
     int kept = keepAlive ? workflows : 0;
     String[] options = remote ? new String[0] : new String[] {"--loops=" + kept};
     try (BenchMesh bench = new BenchMesh(false, "", options)) {
