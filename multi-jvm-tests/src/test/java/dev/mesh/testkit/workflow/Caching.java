@@ -5,8 +5,8 @@ import dev.mesh.workflow.Kind;
 import java.util.SplittableRandom;
 
 /**
- * What the worker of a {@link Play} keeps of waiting tasks: nothing, all histories, or only a few
- * short ones; and none, one or many runs. The oracle judges all of these alike.
+ * The cache of the worker in a {@link Play}. It keeps nothing, all histories, or only a few short
+ * ones; and none, one or many runs. The oracle judges all of these alike.
  */
 final class Caching {
   private static final long[] BYTES = {0, 3_000, 1 << 30, 1 << 30};

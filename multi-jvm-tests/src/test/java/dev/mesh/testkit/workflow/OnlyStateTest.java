@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Kinds that change only the state of their key, and so run in batches. */
 class OnlyStateTest extends KitFixture {
-  /** What a task does after it has appended its number to the state. */
+  /** The action of a task after it has appended its number to the state. */
   enum Act {
     NOTHING,
     RESTORES_STATE,

@@ -469,7 +469,7 @@ public final class LedgerState {
     table.inHeap().forEach(task -> task.places().forEach(listener::added));
   }
 
-  /** Sets who learns of each task that is replaced, or is no longer open or failed. */
+  /** Sets the listener for each task that is replaced, or is no longer open or failed. */
   public void listenToTasks(BiConsumer<TaskRow, Optional<TaskRow>> listener) {
     table.setListener(listener);
   }

@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 final class DataRows {
   private static final int SEGMENT = 16;
 
-  /** What an entry takes in the heap beyond {@link History#bytes}, with its place in the index. */
+  /** The heap of an entry beyond {@link History#bytes}, with its place in the index. */
   private static final int HEAP_OVERHEAD = 150;
 
   record Data(Bytes payload, List<HistoryEntry> entries) {}

@@ -190,7 +190,7 @@ public final class TaskTable {
 
   // ---- changing
 
-  /** Sets who learns of each task that is replaced or removed, while an entry is applied. */
+  /** Sets the listener for each task that is replaced or removed, while an entry is applied. */
   public void setListener(BiConsumer<TaskRow, Optional<TaskRow>> next) {
     listener = next;
   }

@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What some processes have used. The bytes are 0 where the system does not report them, which only
- * Linux does.
+ * The resources that some processes have used. The bytes are 0 where the system does not report
+ * them, which only Linux does.
  *
  * @param outputBytes all that they have passed to sockets and files
  * @param diskBytes what of that has gone to a disk, in whole pages

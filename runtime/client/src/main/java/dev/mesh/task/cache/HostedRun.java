@@ -49,7 +49,7 @@ final class HostedRun extends ForwardingHost implements Parking {
   private final HandlerRun run;
   private final boolean mayCache;
 
-  /** Whoever changes this from true decides how the parked run goes on. */
+  /** The thread that clears this flag decides how the parked run goes on. */
   private final AtomicBoolean isParked = new AtomicBoolean();
 
   /** Gets the beginning of the next turn, or empty for an eviction. */

@@ -27,7 +27,7 @@ public final class RunCache {
   /** A shorter history is not worth that its task waits for this worker. */
   private static final int MIN_BYTES = 4 * 1024;
 
-  /** What an entry takes in the heap beyond its size in the ledger. */
+  /** The heap of an entry beyond its size in the ledger. */
   private static final int HEAP_OVERHEAD = 60;
 
   private record Key(RunCache cache, String task) {}

@@ -1,5 +1,5 @@
 /**
- * What a worker keeps of a task while that task waits: its history, and if its kind asks for that,
+ * A worker's cache of waiting tasks. It has the history of a task and, if its kind asks for that,
  * the run itself.
  *
  * <p>Begin with {@link dev.mesh.task.cache.Turn}. The ledger's side is {@code WorkerCaches}.

@@ -29,7 +29,7 @@ final class RunHistory {
   /** The entry at a position. The handler's own entries count in the order of their requests. */
   record Entry(int position, Bytes value) {}
 
-  /** What a run keeps for each entry beside its value: names, handles and the work of a step. */
+  /** The heap of each entry beside its value: names, handles and the work of a step. */
   private static final int HEAP_PER_ENTRY = 600;
 
   private final RunHost host;
