@@ -175,7 +175,11 @@ public enum Behaviour {
    */
   LANES(LEVEL_3),
   /** A keyed child whose answer is owed does not start again. Before, a restore may start it. */
-  OWED_CHILD_STARTS_ONCE(LEVEL_3);
+  OWED_CHILD_STARTS_ONCE(LEVEL_3),
+  /** A task shows who has cancelled or retried it. Before, it shows no name. */
+  NAMED_CALLERS(LEVEL_3),
+  /** Tokens can have scopes, and callers can make passes. Before, both are refused. */
+  SCOPES(LEVEL_3);
 
   private final int level;
 

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.desk.Drafts.Draft;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Change;
@@ -8,7 +9,6 @@ import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
-import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
@@ -74,9 +74,10 @@ final class CallHandler {
     on(Call.ListQueue.class, keys::listQueue);
     on(Call.DeleteKeyState.class, keys::deleteState);
     on(Call.Get.class, this::get);
-    on(Call.Cancel.class, (caller, it) -> cancel(caller, it, it.id()));
-    on(Call.CancelIfOpen.class, (caller, it) -> cancel(caller, it, it.id()));
-    on(Call.Retry.class, this::retry);
+    on(Call.Cancel.class, (caller, it) -> cancel(caller, it, it.id(), ""));
+    on(Call.CancelIfOpen.class, (caller, it) -> cancel(caller, it, it.id(), ""));
+    on(Call.Retry.class, (caller, it) -> retry(caller, it, it.id(), ""));
+    on(Call.OnBehalf.class, this::onBehalf);
     on(Call.Signal.class, workflows::signal);
     on(Call.ReadSteps.class, workflows::read);
     on(Call.Claim.class, (caller, it) -> claims.add(caller, it, timeAfter(it.waitMillis())));
@@ -103,18 +104,13 @@ final class CallHandler {
                 caller,
                 new Answer.Groups(it.number(), state.groups(it.prefix(), it.after(), it.limit()))));
     on(Call.ListHeld.class, (caller, it) -> replies.answer(caller, listHeld(it)));
-    on(
-        Call.CancelGroup.class,
-        (caller, it) ->
-            parts
-                .chores()
-                .cancelGroup(
-                    it.group(), () -> getGroup(caller, it, it.group(), CANCEL_ANSWER_MILLIS)));
+    on(Call.CancelGroup.class, (caller, it) -> cancelGroup(caller, it, it.group(), ""));
     on(Call.SignalOrStart.class, workflows::signalOrStart);
     on(Call.GetReply.class, (caller, it) -> desk.readers().receive(caller, it, it.id()));
     on(Call.ReadStream.class, (caller, it) -> desk.readers().receive(caller, it, it.id()));
     on(Call.PutPiece.class, (caller, it) -> desk.uploads().put(caller, it));
     on(Call.GetPiece.class, (caller, it) -> desk.uploads().get(caller, it));
+    on(Call.FindValue.class, (caller, it) -> desk.uploads().find(caller, it));
     on(Call.FindTasks.class, replies::list);
     on(Call.SetRetention.class, operators::setRetention);
     on(
@@ -263,39 +259,54 @@ final class CallHandler {
     return waitMillis == Call.Get.UNTIL_END ? Long.MAX_VALUE : desk.now() + waitMillis;
   }
 
-  private void cancel(PeerId caller, Call call, String id) {
+  private void onBehalf(PeerId caller, Call.OnBehalf call) {
+    // A leader may learn of the level later than the calling peer.
+    String by = state.has(Behaviour.NAMED_CALLERS) ? call.caller() : "";
+    switch (call.action()) {
+      case CANCEL, CANCEL_IF_OPEN -> cancel(caller, call.plain(), call.subject(), by);
+      case RETRY -> retry(caller, call.plain(), call.subject(), by);
+      case CANCEL_GROUP -> cancelGroup(caller, call.plain(), call.subject(), by);
+    }
+  }
+
+  private void cancel(PeerId caller, Call call, String id, String by) {
     Optional<TaskRow> task = state.findBrief(id);
     if (task.isEmpty()) {
       replies.find(caller, call, id);
     } else if (task.get().record().hasFailed()) {
       if (call instanceof Call.Cancel it) {
-        cancelFailed(caller, it, state.find(id).orElseThrow());
+        cancelFailed(caller, it, state.find(id).orElseThrow(), by);
       } else {
         replies.find(caller, call, id);
       }
     } else if (task.get().isProxy()) { // it stays open until its child has ended
-      parts.chores().stop(task.get(), Status.CANCELLED, verdict -> replies.find(caller, call, id));
+      parts.chores().cancel(task.get(), by, verdict -> replies.find(caller, call, id));
     } else {
       waiters.add(id, caller, call, true, Long.MAX_VALUE);
-      parts.chores().stop(task.get(), Status.CANCELLED, verdict -> {});
+      parts.chores().cancel(task.get(), by, verdict -> {});
     }
   }
 
-  private void cancelFailed(PeerId caller, Call.Cancel call, TaskRow failed) {
+  private void cancelFailed(PeerId caller, Call.Cancel call, TaskRow failed, String by) {
+    String id = call.id();
     if (!state.cleanups().canUndo(failed)) {
-      replies.find(caller, call, call.id());
+      replies.find(caller, call, id);
       return;
     }
     Draft draft = desk.drafts().latestWithParent(failed, 0);
-    draft.entry.add(new Change.CancelFailed(call.id()));
+    draft.entry.add(by.isEmpty() ? new Change.CancelFailed(id) : new Change.CancelFailedBy(id, by));
     draft.then(
         verdict -> {
-          if (open(call.id()).isPresent()) {
-            cancel(caller, call, call.id()); // a retry came first
+          if (open(id).isPresent()) {
+            cancel(caller, call, id, by); // a retry came first
           } else {
-            replies.find(caller, call, call.id());
+            replies.find(caller, call, id);
           }
         });
+  }
+
+  private void cancelGroup(PeerId caller, Call call, String name, String by) {
+    parts.chores().cancelGroup(name, by, () -> getGroup(caller, call, name, CANCEL_ANSWER_MILLIS));
   }
 
   private void getGroup(PeerId caller, Call call, String name, long waitMillis) {
@@ -312,22 +323,22 @@ final class CallHandler {
   }
 
   /** Runs a task again if it has failed, and answers with its state. */
-  private void retry(PeerId caller, Call.Retry call) {
-    Optional<TaskRow> failed = state.findBrief(call.id()).filter(it -> it.record().hasFailed());
+  private void retry(PeerId caller, Call call, String id, String by) {
+    Optional<TaskRow> failed = state.findBrief(id).filter(it -> it.record().hasFailed());
     if (failed.isEmpty()) {
-      replies.find(caller, call, call.id());
+      replies.find(caller, call, id);
     } else if (failed.get().hasPassed()) {
       replies.refuse(caller, call, Reason.CONFLICT, KeyCalls.whyNoRetry(failed.get()));
     } else if (failed.get().record().content().isPayloadUnknown()) {
       String message =
           "task '%s' was migrated or discarded without its payload; submit it again under a new id"
-              .formatted(call.id());
+              .formatted(id);
       replies.refuse(caller, call, Reason.INVALID, message);
     } else {
       long watches = (long) failed.get().waits().tasks().size() * LedgerBounds.TOUCH_BYTES;
       Draft draft = desk.drafts().latestWithParent(failed.get(), watches);
-      draft.entry.add(new Change.Reopen(call.id()));
-      draft.then(verdict -> replies.find(caller, call, call.id()));
+      draft.entry.add(by.isEmpty() ? new Change.Reopen(id) : new Change.ReopenBy(id, by));
+      draft.then(verdict -> replies.find(caller, call, id));
     }
   }
 

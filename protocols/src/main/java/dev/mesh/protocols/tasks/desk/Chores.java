@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What the leader does to tasks without being asked each time: it ends tasks at their deadline or
@@ -93,7 +94,7 @@ final class Chores {
   void tick() {
     for (TaskRow task : state.children().heldOrphans()) {
       if (!timers.isWithheld(task.id())) {
-        stop(task, Status.CANCELLED, take(timers, task.id(), task.weight()));
+        cancel(task, "", take(timers, task.id(), task.weight()));
       }
     }
   }
@@ -188,8 +189,11 @@ final class Chores {
 
   private void onTimer(Line line, TaskRow task, AfterCommit then) {
     if (line.equals(Line.DEADLINES) || isBeingCancelled(task) || task.isProxy()) {
-      Status how = line.equals(Line.DEADLINES) ? Status.EXPIRED : Status.CANCELLED;
-      stop(task, how, plus(task.weight() - LedgerBounds.TOUCH_BYTES, then));
+      End end =
+          line.equals(Line.DEADLINES)
+              ? new End(Status.EXPIRED, Bytes.EMPTY, 0, desk.wall())
+              : End.cancelledBy(cancellerOf(cancelledGroupOf(task)), desk.wall());
+      stop(task, end, plus(task.weight() - LedgerBounds.TOUCH_BYTES, then));
     } else if (line.isForRevisits()) {
       int stateBytes =
           task.spec().serial().map(it -> state.keys().state(it.key()).length()).orElse(0);
@@ -227,21 +231,28 @@ final class Chores {
   private boolean isBeingCancelled(TaskRow task) {
     return task.isAbandoned()
         || state.children().isUnsettledOrphan(task)
-        || task.spec()
-            .group()
-            .map(cancels::get)
-            .filter(pass -> task.record().order() < pass.order())
-            .isPresent();
+        || cancelledGroupOf(task).isPresent();
+  }
+
+  private Optional<String> cancelledGroupOf(TaskRow task) {
+    return task.spec()
+        .group()
+        .filter(it -> cancels.containsKey(it) && task.record().order() < cancels.get(it).order());
+  }
+
+  private String cancellerOf(Optional<String> group) {
+    return group.flatMap(state.taskGroups()::cancellerOf).orElse("");
   }
 
   /**
    * Begins to cancel the tasks that a group has now. From level 2 on, the log records that, so the
    * next leader goes on with it.
    */
-  void cancelGroup(String name, Runnable then) {
+  void cancelGroup(String name, String caller, Runnable then) {
     if (state.has(Behaviour.WORK_IN_LOTS) && state.group(name).isPresent()) {
       Draft draft = desk.draft();
-      draft.entry.add(new Change.CancelGroup(name));
+      draft.entry.add(
+          caller.isEmpty() ? new Change.CancelGroup(name) : new Change.CancelGroupBy(name, caller));
       draft.then(
           verdict -> {
             beginPass(name);
@@ -269,7 +280,7 @@ final class Chores {
       TaskRow task = next.get(count);
       left -= task.weight();
       if (task.record().order() < pass.order()) {
-        stop(task, Status.CANCELLED, plus(task.weight(), verdict -> {}));
+        cancel(task, cancellerOf(Optional.of(group)), plus(task.weight(), verdict -> {}));
       }
     }
     if (count < next.size() || count == most) {
@@ -295,13 +306,18 @@ final class Chores {
     return cancels.isEmpty();
   }
 
+  /** Cancels a task for a caller, whose name may be empty. */
+  void cancel(TaskRow task, String caller, AfterCommit then) {
+    stop(task, End.cancelledBy(caller, desk.wall()), then);
+  }
+
   /** Ends a task without a result, and stops its handler. */
-  void stop(TaskRow task, Status how, AfterCommit then) {
+  private void stop(TaskRow task, End end, AfterCommit then) {
     desk.endings()
         .end(
             task,
             0,
-            new End(how, Bytes.EMPTY, 0, desk.wall()),
+            end,
             verdict -> {
               awards.revoke(task.record());
               then.run(verdict);

@@ -134,19 +134,30 @@ final class Uploads {
 
   void get(PeerId caller, Call.GetPiece call) {
     Supplier<Optional<Bytes>> piece = values.piece(call.value(), call.index());
-    Supplier<Answer> gone =
-        () ->
-            new Answer.Refused(
-                call.number(),
-                Reason.GONE,
-                "the value %s is not kept; a large value goes with its task"
-                    .formatted(call.value().name()));
+    Supplier<Answer> gone = () -> gone(call, call.value());
     replies.answer(
         caller,
         new Lookup(
             () ->
                 piece.get().<Answer>map(it -> new Answer.Value(call.number(), it)).orElseGet(gone),
             true));
+  }
+
+  void find(PeerId caller, Call.FindValue call) {
+    boolean isReferred =
+        state
+            .kept()
+            .findWhole(call.id())
+            .filter(it -> it.largeValues().contains(call.value()))
+            .isPresent();
+    replies.answer(caller, isReferred ? new Answer.Taken(call.number()) : gone(call, call.value()));
+  }
+
+  private static Answer gone(Call call, LargeValue value) {
+    return new Answer.Refused(
+        call.number(),
+        Reason.GONE,
+        "the value %s is not kept; a large value goes with its task".formatted(value.name()));
   }
 
   /**
@@ -159,10 +170,7 @@ final class Uploads {
     return LargeValue.referredBy(value)
         .filter(any -> state.has(Behaviour.LARGE_VALUES) || state.stamp().equals(Stamp.ZERO))
         .filter(it -> dropping.contains(it) || !values.isWhole(it))
-        .map(
-            it ->
-                "the mesh does not have the large value %s; upload it for this task, and use it within %s minutes"
-                    .formatted(it.name(), LargeValues.UPLOAD_MILLIS / 60_000));
+        .map(LargeValues::whyMissing);
   }
 
   /** Deletes some values that nothing uses, and returns whether there were any. */

@@ -272,6 +272,18 @@ public sealed interface Change {
       String id, long order, WorkerId worker, LargeValue seen, Optional<Bytes> next, Bytes result)
       implements OfTask {}
 
+  /** Works like {@link Reopen}, and notes the caller's name. */
+  @Code(55)
+  record ReopenBy(String id, String caller) implements OfTask {}
+
+  /** Works like {@link CancelFailed}, and notes the caller's name. */
+  @Code(56)
+  record CancelFailedBy(String id, String caller) implements OfTask {}
+
+  /** Works like {@link CancelGroup}, and keeps the caller's name for the ends of the tasks. */
+  @Code(57)
+  record CancelGroupBy(String name, String caller) implements Change {}
+
   // ---- only in the logs and backups of release 0.2
 
   /** Stores a finished step. */

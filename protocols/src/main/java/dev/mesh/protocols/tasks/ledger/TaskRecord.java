@@ -97,7 +97,8 @@ public record TaskRecord(
   /**
    * The end of a task.
    *
-   * @param output the result of a completed task, or the error of a failed task as UTF-8
+   * @param output the result of a completed task. As UTF-8, the error of a failed task, or the name
+   *     of the caller who has cancelled a task, if that is known
    * @param startedAt the start time of the handler; 0 if it did not start, or if the task did not
    *     end with the handler's result
    * @param isPermanent whether the task has failed, and its handler has said that a retry cannot
@@ -108,6 +109,11 @@ public record TaskRecord(
     private static final int PERMANENT = 0x80;
 
     private static final List<Status> STATUSES = List.of(Status.values());
+
+    /** Returns the end of a task that a caller has cancelled. The name may be empty. */
+    public static End cancelledBy(String caller, long at) {
+      return new End(Status.CANCELLED, Bytes.utf8(caller), 0, at);
+    }
 
     public End(Status status, Bytes output, long startedAt, long at) {
       this(status, output, startedAt, at, false);
@@ -266,6 +272,11 @@ public record TaskRecord(
 
   public TaskRecord with(Tries other) {
     return with(award, other, history);
+  }
+
+  /** Returns the record with a note about the act of a person, which is no attempt. */
+  public TaskRecord remarked(long at, String text) {
+    return with(tries.with(0, 0, tries.notBefore(), Note.ofRepair(at, text)));
   }
 
   public TaskRecord with(Tags tags) {

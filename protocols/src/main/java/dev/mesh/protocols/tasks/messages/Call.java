@@ -190,6 +190,38 @@ public sealed interface Call {
   record Retry(long number, String id) implements SealedChange {}
 
   /**
+   * Works like its {@link #plain} call, and leaves the name of the caller on the tasks that it
+   * changes. It needs level 3.
+   *
+   * @param subject the id of the task, or the name of the group
+   */
+  @Code(65)
+  record OnBehalf(long number, String caller, Action action, String subject)
+      implements SealedChange {
+    /** The calls that can name their caller. The order is part of the binary form. */
+    public enum Action {
+      CANCEL,
+      CANCEL_IF_OPEN,
+      RETRY,
+      CANCEL_GROUP;
+
+      /** Returns the call that names no caller. */
+      public Call plain(long number, String subject) {
+        return switch (this) {
+          case CANCEL -> new Cancel(number, subject);
+          case CANCEL_IF_OPEN -> new CancelIfOpen(number, subject);
+          case RETRY -> new Retry(number, subject);
+          case CANCEL_GROUP -> new CancelGroup(number, subject);
+        };
+      }
+    }
+
+    public Call plain() {
+      return action.plain(number, subject);
+    }
+  }
+
+  /**
    * Sends a signal to a task, whose handler can wait for it. Sending the same value again has no
    * effect; another value under the same name and id is refused.
    *
@@ -424,6 +456,13 @@ public sealed interface Call {
    */
   @Code(41)
   record GetPiece(long number, LargeValue value, int index) implements Read {}
+
+  /**
+   * Asks whether a task refers to a large value. The answer is {@link Answer.Taken}, or a refusal
+   * as {@code GONE}. It needs level 3.
+   */
+  @Code(66)
+  record FindValue(long number, String id, LargeValue value) implements Read {}
 
   /** Sets the retention of a kind in one ledger. The answer is {@link Answer.Taken}. */
   @Code(42)

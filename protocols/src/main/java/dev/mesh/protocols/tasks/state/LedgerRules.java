@@ -2,7 +2,6 @@ package dev.mesh.protocols.tasks.state;
 
 import static dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict.doneIf;
 
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.ended.PageSummary;
@@ -91,6 +90,7 @@ final class LedgerRules {
         .on(Change.PassOn.class, this::passOn)
         .on(Change.OfferAgain.class, this::offerAgain)
         .on(Change.Reopen.class, this::reopen)
+        .on(Change.ReopenBy.class, this::reopenBy)
         .on(Change.Revisit.class, this::revisit)
         .on(Change.Skip.class, this::skip)
         .on(Change.EndInBatch.class, this::endInBatch)
@@ -101,7 +101,8 @@ final class LedgerRules {
         .on(Change.Signal.class, state.signals::first)
         .on(Change.QueueSignal.class, state.signals::queue)
         .on(Change.SignalOrStart.class, state.signals::queueOrStart)
-        .on(Change.CancelFailed.class, this::cancelFailed)
+        .on(Change.CancelFailed.class, it -> cancelFailed(it.id(), ""))
+        .on(Change.CancelFailedBy.class, it -> cancelFailed(it.id(), it.caller()))
         .on(Change.RunEnded.class, it -> doneIf(state.cleanups.runEnded(it.id(), it.token())))
         .on(Change.RepairTask.class, new Repairs(state, this)::apply)
         // values and retention
@@ -122,7 +123,11 @@ final class LedgerRules {
         // the whole ledger
         .on(Change.Pause.class, this::pause)
         .always(Change.Seal.class, it -> state.seals.add(it.call()))
-        .always(Change.CancelGroup.class, it -> state.groups.beginCancel(it.name(), state.order))
+        .always(
+            Change.CancelGroup.class, it -> state.groups.beginCancel(it.name(), state.order, ""))
+        .always(
+            Change.CancelGroupBy.class,
+            it -> state.groups.beginCancel(it.name(), state.order, it.caller()))
         .on(
             Change.GroupCancelled.class,
             it -> doneIf(state.groups.endCancel(it.name(), it.order())))
@@ -443,6 +448,14 @@ final class LedgerRules {
     return Verdict.DONE;
   }
 
+  private Verdict reopenBy(Change.ReopenBy change) {
+    Verdict verdict = reopen(new Change.Reopen(change.id()));
+    tasks.change(
+        tasks.find(change.id()).filter(any -> verdict == Verdict.DONE),
+        it -> it.with(it.record().remarked(entry.wall(), "retried by " + change.caller())));
+    return verdict;
+  }
+
   void reopen(TaskRow failed) {
     reopen(Optional.of(failed), failed, failed.record().reopened(state.order++, entry.wall()));
   }
@@ -490,17 +503,13 @@ final class LedgerRules {
     return doneIf(blocker.isPresent());
   }
 
-  private Verdict cancelFailed(Change.CancelFailed change) {
+  private Verdict cancelFailed(String id, String caller) {
     TaskRow failed =
-        tasks
-            .find(change.id())
-            .filter(state.cleanups::canUndo)
-            .map(state.children::settled)
-            .orElse(null);
+        tasks.find(id).filter(state.cleanups::canUndo).map(state.children::settled).orElse(null);
     if (failed == null) {
       return Verdict.STALE;
     }
-    End end = new End(Status.CANCELLED, Bytes.EMPTY, 0, entry.wall());
+    End end = End.cancelledBy(caller, entry.wall());
     int page = state.ended.number();
     TaskRow task =
         failed
@@ -512,7 +521,7 @@ final class LedgerRules {
     state.groups.update(
         failed, -1, it -> withoutFailure(it).plusEnded(Status.CANCELLED, 1).endingOn(page));
     state.kept.add(task, record);
-    state.watchers.opened(change.id());
+    state.watchers.opened(id);
     state.watchers.ended(failed, end);
     state.keys.ended(failed, end);
     return Verdict.DONE;

@@ -180,7 +180,13 @@ public final class Redistribution {
   }
 
   private void copyGroups(LedgerState source) {
-    source.taskGroups().cancelled().forEach(name -> state.groups.beginCancel(name, state.order));
+    source
+        .taskGroups()
+        .cancelled()
+        .forEach(
+            name ->
+                state.groups.beginCancel(
+                    name, state.order, source.taskGroups().cancellerOf(name).orElse("")));
     if (ledger.number() == 0) {
       source.groups.forEach(
           (name, old) -> {

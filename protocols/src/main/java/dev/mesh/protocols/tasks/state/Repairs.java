@@ -13,7 +13,6 @@ import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.Tries;
-import dev.mesh.protocols.tasks.ledger.Tries.Note;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -78,9 +77,7 @@ final class Repairs {
   }
 
   private TaskRow noted(TaskRow task, String text) {
-    Tries tries = task.record().tries();
-    return task.with(
-        task.record().with(tries.with(0, 0, tries.notBefore(), Note.ofRepair(entry.wall(), text))));
+    return task.with(task.record().remarked(entry.wall(), text));
   }
 
   /**

@@ -114,8 +114,17 @@ public final class TaskGroups {
     return Table.GROUP_ENDS.key().plus(it.group().lastPage()).endingIn(name);
   }
 
-  public void beginCancel(String name, long order) {
-    cancels.put(name, new BinaryWriter(Long.BYTES).i64(order).done());
+  public void beginCancel(String name, long order, String caller) {
+    BinaryWriter row = new BinaryWriter(Long.BYTES).i64(order);
+    cancels.put(name, (caller.isEmpty() ? row : row.text(caller)).done());
+  }
+
+  /** Returns the name of the caller who is cancelling a group, if the call has named one. */
+  public Optional<String> cancellerOf(String name) {
+    return cancels
+        .get(name)
+        .filter(row -> row.length() > Long.BYTES)
+        .map(row -> new BinaryReader(row.slice(Long.BYTES, row.length() - Long.BYTES)).text());
   }
 
   /** Ends a cancel, unless a later one has taken its place. Returns whether the cancel is over. */

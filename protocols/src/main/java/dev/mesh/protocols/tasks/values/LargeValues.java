@@ -83,6 +83,12 @@ public final class LargeValues {
     this.mayHaveRows = !rows.first(Table.VALUES.key(), 1).isEmpty();
   }
 
+  /** Returns the refusal of a reference to a value that the ledger does not have. */
+  public static String whyMissing(LargeValue value) {
+    return "the mesh does not have the large value %s; upload it for this task, and use it within %s minutes"
+        .formatted(value.name(), UPLOAD_MILLIS / 60_000);
+  }
+
   private static Key keyOf(LargeValue value) {
     return Table.VALUES.key().endingIn(value.name());
   }

@@ -112,8 +112,9 @@ final class Callers {
       LongFunction<Call> numbered,
       Consumer<Answer> then) {
     Call call = numbered.apply(calls.size());
-    calls.add(Optional.of(call));
-    open.put(call.number(), new Open(peer, ledger, call, then));
+    Call plain = call instanceof Call.OnBehalf it ? it.plain() : call;
+    calls.add(Optional.of(plain));
+    open.put(call.number(), new Open(peer, ledger, plain, then));
     world.log(() -> "%s calls %.200s".formatted(peer.id, call));
     peer.add(ledger, call);
   }

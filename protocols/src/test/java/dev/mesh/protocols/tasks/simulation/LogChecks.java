@@ -250,6 +250,7 @@ final class LogChecks implements LedgerEntry.Applier {
                 it.id(), model.find(it.id()).filter(world.keys::isBlockedBy), world.keys::skipped));
     on(Change.DeleteKeyState.class, it -> ifDone(() -> world.keys.deleted(it.key(), it.version())));
     on(Change.Reopen.class, it -> reopen(it.id()));
+    on(Change.ReopenBy.class, this::reopenBy);
     on(Change.Signal.class, it -> signal(it.id(), it.signal(), Optional.empty()));
     on(Change.QueueSignal.class, it -> signal(it.id(), it.signal(), Optional.of(it.signalId())));
     on(Change.SignalOrStart.class, this::signalOrStart);
@@ -269,6 +270,7 @@ final class LogChecks implements LedgerEntry.Applier {
     on(Change.Pause.class, it -> pause(it.kind(), it.paused()));
     on(Change.Seal.class, it -> done());
     on(Change.CancelGroup.class, it -> cancelGroup(it.name()));
+    on(Change.CancelGroupBy.class, it -> cancelGroup(it.name()));
     on(Change.GroupCancelled.class, it -> groupCancelled(it.name()));
     on(Change.BoundResults.class, it -> doneAtLevel2());
     on(Change.Grant.class, it -> {});
@@ -282,6 +284,11 @@ final class LogChecks implements LedgerEntry.Applier {
     if (verdict == Verdict.DONE) {
       effect.run();
     }
+  }
+
+  private void reopenBy(Change.ReopenBy change) {
+    assertEquals(Operator.callerOf(change.id()), change.caller());
+    reopen(change.id());
   }
 
   private void reopen(String id) {

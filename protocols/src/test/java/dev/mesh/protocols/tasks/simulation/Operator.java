@@ -13,10 +13,12 @@ import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.Call.OnBehalf;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -64,11 +66,24 @@ final class Operator {
   private void cancel(String id, Runnable then) {
     model.cancelledIds.add(id);
     if (world.isAtLevel3() && draws.chance(25)) {
-      callers.call(id, number -> new Call.CancelIfOpen(number, id), answer -> then.run());
+      callers.call(id, callOf(OnBehalf.Action.CANCEL_IF_OPEN, id), answer -> then.run());
     } else {
       model.undoneIds.add(id);
-      callers.call(id, number -> new Call.Cancel(number, id), answer -> then.run());
+      callers.call(id, callOf(OnBehalf.Action.CANCEL, id), answer -> then.run());
     }
+  }
+
+  /** Returns the name of the caller who cancels or retries a task or a group. */
+  static String callerOf(String subject) {
+    return "caller of " + subject;
+  }
+
+  /** Names the caller in every second call. */
+  private LongFunction<Call> callOf(OnBehalf.Action action, String subject) {
+    return number ->
+        world.isAtLevel3() && number % 2 == 0
+            ? new OnBehalf(number, callerOf(subject), action, subject)
+            : action.plain(number, subject);
   }
 
   private void awaitCleanup(String id) {
@@ -92,13 +107,13 @@ final class Operator {
   void cancelGroup(String group) {
     model.cancelledGroups.add(group);
     world.ledgers.forEach(
-        it -> callers.call(it, number -> new Call.CancelGroup(number, group), answer -> {}));
+        it -> callers.call(it, callOf(OnBehalf.Action.CANCEL_GROUP, group), answer -> {}));
   }
 
   // ---- failed and waiting tasks
 
   void retry(String id) {
-    callers.call(id, number -> new Call.Retry(number, id), answer -> {});
+    callers.call(id, callOf(OnBehalf.Action.RETRY, id), answer -> {});
   }
 
   void unblockAny() {

@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Follows the changes that add, award and end a task, and the reports of its runs. */
 final class RunChecks {
@@ -57,7 +58,8 @@ final class RunChecks {
     log.on(Change.RunEnded.class, this::runEnded);
     log.on(Change.End.class, this::end);
     log.on(Change.EndInBatch.class, this::endInBatch);
-    log.on(Change.CancelFailed.class, it -> cancelFailed(it.id()));
+    log.on(Change.CancelFailed.class, it -> cancelFailed(it.id(), ""));
+    log.on(Change.CancelFailedBy.class, it -> cancelFailed(it.id(), Operator.callerOf(it.id())));
   }
 
   // ---- starts
@@ -211,8 +213,20 @@ final class RunChecks {
         open.filter(it -> change.token() == 0 || it.accepts(change.token())),
         task -> {
           tasks.checkEnd(task, change.token() != 0, change.end());
+          checkCanceller(task, change.end());
           ended(task, change.end());
         });
+  }
+
+  /** A cancelled task may name only a caller who has cancelled it or its group. */
+  private static void checkCanceller(ModelTask task, End end) {
+    if (end.status() == Status.CANCELLED && !end.output().isEmpty()) {
+      assertTrue(
+          Stream.concat(Stream.of(task.id), task.spec.group().stream())
+              .map(Operator::callerOf)
+              .anyMatch(end.output().asUtf8()::equals),
+          () -> task + " names " + end.output().asUtf8());
+    }
   }
 
   private void endInBatch(Change.EndInBatch change) {
@@ -227,7 +241,7 @@ final class RunChecks {
     }
   }
 
-  private void cancelFailed(String id) {
+  private void cancelFailed(String id, String caller) {
     assertTrue(ledger.isAtLevel2() && model.undoneIds.contains(id));
     Optional<ModelTask> failed =
         model
@@ -246,7 +260,7 @@ final class RunChecks {
         failed.filter(any -> isWorkflow),
         task -> {
           task.end.until = model.time;
-          ended(task, new End(Status.CANCELLED, Bytes.EMPTY, 0, log.stamp.wall()));
+          ended(task, new End(Status.CANCELLED, Bytes.utf8(caller), 0, log.stamp.wall()));
         });
   }
 

@@ -139,6 +139,16 @@ final class Values {
    */
   void download(String id, Bytes value, BooleanSupplier isKept) {
     Bytes content = contents.getOrDefault(value, overflowing.getOrDefault(value, Bytes.EMPTY));
+    if (!content.isEmpty() && world.isAtLevel3()) {
+      world.callers.call(
+          id,
+          number -> new Call.FindValue(number, id, LargeValue.referredBy(value).orElseThrow()),
+          answer ->
+              assertTrue(
+                  answer instanceof Answer.Taken || !isKept.getAsBoolean(),
+                  () -> "task %s does not show its value %s".formatted(id, value.asUtf8())),
+          answer -> {});
+    }
     for (int at = 0; at < content.length(); at += PIECE_BYTES) {
       int index = at / PIECE_BYTES;
       Bytes piece = content.slice(at, Math.min(PIECE_BYTES, content.length() - at));

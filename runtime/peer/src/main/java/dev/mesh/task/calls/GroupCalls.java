@@ -58,21 +58,22 @@ final class GroupCalls {
    * Cancels the open tasks of a group. Returns the group when they have ended, or with the counts
    * so far after {@link #CANCEL_WAIT}.
    */
-  CompletionStage<TaskGroup> cancel(String name) {
-    return cancel(name, MeshClock.monotonicMillis());
+  CompletionStage<TaskGroup> cancel(String name, Function<Long, Call> make) {
+    return cancel(name, make, MeshClock.monotonicMillis());
   }
 
   /**
    * Repeats the call, because a ledger answers it within seconds, and level 1 does not store it.
    */
-  private CompletionStage<TaskGroup> cancel(String name, long startMillis) {
-    return askAll(name, number -> new Call.CancelGroup(number, name), Duration.ZERO)
+  private CompletionStage<TaskGroup> cancel(
+      String name, Function<Long, Call> make, long startMillis) {
+    return askAll(name, make, Duration.ZERO)
         .thenCompose(
             group ->
                 group.open() == 0
                         || MeshClock.monotonicMillis() - startMillis >= CANCEL_WAIT.toMillis()
                     ? CompletableFuture.completedStage(group)
-                    : cancel(name, startMillis)
+                    : cancel(name, make, startMillis)
                         .exceptionallyCompose(failure -> unlessForgotten(failure, group)));
   }
 

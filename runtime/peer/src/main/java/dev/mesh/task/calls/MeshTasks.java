@@ -25,7 +25,9 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.Tasks.Submitted;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.calls.WatchedSubmissions.Watched;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
@@ -318,7 +320,7 @@ public final class MeshTasks
     return repairs.repair(id, repair);
   }
 
-  private CompletionStage<TaskView> change(String id, Function<Long, Call> make) {
+  CompletionStage<TaskView> change(String id, Function<Long, Call> make) {
     return ledgers
         .call(ledgers.ledgerOf(Task.checkId(id)), make, Duration.ZERO)
         .thenApply(TaskViews::found)
@@ -369,6 +371,14 @@ public final class MeshTasks
   }
 
   @Override
+  public CompletionStage<?> findValue(String id, LargeValue value) {
+    return ledgers.call(
+        ledgers.ledgerOf(Task.checkId(id)),
+        number -> new Call.FindValue(number, id, value),
+        Duration.ZERO);
+  }
+
+  @Override
   public CompletionStage<Bytes> resolve(String id, Bytes value) {
     return values.resolve(id, value);
   }
@@ -392,7 +402,11 @@ public final class MeshTasks
 
   @Override
   public CompletionStage<TaskGroup> cancelGroup(String name) {
-    return groups.cancel(Task.checkGroup(name));
+    return cancelGroup(name, number -> new Call.CancelGroup(number, name));
+  }
+
+  CompletionStage<TaskGroup> cancelGroup(String name, Function<Long, Call> make) {
+    return groups.cancel(Task.checkGroup(name), make);
   }
 
   // ---- kinds

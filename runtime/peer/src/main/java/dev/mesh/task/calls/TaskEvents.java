@@ -78,7 +78,8 @@ final class TaskEvents {
     return switch (end.status()) {
       case FAILED -> end.output().asUtf8();
       case EXPIRED -> "the deadline passed";
-      default -> "";
+      case CANCELLED -> end.output().isEmpty() ? "" : "cancelled by " + end.output().asUtf8();
+      case COMPLETED -> "";
     };
   }
 

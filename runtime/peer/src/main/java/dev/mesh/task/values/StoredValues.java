@@ -36,6 +36,9 @@ public interface StoredValues {
 
   CompletionStage<Bytes> readPiece(String id, LargeValue value, int index);
 
+  /** Fails with {@code GONE} unless a task refers to a value. Needs feature level 3. */
+  CompletionStage<?> findValue(String id, LargeValue value);
+
   /** Reads the value behind a reference of a task. Returns any other value as it is. */
   CompletionStage<Bytes> resolve(String id, Bytes value);
 
