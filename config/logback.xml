@@ -27,6 +27,29 @@
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger: %msg%n</pattern>
     </encoder>
   </appender>
+  <appender name="audit" class="ch.qos.logback.core.rolling.RollingFileAppender">
+    <file>${MESH_LOG_DIR:-.}/audit.log</file>
+    <rollingPolicy class="ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy">
+      <fileNamePattern>${MESH_LOG_DIR:-.}/audit-%d.%i.log</fileNamePattern>
+      <maxFileSize>50MB</maxFileSize>
+      <maxHistory>90</maxHistory>
+      <totalSizeCap>1GB</totalSizeCap>
+    </rollingPolicy>
+    <encoder><pattern>%msg%n</pattern></encoder>
+  </appender>
+  <appender name="work" class="ch.qos.logback.core.rolling.RollingFileAppender">
+    <file>${MESH_LOG_DIR:-.}/work.log</file>
+    <rollingPolicy class="ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy">
+      <fileNamePattern>${MESH_LOG_DIR:-.}/work-%d.%i.log</fileNamePattern>
+      <maxFileSize>50MB</maxFileSize>
+      <maxHistory>90</maxHistory>
+      <totalSizeCap>200MB</totalSizeCap>
+    </rollingPolicy>
+    <encoder><pattern>%msg%n</pattern></encoder>
+  </appender>
+  <!-- The audit log. The many claims and reports of workers have a file of their own. -->
+  <logger name="dev.mesh.audit" level="INFO" additivity="false"><appender-ref ref="audit"/></logger>
+  <logger name="dev.mesh.audit.work" level="DEBUG" additivity="false"><appender-ref ref="work"/></logger>
   <!-- Set this to DEBUG to see what the protocols do. -->
   <logger name="dev.mesh" level="INFO"/>
   <!-- These libraries would repeat what the mesh reports itself. -->

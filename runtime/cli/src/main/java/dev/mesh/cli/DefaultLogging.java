@@ -10,6 +10,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import dev.mesh.cli.client.PlainText;
+import dev.mesh.cli.node.AuditFiles;
 import dev.mesh.node.RepeatFilter;
 import java.nio.charset.Charset;
 import org.slf4j.Logger;
@@ -53,6 +54,7 @@ public final class DefaultLogging extends ContextAwareBase implements Configurat
     repeats.start();
     loggers.addTurboFilter(repeats);
     setLevels(loggers);
+    AuditFiles.enable(loggers);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 

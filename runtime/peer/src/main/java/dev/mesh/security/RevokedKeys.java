@@ -51,6 +51,11 @@ public final class RevokedKeys {
     return name.find() ? name.group(1) : principal.getName();
   }
 
+  /** Returns whether the key with this {@linkplain PeerKeys#idOf id} is revoked. */
+  public boolean contains(String id) {
+    return ids.contains(id);
+  }
+
   Set<String> all() {
     return ids;
   }

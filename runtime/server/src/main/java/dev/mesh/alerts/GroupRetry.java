@@ -10,6 +10,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.calls.NamedCalls;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +41,7 @@ public final class GroupRetry {
   public record Outcome(
       int retried, int refused, Optional<String> refusal, int handled, Optional<String> next) {}
 
+  private final NamedCalls calls;
   private final Tasks tasks;
   private final String group;
   private final Map<String, List<String>> predecessors = new LinkedHashMap<>();
@@ -49,8 +51,9 @@ public final class GroupRetry {
   private int handled;
   private Optional<String> refusal = Optional.empty();
 
-  private GroupRetry(Tasks tasks, String group) {
-    this.tasks = tasks;
+  private GroupRetry(NamedCalls calls, String group) {
+    this.calls = calls;
+    this.tasks = calls.tasks();
     this.group = group;
   }
 
@@ -63,9 +66,9 @@ public final class GroupRetry {
    * @param after the cursor of the call before
    */
   public static CompletionStage<Outcome> run(
-      Tasks tasks, String group, Instant until, Optional<String> after) {
+      NamedCalls calls, String group, Instant until, Optional<String> after) {
     TaskSearch all = TaskSearch.all().status(TaskStatus.FAILED).until(until).limit(Tasks.MAX_LIST);
-    GroupRetry retry = new GroupRetry(tasks, group);
+    GroupRetry retry = new GroupRetry(calls, group);
     return retry
         .find(after.map(all::after).orElse(all))
         .thenCompose(next -> retry.retryAll().thenApply(done -> retry.outcome(next)));
@@ -105,7 +108,7 @@ public final class GroupRetry {
             marks ->
                 marks.contains(true)
                     ? CompletableFuture.completedStage(leaveOut())
-                    : tasks.retry(id).handle((task, failure) -> count(failure)));
+                    : calls.retry(id).handle((task, failure) -> count(failure)));
   }
 
   private CompletionStage<Boolean> isMarked(String id) {

@@ -3,12 +3,16 @@ package dev.mesh.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.mesh.http.access.Caller;
+import dev.mesh.http.access.Scope;
+import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.DecisionForms;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.protocols.decision.Decision;
+import dev.mesh.protocols.decision.Motion;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.DecisionJson;
 import dev.mesh.wire.Wire;
@@ -29,16 +33,53 @@ final class DecisionRoutes {
 
   List<Route> routes() {
     return List.of(
+        Route.post("/v1/decisions", this::propose),
+        Route.get("/v1/decisions", this::list).taking("voter").scoped(ScopeRule.IN_HANDLER),
+        Route.get("/v1/decisions/{id}", this::await).taking("wait").scoped(this::checkSees),
         Route.post(
-            "/v1/decisions",
-            call ->
-                answer(
-                    201, mesh.decisions().propose(DecisionForms.parse(call.json(), mesh.now())))),
-        Route.get("/v1/decisions", this::list).taking("voter"),
-        Route.get("/v1/decisions/{id}", this::await).taking("wait"),
-        Route.post(
-            "/v1/decisions/{id}/votes",
-            call -> answer(200, vote(call.path("id"), call.caller(), call.json()))));
+                "/v1/decisions/{id}/votes",
+                call -> answer(200, vote(call.path("id"), call.caller(), call.json())))
+            .scoped(this::checkSees));
+  }
+
+  private CompletionStage<Response> propose(Call call) {
+    return answer(
+        201,
+        mesh.decisions()
+            .propose(DecisionForms.parse(call.json(), mesh.now()))
+            .thenApply(
+                it -> {
+                  call.audit().about(it.id());
+                  return it;
+                }));
+  }
+
+  /** A scoped token sees the votes of its team's workflows, and those that name it as a voter. */
+  private static boolean sees(Caller caller, Decision decision) {
+    Motion motion = decision.motion();
+    return caller
+        .scope()
+        .map(
+            it ->
+                motion.voters().contains(caller.name().orElseThrow())
+                    || (!it.isLimitedToKinds() && motion.task().filter(it::owns).isPresent()))
+        .orElse(true);
+  }
+
+  private CompletionStage<Call> checkSees(Call call, Scope scope) {
+    return mesh.decisions()
+        .get(call.path("id"))
+        .handle(
+            (decision, failure) -> {
+              if (failure != null && !Problem.of(failure).isAboutAbsence()) {
+                throw Problem.of(failure);
+              } else if (failure != null || !sees(call.caller(), decision)) {
+                throw Problem.forbidden(
+                    "there is no decision '%.200s' for your token; GET /v1/decisions lists those that it sees"
+                        .formatted(call.path("id")));
+              }
+              return call;
+            });
   }
 
   private static CompletionStage<Response> answer(int status, CompletionStage<Decision> decision) {
@@ -62,7 +103,12 @@ final class DecisionRoutes {
     return call.parameter("voter")
         .map(mesh.decisions()::awaitingVoteOf)
         .orElseGet(mesh.decisions()::list)
-        .thenApply(all -> all.stream().map(DecisionForms::write).toList())
+        .thenApply(
+            all ->
+                all.stream()
+                    .filter(it -> sees(call.caller(), it))
+                    .map(DecisionForms::write)
+                    .toList())
         .thenApply(all -> JsonResponses.ok(JsonNodeFactory.instance.arrayNode().addAll(all)));
   }
 }

@@ -52,7 +52,11 @@ final class FailureRoutes {
             .map(it -> Long.parseLong(it.group(1)))
             .orElseGet(() -> mesh.now().toEpochMilli() + 1);
     Tasks tasks = mesh.tasks();
-    return GroupRetry.run(tasks, id, Instant.ofEpochMilli(until), cursor.map(it -> it.group(2)))
+    return GroupRetry.run(
+            call.caller().callsTo(tasks),
+            id,
+            Instant.ofEpochMilli(until),
+            cursor.map(it -> it.group(2)))
         .thenApply(outcome -> JsonResponses.ok(json(outcome, until)));
   }
 

@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param batchTasks the maximum number of lines of NDJSON that are submitted together
  * @param batchBytes the maximum number of bytes of NDJSON that are submitted together; a longer
  *     line is submitted alone
+ * @param isAudited whether the server writes the audit log
  */
 public record HttpSettings(
     String host,
@@ -28,7 +29,8 @@ public record HttpSettings(
     long maxBody,
     Duration maxWait,
     int batchTasks,
-    long batchBytes) {
+    long batchBytes,
+    boolean isAudited) {
 
   private static final Duration MAX_WAIT = Duration.ofSeconds(60);
   private static final int BATCH_TASKS = 500;
@@ -57,7 +59,8 @@ public record HttpSettings(
         http.getBytes("max-body"),
         http.hasPath("max-wait") ? http.getDuration("max-wait") : MAX_WAIT,
         http.hasPath("batch-tasks") ? http.getInt("batch-tasks") : BATCH_TASKS,
-        http.hasPath("batch-bytes") ? http.getBytes("batch-bytes") : BATCH_BYTES);
+        http.hasPath("batch-bytes") ? http.getBytes("batch-bytes") : BATCH_BYTES,
+        http.getBoolean("audit"));
   }
 
   private static void check(boolean valid, String key, Object value, String problem) {

@@ -7,6 +7,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.json.ActivityJson;
 import dev.mesh.http.json.CountsJson;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.ActivityReads;
@@ -29,7 +30,14 @@ final class KindRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get("/v1/kinds", call -> answer(tasks().paused())),
+        Route.get(
+                "/v1/kinds",
+                call ->
+                    answer(
+                        tasks()
+                            .paused()
+                            .thenApply(all -> all.stream().filter(call::owns).toList())))
+            .scoped(ScopeRule.FILTERED),
         Route.get(
             "/v1/counts",
             call ->

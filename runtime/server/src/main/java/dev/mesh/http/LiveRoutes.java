@@ -9,6 +9,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.http.route.Target;
 import java.time.Duration;
 import java.util.Arrays;
@@ -53,7 +54,9 @@ final class LiveRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get("/v1/live", Route.atOnce(this::stream)).with(Route.Trait.OWN_PARAMETERS));
+        Route.get("/v1/live", Route.atOnce(this::stream))
+            .with(Route.Trait.OWN_PARAMETERS)
+            .scoped(ScopeRule.IN_HANDLER));
   }
 
   private Response stream(Call call) {

@@ -2,10 +2,12 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.lock.Locks;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
@@ -35,16 +37,33 @@ final class LockRoutes {
   }
 
   List<Route> routes() {
+    ScopeRule owned = ScopeRule.owning("name", "the lock");
     return List.of(
-        Route.post("/v1/sessions", call -> answer(201, call, open(mesh.locks(), call.json()))),
-        Route.put("/v1/sessions/{id}", call -> session(call, mesh.locks().renew(call.path("id")))),
-        Route.delete(
-            "/v1/sessions/{id}", call -> session(call, mesh.locks().close(call.path("id")))),
-        Route.get("/v1/locks", this::list),
-        Route.get("/v1/locks/{name}", this::find),
-        Route.post("/v1/locks/{name}", call -> answer(200, call, acquire(mesh.locks(), call))),
+        Route.post("/v1/sessions", call -> answer(201, call, open(mesh.locks(), call.json())))
+            .audited(Audit.Kind.WORK)
+            .scoped(ScopeRule.NOTHING_OWNED),
+        bySecret(
+                Route.put(
+                    "/v1/sessions/{id}",
+                    call -> session(call, mesh.locks().renew(call.path("id")))))
+            .audited(Audit.Kind.QUIET),
+        bySecret(
+                Route.delete(
+                    "/v1/sessions/{id}",
+                    call -> session(call, mesh.locks().close(call.path("id")))))
+            .audited(Audit.Kind.WORK),
+        Route.get("/v1/locks", this::list).scoped(ScopeRule.FILTERED),
+        Route.get("/v1/locks/{name}", this::find).scoped(owned),
+        Route.post("/v1/locks/{name}", call -> answer(200, call, acquire(mesh.locks(), call)))
+            .scoped(owned),
         Route.delete("/v1/locks/{name}", call -> answer(200, call, release(mesh.locks(), call)))
-            .taking("session", "token"));
+            .taking("session", "token")
+            .scoped(owned));
+  }
+
+  /** The id of a session is its secret, so the caller who knows that id may use the session. */
+  private static Route bySecret(Route route) {
+    return route.with(Route.Trait.SECRET_PATH).scoped(ScopeRule.NOTHING_OWNED);
   }
 
   private static CompletionStage<LockJson.Session> open(Locks locks, JsonNode json) {
@@ -77,7 +96,13 @@ final class LockRoutes {
   private CompletionStage<Response> list(Call call) {
     return mesh.locks()
         .list()
-        .thenApply(all -> Wire.write(all.stream().map(LockJson.Lock::of).toList()))
+        .thenApply(
+            all ->
+                Wire.write(
+                    all.stream()
+                        .filter(it -> call.owns(it.name()))
+                        .map(LockJson.Lock::of)
+                        .toList()))
         .thenApply(json -> JsonResponses.ok(call.caller().hideSessions(json)));
   }
 

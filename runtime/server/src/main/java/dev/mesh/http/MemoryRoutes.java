@@ -9,6 +9,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.json.MemoryForms;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.KeyValue;
 import dev.mesh.memory.Listing;
@@ -59,16 +60,23 @@ final class MemoryRoutes {
   }
 
   List<Route> routes() {
+    ScopeRule owned = ScopeRule.owning("namespace", "the namespace");
     return List.of(
-        Route.get(KEY, reading(this::get)).taking("consistency"),
-        Route.put(KEY, writing(this::write)).taking("ttl", "session", "add").with(CONDITIONAL),
-        Route.delete(KEY, writing(this::delete)).with(CONDITIONAL),
+        Route.get(KEY, reading(this::get)).taking("consistency").scoped(owned),
+        Route.put(KEY, writing(this::write))
+            .taking("ttl", "session", "add")
+            .with(CONDITIONAL)
+            .scoped(owned),
+        Route.delete(KEY, writing(this::delete)).with(CONDITIONAL).scoped(owned),
         Route.get(NAMESPACE, reading(this::read))
-            .taking("prefix", "after", "limit", "consistency", "usage", "watch", "since"),
-        Route.post(NAMESPACE, writing(this::commit)).with(CONDITIONAL),
-        Route.put(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE),
-        Route.delete(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE),
-        Route.get("/v1/memory", this::namespaces).taking("prefix", "after", "consistency"));
+            .taking("prefix", "after", "limit", "consistency", "usage", "watch", "since")
+            .scoped(owned),
+        Route.post(NAMESPACE, writing(this::commit)).with(CONDITIONAL).scoped(owned),
+        Route.put(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE).scoped(owned),
+        Route.delete(NAMESPACE, MemoryRoutes::noKey).with(Route.Trait.MISTAKE).scoped(owned),
+        Route.get("/v1/memory", this::namespaces)
+            .taking("prefix", "after", "consistency")
+            .scoped(ScopeRule.listing("prefix")));
   }
 
   private static CompletionStage<Response> noKey(Call call) {

@@ -3,9 +3,13 @@ package dev.mesh.http;
 import dev.mesh.http.access.AccessControl;
 import dev.mesh.http.access.Tokens;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.passes.PassRoutes;
+import dev.mesh.http.passes.Passes;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
 import dev.mesh.http.route.Router;
+import dev.mesh.http.route.ScopeRule;
+import dev.mesh.http.scope.Admission;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.values.Transfers;
 import dev.mesh.http.wire.Exchange;
@@ -27,8 +31,8 @@ import java.util.stream.Stream;
  * constructor lists.
  *
  * <p>To add a route, write it in the class of its group, or write a new class and list it here.
- * Then describe it for {@link OpenApiRoutes}. If the route needs something new from the peer, add a
- * method to {@link ServedPeer}.
+ * Then describe it for {@link OpenApiRoutes}. It refuses scoped tokens until it has a {@link
+ * ScopeRule}. If the route needs something new from the peer, add a method to {@link ServedPeer}.
  */
 final class MeshRoutes implements AutoCloseable {
   private static final Set<String> PROBES = Set.of("/", "/v1/ready", "/v1/health", "/metrics");
@@ -43,33 +47,37 @@ final class MeshRoutes implements AutoCloseable {
    */
   MeshRoutes(ServedPeer mesh, HttpSettings settings, Executor threads) {
     Tokens tokens = new Tokens(mesh);
+    Admission admission = new Admission(mesh, tokens);
     this.metrics = new MetricRoutes(mesh, threads);
     this.events = new EventRoutes(mesh.events(), threads);
     Transfers transfers = new Transfers(mesh, threads);
     Inliner inliner = new Inliner(transfers);
     this.routes =
         Stream.of( // the busiest come first, because the router tries them in this order
-                new TaskRoutes(mesh, settings, inliner).routes(),
-                new WorkRoutes(mesh, settings, inliner).routes(),
-                new SignalRoutes(mesh, settings.maxWait(), inliner).routes(),
+                new TaskRoutes(mesh, settings, inliner, admission).routes(),
+                new WorkRoutes(mesh, settings, inliner, admission).routes(),
+                new SignalRoutes(mesh, settings.maxWait(), inliner, admission).routes(),
                 new MemoryRoutes(mesh).routes(),
                 new LockRoutes(mesh, settings).routes(),
                 new StatusRoutes(mesh).routes(),
                 new TaskGroupRoutes(mesh, settings).routes(),
                 new StreamRoute(mesh, settings.maxWait()).routes(),
                 transfers.routes(),
+                new PassRoutes(mesh, new Passes(mesh, tokens, settings.keys()), settings.maxWait())
+                    .routes(),
                 new RepairRoutes(mesh).routes(),
                 new RetentionRoutes(mesh).routes(),
                 new FailureRoutes(mesh).routes(),
                 new KindRoutes(mesh).routes(),
                 new TurnRoutes(mesh).routes(),
-                new ScheduleRoutes(mesh).routes(),
+                new ScheduleRoutes(mesh, admission).routes(),
                 new DecisionRoutes(mesh, settings).routes(),
-                List.of(new McpRoute(mesh, threads).route(), new AgentsRoute(mesh).route()),
+                List.of(
+                    new McpRoute(mesh, admission, threads).route(), new AgentsRoute(mesh).route()),
                 metrics.routes(),
                 events.routes(),
                 new OperatorRoutes(mesh).routes(),
-                new TokenRoutes(tokens).routes(),
+                new TokenRoutes(mesh, tokens).routes(),
                 new KeyRoutes(mesh, settings.keys()).routes(),
                 new BackupRoutes(mesh).routes(),
                 new PageRoutes().routes(),
@@ -81,7 +89,8 @@ final class MeshRoutes implements AutoCloseable {
         new Router(
             routes,
             new AccessControl(
-                settings.host(), settings.keys().map(keys -> tokens), settings.sharedToken()));
+                settings.host(), settings.keys().map(keys -> tokens), settings.sharedToken()),
+            settings.isAudited());
   }
 
   List<Route> all() {

@@ -4,12 +4,16 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import dev.mesh.client.RemoteSchedule;
 import dev.mesh.client.RemoteSchedules;
+import dev.mesh.http.access.Scope;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
+import dev.mesh.http.scope.Admission;
 import dev.mesh.served.ServedPeer;
+import dev.mesh.task.Task;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.schedule.Schedule.Missed;
@@ -30,33 +34,60 @@ import java.util.stream.Stream;
 /** The routes below {@code /v1/schedules}: list, read, put, pause, run and remove schedules. */
 final class ScheduleRoutes {
   private final ServedPeer mesh;
+  private final Admission admission;
 
-  ScheduleRoutes(ServedPeer mesh) {
+  ScheduleRoutes(ServedPeer mesh, Admission admission) {
     this.mesh = mesh;
+    this.admission = admission;
   }
 
   List<Route> routes() {
-    return List.of(
+    Route list =
         Route.get("/v1/schedules", this::list)
             .taking("after", "limit")
-            .with(Route.Trait.OWN_PARAMETERS),
-        Route.get("/v1/schedules/{name}", call -> get(call.path("name"))),
-        Route.put("/v1/schedules/{name}", call -> put(call.path("name"), call.json()))
-            .taking(NewTask.TAGGED, NewTask.WITH_HEADERS),
-        Route.delete("/v1/schedules/{name}", call -> remove(call.path("name"))),
-        Route.post(
-            "/v1/schedules/{name}/pause", call -> ok(mesh.schedules().pause(call.path("name")))),
-        Route.post(
-            "/v1/schedules/{name}/resume", call -> ok(mesh.schedules().resume(call.path("name")))),
-        Route.post("/v1/schedules/{name}/run", call -> run(call.path("name"))));
+            .with(Route.Trait.OWN_PARAMETERS)
+            .scoped(ScopeRule.FILTERED);
+    Stream<Route> byName =
+        Stream.of(
+            Route.get("/v1/schedules/{name}", call -> get(call.path("name"))),
+            Route.put("/v1/schedules/{name}", this::put)
+                .taking(NewTask.TAGGED, NewTask.WITH_HEADERS),
+            Route.delete("/v1/schedules/{name}", call -> remove(call.path("name"))),
+            Route.post(
+                "/v1/schedules/{name}/pause",
+                call -> ok(mesh.schedules().pause(call.path("name")))),
+            Route.post(
+                "/v1/schedules/{name}/resume",
+                call -> ok(mesh.schedules().resume(call.path("name")))),
+            Route.post("/v1/schedules/{name}/run", call -> run(call.path("name"))));
+    ScopeRule owned = ScopeRule.owning("name", "the schedule");
+    return Stream.concat(Stream.of(list), byName.map(it -> it.scoped(owned))).toList();
   }
 
   private CompletionStage<Response> list(Call call) {
     int limit =
         call.number("limit", 1, Schedules.MAX_PAGE).map(Long::intValue).orElse(Schedules.MAX_PAGE);
-    return mesh.schedules()
-        .page(call.parameter("after"), limit)
+    return page(mesh, call.caller().scope(), call.parameter("after"), limit)
         .thenApply(page -> write(page, limit));
+  }
+
+  /** Reads a page of the schedules that a scope owns. These follow its prefix without a gap. */
+  static CompletionStage<Schedules.Page> page(
+      ServedPeer mesh, Optional<Scope> scope, Optional<String> after, int limit) {
+    if (scope.isEmpty()) {
+      return mesh.schedules().page(after, limit);
+    }
+    String prefix = scope.get().prefix();
+    return mesh.schedules()
+        .page(Optional.of(after.filter(it -> it.compareTo(prefix) > 0).orElse(prefix)), limit)
+        .thenApply(
+            page -> {
+              List<ScheduleStatus> own =
+                  page.schedules().stream()
+                      .filter(it -> scope.get().owns(it.schedule().name()))
+                      .toList();
+              return new Schedules.Page(own, page.more() && own.size() == page.schedules().size());
+            });
   }
 
   private CompletionStage<Response> get(String name) {
@@ -68,9 +99,12 @@ final class ScheduleRoutes {
     return status.thenApply(it -> JsonResponses.ok(Wire.write(stateOf(it))));
   }
 
-  private CompletionStage<Response> put(String name, JsonNode json) {
-    RemoteSchedules.Request asked = Wire.parse("a schedule", json, RemoteSchedules.Request.class);
-    Schedule schedule = read(name, asked);
+  private CompletionStage<Response> put(Call call) {
+    String name = call.path("name");
+    RemoteSchedules.Request asked =
+        Wire.parse("a schedule", call.json(), RemoteSchedules.Request.class);
+    // A schedule keeps only the time until the deadline, which it measures by this machine's clock.
+    Task task = NewTask.parse(asked.task(), Instant.now());
     // Earlier releases accept an id, so it is not refused.
     Optional<String> warning =
         JsonFields.text(asked.task(), "id")
@@ -78,8 +112,11 @@ final class ScheduleRoutes {
                 id ->
                     "the task's id '%s' is ignored, because each run gets the id %s:TIME; leave it out"
                         .formatted(id, name));
-    return mesh.schedules()
-        .put(schedule)
+    // The runs need no token, so this is the only check of their task. Their ids begin with the
+    // name.
+    return admission
+        .admit(call.caller(), call.caller().scope().isPresent() ? task.id(name) : task)
+        .thenCompose(admitted -> mesh.schedules().put(read(name, asked, admitted)))
         .thenApply(
             next -> JsonResponses.ok(Wire.write(new RemoteSchedules.Stored(name, warning, next))));
   }
@@ -96,9 +133,8 @@ final class ScheduleRoutes {
         .thenApply(removed -> JsonResponses.ok(gone(name, removed)));
   }
 
-  private static Schedule read(String name, RemoteSchedules.Request asked) {
-    // A schedule keeps only the time until the deadline, which it measures by this machine's clock.
-    Schedule schedule = Schedule.of(name, asked.when(), NewTask.parse(asked.task(), Instant.now()));
+  private static Schedule read(String name, RemoteSchedules.Request asked, Task task) {
+    Schedule schedule = Schedule.of(name, asked.when(), task);
     return schedule
         .zone(asked.zone().map(ScheduleRoutes::zone).orElse(schedule.zone()))
         .missed(

@@ -7,6 +7,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.CountsJson;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.KeySpace;
@@ -28,7 +29,8 @@ final class StatusRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get("/v1/health", Route.atOnce(call -> JsonResponses.ok(Wire.write(mesh.health())))),
+        Route.get("/v1/health", Route.atOnce(call -> JsonResponses.ok(Wire.write(mesh.health()))))
+            .scoped(ScopeRule.NOTHING_OWNED),
         Route.get("/v1/ready", Route.atOnce(call -> ready())).with(Route.Trait.PROBE),
         Route.get("/v1/status", call -> status()));
   }

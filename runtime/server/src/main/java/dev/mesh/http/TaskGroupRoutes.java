@@ -6,6 +6,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskGroup;
@@ -32,10 +33,16 @@ final class TaskGroupRoutes {
   }
 
   List<Route> routes() {
+    ScopeRule owned = ScopeRule.owning("name", "the group");
     return List.of(
-        Route.get("/v1/groups", this::list).taking("prefix", "after", "limit", "open"),
-        Route.get("/v1/groups/{name}", this::read).taking("wait"),
-        Route.delete("/v1/groups/{name}", call -> count(tasks().cancelGroup(call.path("name")))),
+        Route.get("/v1/groups", this::list)
+            .taking("prefix", "after", "limit", "open")
+            .scoped(ScopeRule.listing("prefix")),
+        Route.get("/v1/groups/{name}", this::read).taking("wait").scoped(owned),
+        Route.delete(
+                "/v1/groups/{name}",
+                call -> count(call.caller().callsTo(tasks()).cancelGroup(call.path("name"))))
+            .scoped(owned),
         Route.post("/v1/groups/{name}/begin", this::begin),
         Route.post(
             "/v1/groups/{name}/end",

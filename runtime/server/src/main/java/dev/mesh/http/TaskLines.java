@@ -3,6 +3,7 @@ package dev.mesh.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.LineSplitter;
@@ -11,9 +12,11 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.json.Submission;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
+import dev.mesh.http.scope.Admission;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.persistence.Errors;
+import dev.mesh.persistence.Stages;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -32,6 +35,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Submits tasks that arrive as NDJSON, one on each line, and answers with one line for each task in
@@ -47,6 +51,7 @@ import java.util.function.Function;
 final class TaskLines implements Exchange.BodyReader {
   static final String TYPE = "application/x-ndjson";
 
+  private static final String ACTION = "POST /v1/tasks";
   private static final int MAX_UNANSWERED = 1_000;
   private static final long MAX_UNSENT_BYTES = 16 << 20;
 
@@ -59,6 +64,9 @@ final class TaskLines implements Exchange.BodyReader {
   /** A valid line, and the answer that it will get. */
   private record Line(long number, int size, Submission sent, CompletableFuture<Answer> answer) {}
 
+  /** A line after the check of its scope. Either {@code admitted} or {@code refusal} is null. */
+  private record Checked(Line line, Submission admitted, Throwable refusal) {}
+
   /** An answer, and whether a large result must take the place of its reference. */
   @SuppressWarnings("ArrayRecordComponent")
   private record Answer(byte[] line, boolean hasReference) {}
@@ -68,6 +76,7 @@ final class TaskLines implements Exchange.BodyReader {
   private final Exchange exchange;
   private final Tasks tasks;
   private final Function<byte[], Submission> parser;
+  private final Admission admission;
   private final HttpSettings settings;
   private final Optional<Duration> wait;
   private final Outlet out;
@@ -90,6 +99,7 @@ final class TaskLines implements Exchange.BodyReader {
       Call call,
       Tasks tasks,
       Function<byte[], Submission> parser,
+      Admission admission,
       HttpSettings settings,
       Inliner inliner,
       Optional<Duration> wait,
@@ -99,6 +109,7 @@ final class TaskLines implements Exchange.BodyReader {
     this.exchange = call.exchange();
     this.tasks = tasks;
     this.parser = parser;
+    this.admission = admission;
     this.settings = settings;
     this.wait = wait;
     this.out = out;
@@ -109,14 +120,16 @@ final class TaskLines implements Exchange.BodyReader {
       Call call,
       Tasks tasks,
       Function<byte[], Submission> parser,
+      Admission admission,
       HttpSettings settings,
       Inliner inliner,
       Optional<Duration> wait) {
+    call.audit().countAs(Audit.Kind.QUIET); // each task gets a line
     return Response.stream(
         TYPE,
         out -> {
           out.reportFailureAs(problem -> line(problem.json()));
-          new TaskLines(call, tasks, parser, settings, inliner, wait, out).step();
+          new TaskLines(call, tasks, parser, admission, settings, inliner, wait, out).step();
         });
   }
 
@@ -142,6 +155,7 @@ final class TaskLines implements Exchange.BodyReader {
       unsubmitted.add(new Line(line.number(), json.length, sent.tracedBy(call), answer));
       heldBytes += json.length;
     } catch (RuntimeException e) {
+      call.audit().part(ACTION, Audit.Kind.CHANGE).ended(e);
       settle(answer, refusal(line.number(), e));
     }
   }
@@ -157,7 +171,7 @@ final class TaskLines implements Exchange.BodyReader {
   /** Does whatever can be done now: submits, answers, and reads on or pauses. */
   private void step() {
     while (!isSubmitting && !unsubmitted.isEmpty()) {
-      submit(withoutRefusedKeys(takeBatch()));
+      admit(takeBatch());
     }
     while (!isWritingValue && !answers.isEmpty() && answers.peek().isDone()) {
       Answer answer = answers.remove().join();
@@ -263,6 +277,40 @@ final class TaskLines implements Exchange.BodyReader {
     return batch;
   }
 
+  /** Submits the lines of a batch that are within the caller's scope, and refuses the others. */
+  private void admit(List<Line> batch) {
+    if (call.caller().scope().isEmpty()) {
+      submit(withoutRefusedKeys(batch));
+      return;
+    }
+    isSubmitting = true;
+    Stages.each(
+            batch,
+            line ->
+                line.sent()
+                    .admitted(admission, call.caller())
+                    .handle((sent, failure) -> new Checked(line, sent, failure)))
+        .thenAcceptAsync(
+            all -> {
+              isSubmitting = false;
+              submit(withoutRefusedKeys(all.stream().flatMap(this::unlessRefused).toList()));
+              step();
+            },
+            exchange.eventLoop());
+  }
+
+  private Stream<Line> unlessRefused(Checked checked) {
+    Line line = checked.line();
+    if (checked.refusal() == null) {
+      return Stream.of(new Line(line.number(), line.size(), checked.admitted(), line.answer()));
+    } else if (Problem.of(checked.refusal()).retryAfterSeconds().isPresent()) {
+      refusedKeys.add(line.sent().task());
+    }
+    heldBytes -= line.size();
+    refuse(line, checked.refusal());
+    return Stream.empty();
+  }
+
   /** Refuses the lines that would overtake a refused line of their key, and returns the others. */
   private List<Line> withoutRefusedKeys(List<Line> batch) {
     List<Line> others = new ArrayList<>(batch.size());
@@ -326,6 +374,7 @@ final class TaskLines implements Exchange.BodyReader {
   }
 
   private void accept(Line line, Submission.Accepted accepted) {
+    call.audit().part(ACTION, Audit.Kind.CHANGE, line.sent().task().id(), null);
     CompletableFuture<Answer> answer = line.answer(); // the line's payload is not kept
     describe(accepted.submitted().view())
         .thenAccept(
@@ -346,6 +395,7 @@ final class TaskLines implements Exchange.BodyReader {
   }
 
   private void refuse(Line line, Throwable failure) {
+    call.audit().part(ACTION, Audit.Kind.CHANGE, line.sent().task().id(), failure);
     settle(line.answer(), refusal(line.number(), failure).put("id", line.sent().task().id()));
   }
 

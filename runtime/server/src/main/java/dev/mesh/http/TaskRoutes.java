@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
@@ -13,6 +14,9 @@ import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.HeaderChecks;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
+import dev.mesh.http.scope.Admission;
+import dev.mesh.http.scope.Reach;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.data.LargeValue;
@@ -50,9 +54,13 @@ final class TaskRoutes {
   private final ServedPeer mesh;
   private final HttpSettings settings;
   private final Inliner inliner;
+  private final Admission admission;
+  private final Reach reach;
 
-  TaskRoutes(ServedPeer mesh, HttpSettings settings, Inliner inliner) {
+  TaskRoutes(ServedPeer mesh, HttpSettings settings, Inliner inliner, Admission admission) {
     this.inliner = inliner;
+    this.admission = admission;
+    this.reach = new Reach(mesh);
     this.mesh = mesh;
     this.settings = settings;
   }
@@ -61,16 +69,24 @@ final class TaskRoutes {
     return List.of(
         Route.post("/v1/tasks", this::submit)
             .taking("wait", NewTask.TAGGED, NewTask.WITH_HEADERS)
-            .with(Route.Trait.OWN_BODY),
-        Route.get("/v1/tasks/{id}", this::readOne).taking("wait"),
-        Route.get(
-                "/v1/tasks",
-                call -> call.query().containsKey("ids") ? readSeveral(call) : list(call))
-            .taking(TaskListRoute.parametersWith("wait")),
-        Route.delete("/v1/tasks/{id}", this::cancel).taking("ifOpen"),
-        Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))),
-        Route.post("/v1/tasks/{id}/retry", this::retry),
-        Route.post("/v1/tasks/{id}/skip", call -> answer(call, tasks().skip(id(call)))));
+            .with(Route.Trait.OWN_BODY)
+            .scoped(ScopeRule.IN_HANDLER),
+        Route.get("/v1/tasks/{id}", this::readOne).taking("wait").scoped(reach.reads()),
+        Route.get("/v1/tasks", call -> isByIds(call) ? readSeveral(call) : list(call))
+            .taking(TaskListRoute.parametersWith("wait"))
+            .scoped(
+                (call, scope) ->
+                    (isByIds(call) ? ScopeRule.IN_HANDLER : ScopeRule.listing("idPrefix"))
+                        .apply(call, scope)),
+        Route.delete("/v1/tasks/{id}", this::cancel).taking("ifOpen").scoped(reach.changes()),
+        Route.get("/v1/tasks/{id}/handler", call -> handler(id(call))).scoped(reach.reads()),
+        Route.post("/v1/tasks/{id}/retry", this::retry).scoped(reach.changes()),
+        Route.post("/v1/tasks/{id}/skip", call -> answer(call, tasks().skip(id(call))))
+            .scoped(reach.changes()));
+  }
+
+  private static boolean isByIds(Call call) {
+    return call.query().containsKey("ids");
   }
 
   private static String id(Call call) {
@@ -79,12 +95,13 @@ final class TaskRoutes {
 
   private CompletionStage<Response> cancel(Call call) {
     boolean ifOpen = call.flag("ifOpen").orElse(false);
-    return answer(call, ifOpen ? tasks().cancelIfOpen(id(call)) : tasks().cancel(id(call)));
+    return answer(call, call.caller().callsTo(tasks()).cancel(id(call), ifOpen));
   }
 
   /** Clients log the field {@code warning}, so that nobody misses what a retry leaves wrong. */
   private CompletionStage<Response> retry(Call call) {
-    return tasks()
+    return call.caller()
+        .callsTo(tasks())
         .retry(id(call))
         .thenCompose(
             view -> {
@@ -110,7 +127,7 @@ final class TaskRoutes {
     return switch (type) {
       case TaskLines.TYPE ->
           CompletableFuture.completedStage(
-              TaskLines.response(call, tasks(), parser, settings, inliner, wait));
+              TaskLines.response(call, tasks(), parser, admission, settings, inliner, wait));
       case JsonResponses.TYPE ->
           call.exchange().readBody().thenCompose(body -> submitOne(call, body, parser, wait));
       default ->
@@ -134,6 +151,14 @@ final class TaskRoutes {
     Tasks tasks = tasks();
     call.exchange().memory().checkFits(Json.treeBytes(body));
     Submission task = parser.apply(body).tracedBy(call);
+    return task.admitted(admission, call.caller())
+        .whenComplete(
+            (it, refusal) -> call.audit().about((refusal == null ? it : task).task().id()))
+        .thenCompose(it -> submit(call, tasks, it, wait));
+  }
+
+  private CompletionStage<Response> submit(
+      Call call, Tasks tasks, Submission task, Optional<Duration> wait) {
     return wait.isPresent() && tasks instanceof WatchedSubmissions calls
         ? watch(call, tasks, task, calls, wait.get())
         : task.enqueue(tasks)
@@ -252,10 +277,32 @@ final class TaskRoutes {
     Tasks tasks = tasks();
     boolean isBrief = wait.isEmpty() && call.prefersMinimal();
     return Stages.each(
-            ids, id -> orError(id, isBrief ? BriefReads.glance(tasks, id) : find(tasks, id, wait)))
+            ids,
+            id ->
+                orError(
+                    id,
+                    reach
+                        .readable(call.caller(), id)
+                        .exceptionally(
+                            refusal -> {
+                              throw asAbsent(call, id, refusal);
+                            })
+                        .thenCompose(
+                            own ->
+                                isBrief ? BriefReads.glance(tasks, own) : find(tasks, own, wait))))
         .thenCompose(
             all -> inliner.answer(call, 200, JsonNodeFactory.instance.arrayNode().addAll(all)))
         .thenApply(it -> JsonResponses.markStale(isReadOnly(), it));
+  }
+
+  /** Workers check their leases in one call, which a task that has gone must not fail. */
+  private static Problem asAbsent(Call call, String id, Throwable refusal) {
+    Problem problem = Problem.of(refusal);
+    if (problem.status() != 403) {
+      return problem;
+    }
+    call.audit().part("GET /v1/tasks/{id}", Audit.Kind.READ, id, problem);
+    return new Problem(404, "not-found", problem.getMessage());
   }
 
   private static CompletionStage<JsonNode> orError(String id, CompletionStage<TaskView> found) {
@@ -265,7 +312,7 @@ final class TaskRoutes {
             return TaskJson.write(task).without("history");
           }
           Problem problem = Problem.of(failure);
-          if (problem.status() == 404 || problem.status() == 410) {
+          if (problem.isAboutAbsence()) {
             return problem.json().put("id", id);
           }
           throw problem;

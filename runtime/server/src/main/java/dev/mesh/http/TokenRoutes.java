@@ -1,29 +1,40 @@
 package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.operator.Done;
 import dev.mesh.client.operator.Token;
+import dev.mesh.client.operator.TokenScope;
+import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
+import dev.mesh.http.access.Scope;
 import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
+import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.memory.Consistency;
-import dev.mesh.wire.JsonFields;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.Wire;
-import dev.mesh.wire.WireException;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The routes below {@code /v1/tokens}: make, list and revoke tokens. */
 final class TokenRoutes {
+  /** The most schedules that the answer to a revocation names. */
+  private static final int MAX_NAMED = 20;
+
+  private final ServedPeer mesh;
   private final Tokens tokens;
 
-  TokenRoutes(Tokens tokens) {
+  TokenRoutes(ServedPeer mesh, Tokens tokens) {
+    this.mesh = mesh;
     this.tokens = tokens;
   }
 
@@ -31,28 +42,44 @@ final class TokenRoutes {
     Stream<Route> ofAdmins =
         Stream.of(
                 Route.get("/v1/tokens", call -> list()),
-                Route.post("/v1/tokens", call -> add(call.json())),
+                Route.post("/v1/tokens", this::add),
                 Route.delete("/v1/tokens/{name}", call -> revoke(call.path("name"))))
             .map(route -> route.needing(Role.ADMIN));
     return Stream.concat(
             ofAdmins,
             Stream.of(
-                Route.get(
-                    "/v1/caller",
-                    Route.atOnce(call -> JsonResponses.ok(Wire.write(call.caller()))))))
+                Route.get("/v1/caller", Route.atOnce(call -> describe(call.caller())))
+                    .scoped(ScopeRule.NOTHING_OWNED)))
         .toList();
   }
 
-  private CompletionStage<Response> add(JsonNode json) {
-    JsonFields.refuseUnknown("a token", json, Set.of("name", "role"));
-    String name =
-        JsonFields.text(json, "name")
-            .orElseThrow(() -> WireException.missing("name", "\"reviewer\""));
-    Role role = JsonFields.text(json, "role").map(Role::parse).orElse(Role.WORK);
+  private static Response describe(Caller caller) {
+    ObjectNode json = JsonResponses.object();
+    caller.name().ifPresent(it -> json.put("name", it));
+    return JsonResponses.ok(
+        Wire.addTo(json.put("role", caller.role().text()), limitsOf(caller.scope())));
+  }
+
+  private static TokenScope limitsOf(Optional<Scope> scope) {
+    return scope.map(Scope::limits).orElse(TokenScope.NONE);
+  }
+
+  private CompletionStage<Response> add(Call call) {
+    JsonNode json = call.json();
+    TokenScope.Request asked = Wire.parse("a token", json, TokenScope.Request.class);
+    if (json.path("onlyKinds").isArray() && json.path("onlyKinds").isEmpty()) {
+      throw Problem.invalid(
+          "'onlyKinds' is empty; name some, or leave the field out for all kinds");
+    }
+    call.audit().about(asked.name());
+    Role role = asked.role().map(Role::parse).orElse(Role.WORK);
     return tokens
-        .add(name, role)
-        .thenApply(secret -> new Token(name, role.text(), Optional.of(secret), Optional.empty()))
-        .thenApply(token -> JsonResponses.json(201, Wire.write(token)));
+        .add(asked.name(), role, Scope.of(asked.scope()))
+        .thenApply(
+            secret -> new Token(asked.name(), role.text(), Optional.of(secret), Optional.empty()))
+        .thenApply(
+            token ->
+                JsonResponses.json(201, Wire.write(new TokenScope.Listed(token, asked.scope()))));
   }
 
   private CompletionStage<Response> list() {
@@ -63,9 +90,10 @@ final class TokenRoutes {
   }
 
   private CompletionStage<Response> revoke(String name) {
+    Optional<Scope> team = tokens.scopeOf(name).filter(it -> !it.isLimitedToKinds());
     return tokens
         .revoke(name)
-        .thenApply(
+        .thenCompose(
             existed -> {
               if (!existed) {
                 throw new Problem(
@@ -73,14 +101,34 @@ final class TokenRoutes {
                     "not-found",
                     "there is no token '%s'; 'mesh token list' shows the names".formatted(name));
               }
-              String message =
-                  "token '%s' is revoked; peers that reach a majority refuse it within 5 seconds"
-                      .formatted(name);
-              return JsonResponses.ok(Wire.write(new Done.Revoked(name, message)));
-            });
+              return team.map(this::warnOfSchedules).orElse(CompletableFuture.completedStage(""));
+            })
+        .thenApply(
+            warning ->
+                "token '%s' is revoked; peers that reach a majority refuse it within 5 seconds%s"
+                    .formatted(name, warning))
+        .thenApply(message -> JsonResponses.ok(Wire.write(new Done.Revoked(name, message))));
   }
 
-  private static Token listed(Tokens.Stored it) {
-    return new Token(it.name(), it.role().text(), Optional.empty(), Optional.of(it.created()));
+  /** Schedules run without a token, so they outlive the token that has made them. */
+  private CompletionStage<String> warnOfSchedules(Scope team) {
+    return ScheduleRoutes.page(mesh, Optional.of(team), Optional.empty(), MAX_NAMED)
+        .thenApply(
+            page ->
+                page.schedules().isEmpty()
+                    ? ""
+                    : ". The team's schedules go on: %s%s"
+                        .formatted(
+                            page.schedules().stream()
+                                .map(it -> it.schedule().name())
+                                .collect(Collectors.joining(", ")),
+                            page.more() ? " and more" : ""))
+        .exceptionally(failure -> ". The team's schedules go on; 'mesh schedule list' shows them");
+  }
+
+  private static TokenScope.Listed listed(Tokens.Stored it) {
+    return new TokenScope.Listed(
+        new Token(it.name(), it.role().text(), Optional.empty(), Optional.of(it.created())),
+        limitsOf(it.scope()));
   }
 }

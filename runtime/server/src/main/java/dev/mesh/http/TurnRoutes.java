@@ -6,6 +6,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.KeySearch;
 import dev.mesh.task.Task;
@@ -18,10 +19,14 @@ import java.util.concurrent.CompletionStage;
 record TurnRoutes(ServedPeer mesh) {
 
   List<Route> routes() {
+    ScopeRule owned = ScopeRule.owning("key", "the key");
     return List.of(
-        Route.get("/v1/serial-keys/{key}", call -> answer(mesh.tasks().key(call.path("key")))),
-        Route.get("/v1/serial-keys", this::list).taking("prefix", "largestFirst", "limit", "after"),
-        Route.get("/v1/serial-keys/{key}/queue", this::queue).taking("after"),
+        Route.get("/v1/serial-keys/{key}", call -> answer(mesh.tasks().key(call.path("key"))))
+            .scoped(owned),
+        Route.get("/v1/serial-keys", this::list)
+            .taking("prefix", "largestFirst", "limit", "after")
+            .scoped(ScopeRule.listing("prefix")),
+        Route.get("/v1/serial-keys/{key}/queue", this::queue).taking("after").scoped(owned),
         Route.delete("/v1/serial-keys/{key}/state", this::deleteState)
             .taking("version")
             .needing(Role.ADMIN),

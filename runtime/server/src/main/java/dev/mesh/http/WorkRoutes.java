@@ -5,12 +5,16 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.json.ClaimJson;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
+import dev.mesh.http.scope.Admission;
+import dev.mesh.http.scope.Reach;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.values.OldJavaWorkers;
 import dev.mesh.persistence.Stages;
@@ -50,6 +54,9 @@ import java.util.stream.Stream;
  */
 final class WorkRoutes {
 
+  private static final String STEPS = "/v1/tasks/{id}/steps";
+  private static final String RESULT = "/v1/tasks/{id}/result";
+
   private static final int MAX_RESULTS = 100;
 
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(30);
@@ -57,24 +64,26 @@ final class WorkRoutes {
   private final ServedPeer mesh;
   private final HttpSettings settings;
   private final Inliner inliner;
+  private final Admission admission;
 
-  WorkRoutes(ServedPeer mesh, HttpSettings settings, Inliner inliner) {
+  WorkRoutes(ServedPeer mesh, HttpSettings settings, Inliner inliner, Admission admission) {
     this.inliner = inliner;
+    this.admission = admission;
     this.mesh = mesh;
     this.settings = settings;
   }
 
   List<Route> routes() {
-    return List.of(
-        Route.post("/v1/work", this::work),
-        Route.post("/v1/work/reports", this::reports),
-        Route.post("/v1/tasks/{id}/steps", this::storeSteps),
-        Route.get("/v1/tasks/{id}/steps", this::readSteps)
-            .taking("token", "from")
-            .needing(Role.WORK),
-        Route.post("/v1/tasks/{id}/progress", this::renew),
-        Route.post("/v1/tasks/{id}/return", this::giveBack),
-        Route.post("/v1/tasks/{id}/result", this::result));
+    return Stream.of(
+            Route.post("/v1/work", this::work).audited(Audit.Kind.QUIET),
+            Route.post("/v1/work/reports", this::reports).audited(Audit.Kind.QUIET),
+            Route.post(STEPS, this::storeSteps).audited(Audit.Kind.WORK),
+            Route.get(STEPS, this::readSteps).taking("token", "from").needing(Role.WORK),
+            Route.post("/v1/tasks/{id}/progress", this::renew).audited(Audit.Kind.QUIET),
+            Route.post("/v1/tasks/{id}/return", this::giveBack).audited(Audit.Kind.WORK),
+            Route.post(RESULT, this::result).audited(Audit.Kind.WORK))
+        .map(route -> route.scoped(ScopeRule.IN_HANDLER)) // see Caller.checkHolds
+        .toList();
   }
 
   /**
@@ -108,7 +117,7 @@ final class WorkRoutes {
 
   private CompletionStage<Response> recordAll(
       Call call, List<Result> results, Supplier<CompletionStage<Response>> then) {
-    return Stages.each(results, result -> record(call.caller(), result))
+    return Stages.each(results, result -> record(call, result))
         .thenApply(refusals -> refusals.stream().flatMap(Optional::stream).toList())
         .thenCompose(
             refusals ->
@@ -128,9 +137,16 @@ final class WorkRoutes {
           "the header Mesh-Session is '%.60s'; send it only as 'kept', with a claim that has a session"
               .formatted(session.get()));
     }
-    return (session.isPresent()
-            ? claims.claimRunsUnderKeptSession(claim, abandoned)
-            : claims.claimRuns(claim, abandoned))
+    claim.task().ifPresent(call.audit()::about);
+    return new Reach(mesh)
+        .claim(
+            call.caller(),
+            claim,
+            it ->
+                session.isPresent()
+                    ? claims.claimRunsUnderKeptSession(it, abandoned)
+                    : claims.claimRuns(it, abandoned))
+        .thenApply(runs -> audited(call, runs))
         .thenCompose(
             runs -> OldJavaWorkers.readable(call, claim, runs, claims, inliner.transfers()))
         .thenCompose(
@@ -140,6 +156,17 @@ final class WorkRoutes {
                     : ClaimJson.writeForInlining(claims, runs))
         .thenCompose(
             tasks -> inliner.answer(call, 200, JsonNodeFactory.instance.arrayNode().addAll(tasks)));
+  }
+
+  private static List<StepClaims.Run> audited(Call call, List<StepClaims.Run> runs) {
+    if (!runs.isEmpty()) {
+      call.audit().countAs(Audit.Kind.WORK);
+      for (StepClaims.Run run : runs) {
+        call.audit().about(run.task().id());
+        run.batch().forEach(it -> call.audit().about(it.task().id()));
+      }
+    }
+    return runs;
   }
 
   private static void checkCount(String field, List<?> all) {
@@ -158,10 +185,13 @@ final class WorkRoutes {
   /** A result that the mesh has not recorded. */
   private record Refusal(String id, Problem problem) {}
 
-  private CompletionStage<Optional<Refusal>> record(Caller caller, Result result) {
+  private CompletionStage<Optional<Refusal>> record(Call call, Result result) {
+    String action = result.output().outcome() == Outcome.STEP ? "POST " + STEPS : "POST " + RESULT;
     return CompletableFuture.completedStage(result)
-        .thenCompose(it -> caller.checkHolds(tasks(), it.id(), it.token()))
-        .thenCompose(held -> claims().reportBriefly(result.id(), result.token(), result.output()))
+        .thenCompose(it -> admitted(call, it))
+        .thenCompose(output -> claims().reportBriefly(result.id(), result.token(), output))
+        .whenComplete(
+            (task, failure) -> call.audit().part(action, Audit.Kind.WORK, result.id(), failure))
         .handle(
             (task, failure) ->
                 Optional.ofNullable(failure)
@@ -240,13 +270,12 @@ final class WorkRoutes {
 
   private CompletionStage<Response> result(Call call) {
     Result result = resultOf(call.path("id"), Wire.parse("a result", call.json(), RunReport.class));
-    return report(call.caller(), result).thenCompose(it -> reported(call, it));
+    return report(call, result).thenCompose(it -> reported(call, it));
   }
 
   private CompletionStage<Response> storeSteps(Call call) {
     NewSteps steps = Wire.parse("a report of steps", call.json(), NewSteps.class);
-    return report(call.caller(), stepsOf(call.path("id"), steps))
-        .thenCompose(it -> reported(call, it));
+    return report(call, stepsOf(call.path("id"), steps)).thenCompose(it -> reported(call, it));
   }
 
   private Result stepsOf(String id, NewSteps steps) {
@@ -258,10 +287,16 @@ final class WorkRoutes {
     return inliner.answer(call, 200, task.map(TaskJson::write).orElseGet(JsonResponses::object));
   }
 
-  private CompletionStage<Optional<TaskView>> report(Caller caller, Result result) {
-    return caller
+  private CompletionStage<Optional<TaskView>> report(Call call, Result result) {
+    return admitted(call, result)
+        .thenCompose(output -> claims().report(result.id(), result.token(), output));
+  }
+
+  private CompletionStage<RunOutput> admitted(Call call, Result result) {
+    return call.caller()
         .checkHolds(tasks(), result.id(), result.token())
-        .thenCompose(held -> claims().report(result.id(), result.token(), result.output()));
+        .thenCompose(
+            held -> admission.admit(call.caller(), call.audit(), result.id(), result.output()));
   }
 
   private CompletionStage<Response> readSteps(Call call) {

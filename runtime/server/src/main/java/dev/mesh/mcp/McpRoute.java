@@ -2,9 +2,12 @@ package dev.mesh.mcp;
 
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
+import dev.mesh.http.scope.Admission;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.Tools;
 import dev.mesh.served.ServedPeer;
@@ -24,6 +27,7 @@ public final class McpRoute {
   private static final int TREES = 7;
 
   private final ServedPeer mesh;
+  private final Admission admission;
   private final Executor threads;
 
   /**
@@ -34,18 +38,27 @@ public final class McpRoute {
   /**
    * @param threads runs the SDK and the tools, which would hold up an event loop
    */
-  public McpRoute(ServedPeer mesh, Executor threads) {
+  public McpRoute(ServedPeer mesh, Admission admission, Executor threads) {
+    this.admission = admission;
     this.mesh = mesh;
     this.threads = threads;
   }
 
-  /** Returns the route. Each tool checks the role that it needs. */
+  /**
+   * Returns the route. Each tool checks the role and the scope, and writes its own line of the
+   * audit log.
+   */
   public Route route() {
-    return Route.post("/mcp", this::answer).needing(Role.READ).with(Route.Trait.OWN_PARAMETERS);
+    return Route.post("/mcp", this::answer)
+        .needing(Role.READ)
+        .with(Route.Trait.OWN_PARAMETERS)
+        .audited(Audit.Kind.QUIET)
+        .scoped(ScopeRule.IN_HANDLER);
   }
 
   private CompletionStage<Response> answer(Call call) {
-    Agent agent = Agent.of(call.caller(), call.parameters(), call.exchange().abandoned());
+    Agent agent =
+        Agent.of(call.caller(), call.audit(), call.parameters(), call.exchange().abandoned());
     byte[] body = call.jsonBody();
     call.reserveTrees(body, TREES);
     String message =
@@ -58,6 +71,6 @@ public final class McpRoute {
 
   private CompletionStage<Endpoint> load(boolean allTools) {
     return CompletableFuture.supplyAsync(
-        () -> new Endpoint(mesh, new Tools(mesh, threads), allTools), threads);
+        () -> new Endpoint(mesh, new Tools(mesh, admission, threads), allTools), threads);
   }
 }

@@ -3,10 +3,13 @@ package dev.mesh.mcp;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.scope.Reach;
 import dev.mesh.mcp.tools.Agent;
 import dev.mesh.mcp.tools.LargeParts;
 import dev.mesh.mcp.tools.Tools;
@@ -21,6 +24,7 @@ import io.modelcontextprotocol.modern.server.McpRequestContext;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import reactor.core.publisher.Mono;
 
@@ -113,12 +117,22 @@ final class TasksExtension implements McpFeature {
     Tasks tasks = mesh.tasks();
     Agent agent = Sdk.agentOf(context.transportContext());
     tools.renewLease(agent);
+    Caller caller = agent.caller();
+    Reach reach = new Reach(mesh);
     if (context.method().equals(CANCEL)) {
-      agent.caller().checkRole(Role.WORK);
-      return tasks.cancel(id).thenApply(task -> JsonResponses.object());
+      return CompletableFuture.completedStage(Role.WORK)
+          .thenAccept(caller::checkRole)
+          .thenCompose(allowed -> reach.changeable(caller, id))
+          .thenCompose(own -> caller.callsTo(tasks).cancel(own, false))
+          .whenComplete(
+              (task, failure) -> agent.audit().part(CANCEL, Audit.Kind.CHANGE, id, failure))
+          .thenApply(task -> JsonResponses.object());
     }
-    return tasks
-        .get(id)
+    return reach
+        .readable(caller, id)
+        .thenCompose(tasks::get)
+        .whenComplete(
+            (task, failure) -> agent.audit().part(context.method(), Audit.Kind.READ, id, failure))
         .thenApply(
             task ->
                 context.method().equals(GET)

@@ -7,6 +7,7 @@ import dev.mesh.http.FakeTasks;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskCounts;
+import dev.mesh.task.calls.NamedCalls;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,7 +46,9 @@ class GroupRetryTest {
   }
 
   private GroupRetry.Outcome retry(String group, Optional<String> after) {
-    return join(GroupRetry.run(tasks, group, Instant.EPOCH.plusSeconds(1), after));
+    return join(
+        GroupRetry.run(
+            new NamedCalls(tasks, Optional.empty()), group, Instant.EPOCH.plusSeconds(1), after));
   }
 
   @Test

@@ -89,7 +89,8 @@ public final class FakePeer extends ServedPeer implements AutoCloseable {
         4096,
         Duration.ofSeconds(5),
         3,
-        4096);
+        4096,
+        true);
   }
 
   public String url() {

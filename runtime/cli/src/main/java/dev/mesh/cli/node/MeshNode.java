@@ -153,6 +153,9 @@ public final class MeshNode implements AutoCloseable {
         throw e;
       }
       try {
+        if (httpSettings.isAudited()) {
+          AuditFiles.openIn(settings.dataDir());
+        }
         node.startParts(httpSettings, beforeJoining);
         return node;
       } catch (RuntimeException e) {

@@ -7,6 +7,7 @@ import dev.mesh.client.EventStream;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Reply;
 import dev.mesh.client.Urls;
+import dev.mesh.wire.Wire;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -99,13 +100,13 @@ public record RemoteOperator(MeshClient client) {
   }
 
   /** Makes a token. The request is not repeated, because only its answer has the secret. */
-  public Reply<Token> addToken(String name, String role) {
-    JsonNode body = object().put("name", name).put("role", role);
+  public Reply<Token> addToken(String name, String role, TokenScope scope) {
+    JsonNode body = Wire.write(new TokenScope.Request(name, Optional.of(role), scope));
     return Reply.of(client.postOnce("/v1/tokens", body), Token.class);
   }
 
-  public List<Reply<Token>> tokens() {
-    return Reply.each(client.get("/v1/tokens"), Token.class);
+  public List<Reply<TokenScope.Listed>> tokens() {
+    return Reply.each(client.get("/v1/tokens"), TokenScope.Listed.class);
   }
 
   public Reply<Done.Revoked> revokeToken(String name) {

@@ -204,15 +204,20 @@ public final class ReportChecks {
         note.isChunk() ? "emit it in parts" : "leave the note out");
   }
 
+  private static void checkChild(String name, String check) {
+    checkName(name, EntryKind.of(name).isChild(), "a child, such as child:pay or run:1");
+    Task.checkStep(name.substring(name.indexOf(':') + 1));
+    require(
+        CHECK.matcher(check).matches(),
+        "the check of '%s' is not 1 to 120 letters, digits, '.', '_', '/' or '-'",
+        name);
+  }
+
   private static void check(StepRequest request) {
     if (request instanceof StepRequest.Child it) {
-      checkName(
-          it.name(), EntryKind.of(it.name()).isChild(), "a child, such as child:pay or run:1");
-      Task.checkStep(it.name().substring(it.name().indexOf(':') + 1));
-      require(
-          CHECK.matcher(it.check()).matches(),
-          "the check of '%s' is not 1 to 120 letters, digits, '.', '_', '/' or '-'",
-          it.name());
+      checkChild(it.name(), it.check());
+    } else if (((StepRequest.Plain) request).command() instanceof StepCommand.RefuseChild it) {
+      checkChild(it.name(), it.check());
     } else if (((StepRequest.Plain) request).command() instanceof StepCommand.StartTimer it) {
       checkName(
           it.name(), EntryKind.of(it.name()).isTimer(), "a timer, such as timer:late or sleep:1");

@@ -7,7 +7,7 @@ import dev.mesh.task.Task;
 
 /** What a handler adds to its history. A peer converts a child to a {@link StepCommand}, too. */
 public sealed interface StepRequest {
-  /** A {@link StepCommand.Store} or a {@link StepCommand.StartTimer}. */
+  /** Any command but a {@link StepCommand.StartChild}. */
   record Plain(StepCommand command) implements StepRequest {}
 
   /** A child, see {@link StepCommand.StartChild}. The id of the task is ignored. */

@@ -3,7 +3,9 @@ package dev.mesh.http.access;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.security.Exposure;
+import dev.mesh.security.RevokedKeys;
 import dev.mesh.security.SharedToken;
+import java.security.cert.X509Certificate;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -11,6 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -30,6 +34,9 @@ public final class AccessControl {
 
   private static final String REVOKED =
       "the token was revoked while this request was open; ask for one from 'mesh token add'";
+
+  private static final String MISSING =
+      "the token is missing; send the header Authorization: Bearer TOKEN (the command line takes it from MESH_HTTP_TOKEN)";
 
   private static final long RECHECK_MILLIS = 1_000;
 
@@ -63,11 +70,9 @@ public final class AccessControl {
     if (sent.isPresent()) {
       endIfRevoked(request, sent.get());
       return owner(sent.get(), "the token is wrong or revoked; ask for one from 'mesh token add'");
-    } else if (request.tls().filter(AccessControl::hasCertificate).isPresent()) {
-      return CompletableFuture.completedFuture(Caller.TRUSTED);
     }
-    throw unauthorized(
-        "the token is missing; send the header Authorization: Bearer TOKEN (the command line takes it from MESH_HTTP_TOKEN)");
+    return CompletableFuture.completedFuture(
+        request.tls().flatMap(AccessControl::holderOfKey).orElseThrow(() -> unauthorized(MISSING)));
   }
 
   private CompletionStage<Caller> owner(String token, String refusal) {
@@ -83,9 +88,15 @@ public final class AccessControl {
             tokens.orElseThrow().isListed(token)
                 ? Optional.empty()
                 : Optional.of(unauthorized(REVOKED)));
-    Runnable check =
+    recheck(request, () -> owner(token, REVOKED));
+  }
+
+  /** Repeats a check every second while a request is open, and ends the request at a failure. */
+  public static void recheck(Exchange request, Supplier<CompletionStage<?>> check) {
+    Runnable once =
         () ->
-            owner(token, REVOKED)
+            check
+                .get()
                 .exceptionally(
                     refusal -> {
                       request.fail(refusal);
@@ -94,7 +105,7 @@ public final class AccessControl {
     Future<?> checks =
         request
             .eventLoop()
-            .scheduleWithFixedDelay(check, RECHECK_MILLIS, RECHECK_MILLIS, TimeUnit.MILLISECONDS);
+            .scheduleWithFixedDelay(once, RECHECK_MILLIS, RECHECK_MILLIS, TimeUnit.MILLISECONDS);
     request.ended().thenRun(() -> checks.cancel(false));
   }
 
@@ -162,14 +173,16 @@ public final class AccessControl {
   }
 
   /**
-   * Returns whether the client has presented a certificate. The TLS handshake has already verified
-   * any such certificate.
+   * Returns the caller if the client has presented a certificate. The TLS handshake has already
+   * verified any such certificate.
    */
-  private static boolean hasCertificate(SSLSession session) {
+  private static Optional<Caller> holderOfKey(SSLSession session) {
     try {
-      return session.getPeerCertificates().length > 0;
+      return Stream.of(session.getPeerCertificates())
+          .findFirst()
+          .map(it -> Caller.withKey(RevokedKeys.nameOf((X509Certificate) it)));
     } catch (SSLPeerUnverifiedException e) {
-      return false;
+      return Optional.empty();
     }
   }
 

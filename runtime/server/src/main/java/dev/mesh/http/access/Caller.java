@@ -6,6 +6,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.BriefReads;
+import dev.mesh.task.calls.NamedCalls;
 import dev.mesh.wire.Refusal;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,9 +16,17 @@ import java.util.concurrent.CompletionStage;
  * The sender of a request. The checks throw a {@link Problem} if the caller may not do something.
  *
  * @param name the name of the caller's token; empty if the caller may use any name
+ * @param scope present if the token has a team, or is limited to kinds
+ * @param tokenHash identifies the token, whose name a later token may get
+ * @param key the name of the caller's certificate, if the caller has no token
  */
-public record Caller(Optional<String> name, Role role) {
-  /** A caller with a peer's certificate, or any caller while security is off. */
+public record Caller(
+    Optional<String> name,
+    Role role,
+    Optional<Scope> scope,
+    Optional<String> tokenHash,
+    Optional<String> key) {
+  /** Any caller while security is off. */
   static final Caller TRUSTED = new Caller(Optional.empty(), Role.ADMIN);
 
   /** The caller of a route that needs no token. */
@@ -33,6 +42,27 @@ public record Caller(Optional<String> name, Role role) {
   private static final String RECORDS = "mesh";
 
   private static final int SHOWN_OF_SESSION = 8;
+
+  /** Creates a caller without a scope. */
+  public Caller(Optional<String> name, Role role) {
+    this(name, role, Optional.empty(), Optional.empty(), Optional.empty());
+  }
+
+  /** Returns the caller who has a peer's certificate with this name. */
+  public static Caller withKey(String name) {
+    return new Caller(
+        Optional.empty(), Role.ADMIN, Optional.empty(), Optional.empty(), Optional.of(name));
+  }
+
+  /** Returns the name that a task shows for its cancel, retry or repair by this caller. */
+  public Optional<String> label() {
+    return name.or(() -> key.map(it -> "the key " + it));
+  }
+
+  /** Returns the cancels and retries that leave this caller's {@link #label} on their tasks. */
+  public NamedCalls callsTo(Tasks tasks) {
+    return new NamedCalls(tasks, label());
+  }
 
   public boolean has(Role needed) {
     return role.compareTo(needed) >= 0;
@@ -84,20 +114,31 @@ public record Caller(Optional<String> name, Role role) {
       return CompletableFuture.completedStage(null);
     }
     return BriefReads.glance(tasks, id)
-        .thenAccept(
-            task -> {
-              if (task.stale()) {
+        .handle(
+            (task, failure) -> {
+              if (failure != null) {
+                Problem problem = Problem.of(failure);
+                // A scoped token must not learn which tasks of others exist.
+                boolean isForeign = scope.filter(it -> !it.owns(id)).isPresent();
+                throw isForeign && problem.isAboutAbsence() ? notHeld(id, token) : problem;
+              } else if (task.stale()) {
                 throw new Problem(
                     503, "read-only", "this peer reaches no majority; ask another peer");
+              } else if (task.token() != token
+                  || !task.peer().map(PeerId::value).equals(name)
+                  || scope.filter(it -> !it.mayClaim(task.kind())).isPresent()) {
+                throw notHeld(id, token);
               }
-              if (task.token() != token || !task.peer().map(PeerId::value).equals(name)) {
-                throw new Problem(
-                    409,
-                    "conflict",
-                    "'%s' does not hold task '%s' with the token %d; drop your work on it"
-                        .formatted(name.get(), id, token));
-              }
+              return null;
             });
+  }
+
+  private Problem notHeld(String id, long token) {
+    return new Problem(
+        409,
+        "conflict",
+        "'%s' does not hold task '%s' with the token %d; drop your work on it"
+            .formatted(name.orElseThrow(), id, token));
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.mesh.http.access;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.client.operator.TokenScope;
 import dev.mesh.events.PeerMode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
@@ -12,10 +13,13 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.MismatchException;
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.pbft.message.Digests;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.JsonFields;
+import dev.mesh.wire.Wire;
+import dev.mesh.wire.WireException;
 import java.security.SecureRandom;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
@@ -41,10 +45,14 @@ import java.util.stream.Stream;
  * refresh, because the token may be new. Even a flood of wrong tokens causes at most ten refreshes
  * a second. Without a majority, the peer reads from a replica that may be stale; if that read fails
  * too, the peer keeps its cached copy. Thread-safe.
+ *
+ * <p>Releases before 0.5 ignore unknown fields of a token, and skip a token with an unknown role.
+ * So a scoped token is stored with the role {@value #SCOPED}, and its true role is in its scope.
  */
 public final class Tokens {
   private static final String NAMESPACE = "mesh.tokens";
   private static final String PREFIX = "mesh_";
+  private static final String SCOPED = "scoped";
   private static final int SECRET_BYTES = 32;
   private static final int MAX_REVOKED = 1_000;
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -53,7 +61,14 @@ public final class Tokens {
   private static final long READ_TIMEOUT_MILLIS = 2_000;
 
   /** A token without its secret. */
-  public record Stored(String name, Role role, String hash, String created) {}
+  public record Stored(String name, Role role, Optional<Scope> scope, String hash, String created) {
+    Caller owner() {
+      return new Caller(Optional.of(name), role, scope, Optional.of(hash), Optional.empty());
+    }
+  }
+
+  /** The stored form of a scope. A token with an unknown field in it is skipped. */
+  private record StoredScope(String role, @Wire.Flat TokenScope limits) {}
 
   /** The cached copy: the owner of each token by the token's hash, and the time of the read. */
   private record Copy(Map<String, Caller> callers, long readNanos) {
@@ -85,22 +100,28 @@ public final class Tokens {
     this.mesh = mesh;
   }
 
-  /** Makes a token and returns it. */
-  public CompletionStage<String> add(String name, Role role) {
+  /**
+   * Makes a token and returns it. The token of a team has the form {@code mesh_TEAM_SECRET}, from
+   * which the libraries learn the prefix of their ids.
+   */
+  public CompletionStage<String> add(String name, Role role, Optional<Scope> scope) {
     Roster.checkName("a token", name);
     if (mesh.peers().stream().anyMatch(peer -> peer.id().equals(name))) {
       throw Problem.invalid(
           "'%s' is the id of a peer, whose votes the token could cast; choose another name"
               .formatted(name));
     }
-    byte[] secret = new byte[SECRET_BYTES];
-    new SecureRandom().nextBytes(secret);
-    String token = PREFIX + HexFormat.of().formatHex(secret);
+    String team = scope.flatMap(it -> it.limits().team()).map(it -> it + "_").orElse("");
+    String token = PREFIX + team + newSecret();
     ObjectNode stored =
         JsonResponses.object()
-            .put("role", role.text())
+            .put("role", scope.isPresent() ? SCOPED : role.text())
             .put("hash", hash(token))
             .put("created", mesh.now().truncatedTo(ChronoUnit.SECONDS).toString());
+    if (scope.isPresent()) {
+      checkMayBeScoped(role);
+      stored.set("scope", Wire.write(new StoredScope(role.text(), scope.get().limits())));
+    }
     return memory()
         .compareAndSet(name, Memory.ABSENT, JsonFields.compact(stored))
         .thenApply(version -> token)
@@ -114,6 +135,21 @@ public final class Tokens {
                           .formatted(name))
                   : Problem.of(failure);
             });
+  }
+
+  private void checkMayBeScoped(Role role) {
+    if (role == Role.ADMIN) {
+      throw Problem.invalid(
+          "an admin reaches the whole mesh, and cannot have a scope; choose the role work or read");
+    }
+    mesh.checkHas(Behaviour.SCOPES, "tokens with scopes");
+  }
+
+  /** Returns 256 random bits as text. */
+  public static String newSecret() {
+    byte[] secret = new byte[SECRET_BYTES];
+    new SecureRandom().nextBytes(secret);
+    return HexFormat.of().formatHex(secret);
   }
 
   /** Deletes a token, and returns whether it existed. */
@@ -131,26 +167,44 @@ public final class Tokens {
   private static Stream<Stored> parse(Listing.Keyed entry) {
     try {
       JsonNode json = Json.readTree(entry.entry().value().toArray());
+      Optional<StoredScope> scoped =
+          Optional.of(json.path("scope"))
+              .filter(any -> json.path("role").asText().equals(SCOPED))
+              .map(it -> Wire.parse("a scope", it, StoredScope.class));
       return Stream.of(
           new Stored(
               entry.key(),
-              Role.parse(json.path("role").asText()),
+              Role.parse(scoped.map(StoredScope::role).orElse(json.path("role").asText())),
+              scoped.map(it -> new Scope(it.limits())),
               json.path("hash").asText(),
               json.path("created").asText()));
-    } catch (Problem e) {
+    } catch (Problem | WireException e) {
       return Stream.empty();
     }
   }
 
   /** Returns the owner of a token; empty if the token is wrong or revoked. */
   CompletionStage<Optional<Caller>> find(String token) {
-    String hash = hash(token);
+    return findByHash(hash(token));
+  }
+
+  /** Works like {@link #find} for a {@link Caller#tokenHash}. */
+  public CompletionStage<Optional<Caller>> findByHash(String hash) {
     latest.filter(copy -> copy.isOlderThan(REFRESH_NANOS)).ifPresent(old -> nextRead());
     Optional<Caller> known =
         latest.filter(copy -> !copy.isOlderThan(MAX_AGE_NANOS)).flatMap(copy -> copy.find(hash));
     return known.isPresent()
         ? CompletableFuture.completedStage(known)
         : nextRead().thenApply(copy -> copy.find(hash));
+  }
+
+  /** Returns the scope of the token with a name, if the cached copy has one. */
+  public Optional<Scope> scopeOf(String name) {
+    return latest.stream()
+        .flatMap(copy -> copy.callers().values().stream())
+        .filter(it -> it.name().orElseThrow().equals(name))
+        .findAny()
+        .flatMap(Caller::scope);
   }
 
   /** Returns whether the cached copy has a token. */
@@ -223,17 +277,15 @@ public final class Tokens {
             all ->
                 all.stream()
                     .collect(
-                        Collectors.toMap(
-                            Stored::hash,
-                            it -> new Caller(Optional.of(it.name()), it.role()),
-                            (first, second) -> first)));
+                        Collectors.toMap(Stored::hash, Stored::owner, (first, second) -> first)));
   }
 
   private Memory memory() {
     return mesh.memory(NAMESPACE);
   }
 
-  private static String hash(String token) {
+  /** Returns the form in which a secret is stored. */
+  public static String hash(String token) {
     return Digests.hex(Digests.of(Bytes.utf8(token)));
   }
 }

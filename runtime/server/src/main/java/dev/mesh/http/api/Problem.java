@@ -124,6 +124,11 @@ public final class Problem extends RuntimeException {
     return status;
   }
 
+  /** Returns whether the request names something that does not exist, or no longer does. */
+  public boolean isAboutAbsence() {
+    return status == 404 || status == 410;
+  }
+
   public String code() {
     return code;
   }

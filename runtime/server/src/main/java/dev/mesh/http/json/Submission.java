@@ -3,9 +3,11 @@ package dev.mesh.http.json;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.route.Call;
+import dev.mesh.http.scope.Admission;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
@@ -98,6 +100,13 @@ public record Submission(Task task, boolean isPayloadJson, Optional<String> warn
     return call.header("traceparent")
         .map(it -> traced(it, String.join(",", call.exchange().headers("tracestate"))))
         .orElse(this);
+  }
+
+  /** Returns this submission once its task is within the caller's scope. */
+  public CompletionStage<Submission> admitted(Admission admission, Caller caller) {
+    return admission
+        .admit(caller, task)
+        .thenApply(it -> new Submission(it, isPayloadJson, warning));
   }
 
   /** A task that the mesh has, and the warning for its sender. */

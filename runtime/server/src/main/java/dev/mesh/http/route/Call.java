@@ -3,9 +3,11 @@ package dev.mesh.http.route;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.wire.Exchange;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,7 @@ import java.util.Optional;
 public record Call(
     Exchange exchange,
     Caller caller,
+    Audit audit,
     Map<String, String> names,
     Map<String, List<String>> query,
     byte[] body) {
@@ -44,6 +47,29 @@ public record Call(
   /** Returns a part of the path. */
   public String path(String name) {
     return names.get(name);
+  }
+
+  Call withBody(byte[] read) {
+    return new Call(exchange, caller, audit, names, query, read);
+  }
+
+  /** Returns this call with another part of the path. */
+  public Call withPath(String name, String value) {
+    Map<String, String> all = new HashMap<>(names);
+    all.put(name, value);
+    return new Call(exchange, caller, audit, all, query, body);
+  }
+
+  /** Returns this call with another value of a query parameter. */
+  public Call withParameter(String name, String value) {
+    Map<String, List<String>> all = new LinkedHashMap<>(query);
+    all.put(name, List.of(value));
+    return new Call(exchange, caller, audit, names, all, body);
+  }
+
+  /** Returns whether the caller's scope, if it has one, has this name. */
+  public boolean owns(String name) {
+    return caller.scope().map(it -> it.owns(name)).orElse(true);
   }
 
   public Optional<String> header(String name) {

@@ -1,8 +1,10 @@
 package dev.mesh.http.route;
 
 import dev.mesh.http.access.Role;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.Response;
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -10,11 +12,13 @@ import java.util.function.Function;
 
 /**
  * A method and a path, and the code that answers them. By default, GET needs the role {@code read},
- * other methods need {@code work}, and there are no query parameters.
+ * other methods need {@code work} and are audited, there are no query parameters, and scoped tokens
+ * are refused.
  *
  * @param template the path, in which <code>{name}</code> stands for one segment, and a last <code>
  *     {name...}</code> for the rest of the path
  * @param parameters the known query parameters; others are refused, unless a GET knows none
+ * @param scopeRule keeps a scoped token within its scope; empty if the route refuses such tokens
  */
 public record Route(
     String method,
@@ -22,7 +26,9 @@ public record Route(
     Handler handler,
     Role role,
     Set<String> parameters,
-    Set<Trait> traits) {
+    Set<Trait> traits,
+    Optional<ScopeRule> scopeRule,
+    Audit.Kind audited) {
 
   /** Answers a call. It runs on an event loop, and must not block. */
   @FunctionalInterface
@@ -42,12 +48,15 @@ public record Route(
     OWN_BODY,
     /** The route heeds {@code If-Match} and {@code If-None-Match}. */
     CONDITIONAL,
+    /** The names in the path are secrets, which the audit log must not have. */
+    SECRET_PATH,
     /** The route only explains a common mistake, and is not offered. */
     MISTAKE
   }
 
   public static Route get(String template, Handler handler) {
-    return new Route("GET", template, handler, Role.READ, Set.of(), Set.of());
+    return new Route(
+        "GET", template, handler, Role.READ, Set.of(), Set.of(), Optional.empty(), Audit.Kind.READ);
   }
 
   public static Route post(String template, Handler handler) {
@@ -62,8 +71,21 @@ public record Route(
     return change("DELETE", template, handler);
   }
 
+  /** Returns the route for the preflight of a browser. */
+  public static Route options(String template, Handler handler) {
+    return change("OPTIONS", template, handler).needing(Role.READ).audited(Audit.Kind.READ);
+  }
+
   private static Route change(String method, String template, Handler handler) {
-    return new Route(method, template, handler, Role.WORK, Set.of(), Set.of());
+    return new Route(
+        method,
+        template,
+        handler,
+        Role.WORK,
+        Set.of(),
+        Set.of(),
+        Optional.empty(),
+        Audit.Kind.CHANGE);
   }
 
   /** Returns a handler for a response that is known at once. */
@@ -72,17 +94,27 @@ public record Route(
   }
 
   public Route needing(Role needed) {
-    return new Route(method, template, handler, needed, parameters, traits);
+    return new Route(method, template, handler, needed, parameters, traits, scopeRule, audited);
   }
 
   public Route taking(String... names) {
-    return new Route(method, template, handler, role, Set.of(names), traits);
+    return new Route(method, template, handler, role, Set.of(names), traits, scopeRule, audited);
   }
 
   public Route with(Trait trait) {
     Set<Trait> all = EnumSet.of(trait);
     all.addAll(traits);
-    return new Route(method, template, handler, role, parameters, all);
+    return new Route(method, template, handler, role, parameters, all, scopeRule, audited);
+  }
+
+  /** Opens the route to scoped tokens. */
+  public Route scoped(ScopeRule rule) {
+    return new Route(
+        method, template, handler, role, parameters, traits, Optional.of(rule), audited);
+  }
+
+  public Route audited(Audit.Kind kind) {
+    return new Route(method, template, handler, role, parameters, traits, scopeRule, kind);
   }
 
   public boolean has(Trait trait) {

@@ -3,7 +3,9 @@ package dev.mesh.http.route;
 import dev.mesh.http.access.AccessControl;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
+import dev.mesh.http.access.Scope;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
@@ -13,6 +15,7 @@ import dev.mesh.wire.Refusal;
 import dev.mesh.wire.SafeForm;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,15 +25,17 @@ import java.util.stream.Collectors;
 
 /**
  * Passes each request to the first route that matches. Before a route runs, the router identifies
- * the caller, checks the role and the query parameters, and reads the body, in this order. HEAD is
- * answered by the route for GET. Thread-safe.
+ * the caller, checks the role and the query parameters, reads the body, and applies the rule for
+ * scopes, in this order. It writes the outcome to the {@link Audit} log. HEAD is answered by the
+ * route for GET. Thread-safe.
  */
 public final class Router {
-  private record Entry(Route route, List<String> parts, boolean takesRest) {
+  private record Entry(Route route, String action, List<String> parts, boolean takesRest) {
     static Entry of(Route route) {
       String template = route.template();
       return new Entry(
           route,
+          route.method() + " " + template.replace("...", ""),
           List.of(template.replace("...", "").substring(1).split("/", -1)),
           template.endsWith("...}"));
     }
@@ -51,7 +56,7 @@ public final class Router {
     }
 
     Map<String, String> names(List<String> segments) {
-      Map<String, String> names = new HashMap<>(4);
+      Map<String, String> names = new LinkedHashMap<>(4);
       for (int i = 0; i < parts.size(); i++) {
         String part = parts.get(i);
         if (isName(part)) {
@@ -69,12 +74,16 @@ public final class Router {
     }
   }
 
+  private static final byte[] NO_BODY = {};
+
   private final AccessControl access;
+  private final boolean isAudited;
   private final Map<String, List<Entry>> byMethod = new HashMap<>();
   private final List<Entry> entries;
 
-  public Router(List<Route> routes, AccessControl access) {
+  public Router(List<Route> routes, AccessControl access, boolean isAudited) {
     this.access = access;
+    this.isAudited = isAudited;
     this.entries = routes.stream().map(Entry::of).toList();
     entries.forEach(
         it -> byMethod.computeIfAbsent(it.route().method(), method -> new ArrayList<>()).add(it));
@@ -97,34 +106,64 @@ public final class Router {
     Optional<Entry> entry = find(method, target);
     if (entry.isPresent()) {
       // The names come in after the match, so that a proxy's rules for paths still hold.
-      return identify(entry.get().route(), exchange)
-          .thenCompose(caller -> answer(entry.get(), target.withNames(), exchange, caller));
+      return answer(entry.get(), target, exchange);
     }
     Target resolved = target.withoutDots();
     if (!resolved.equals(target)) {
       return answer(exchange, method, resolved);
     }
+    Audit audit = new Audit(isAudited, exchange, "an unknown route", Audit.Kind.READ);
+    exchange.onFailure(audit::cutShort);
     return access
         .identify(exchange)
         .thenAccept(
-            caller ->
-                caller.checkRole(
-                    method.equals("GET") || method.equals("HEAD") ? Role.READ : Role.WORK))
+            caller -> {
+              audit.by(caller);
+              caller.checkRole(
+                  method.equals("GET") || method.equals("HEAD") ? Role.READ : Role.WORK);
+            })
         .thenApply(allowed -> refuse(method, target));
+  }
+
+  private CompletionStage<Response> answer(Entry entry, Target target, Exchange exchange) {
+    Audit audit = new Audit(isAudited, exchange, entry.action(), entry.route().audited());
+    exchange.onFailure(audit::cutShort);
+    Target named = target.withNames();
+    Map<String, String> names = entry.names(named.segments());
+    if (!entry.route().has(Trait.SECRET_PATH)) {
+      names.values().forEach(audit::about);
+    }
+    return identify(entry.route(), exchange)
+        .thenCompose(
+            caller -> {
+              audit.by(caller);
+              return answer(
+                  entry.route(), new Call(exchange, caller, audit, names, named.query(), NO_BODY));
+            })
+        .whenComplete(
+            (response, failure) -> {
+              if (failure == null) {
+                audit.answered(response);
+              } else {
+                audit.ended(failure);
+              }
+            });
   }
 
   /** Answers a GET of {@code path} for the caller of another call. */
   public CompletionStage<Response> read(String path, Call other) {
     Target target = Target.parse(path);
     return find("GET", target)
-        .map(entry -> call(entry, target, other.exchange(), other.caller()))
+        .map(entry -> read(entry, target, other))
         .orElseGet(() -> CompletableFuture.completedFuture(refuse("GET", target)));
   }
 
-  private CompletionStage<Response> call(
-      Entry entry, Target target, Exchange exchange, Caller caller) {
-    check(entry.route(), target, caller);
-    return run(entry, target, exchange, caller, new byte[0]);
+  private static CompletionStage<Response> read(Entry entry, Target target, Call other) {
+    Map<String, String> names = entry.names(target.segments());
+    Audit audit = other.audit().part(entry.action(), Audit.Kind.READ);
+    Call call = new Call(other.exchange(), other.caller(), audit, names, target.query(), NO_BODY);
+    check(entry.route(), call);
+    return run(entry.route(), call);
   }
 
   private Optional<Entry> find(String method, Target target) {
@@ -145,30 +184,38 @@ public final class Router {
     return CompletableFuture.completedFuture(Caller.ANONYMOUS);
   }
 
-  private CompletionStage<Response> answer(
-      Entry entry, Target target, Exchange exchange, Caller caller) {
-    check(entry.route(), target, caller);
-    HeaderChecks.checkConditions(entry.route(), exchange);
-    HeaderChecks.checkValues(exchange);
-    if (entry.route().has(Trait.OWN_BODY)) {
-      return run(entry, target, exchange, caller, new byte[0]);
-    }
-    return exchange.readBody().thenCompose(body -> run(entry, target, exchange, caller, body));
+  private static CompletionStage<Response> answer(Route route, Call call) {
+    check(route, call);
+    HeaderChecks.checkConditions(route, call.exchange());
+    HeaderChecks.checkValues(call.exchange());
+    return route.has(Trait.OWN_BODY)
+        ? run(route, call)
+        : call.exchange().readBody().thenCompose(body -> run(route, call.withBody(body)));
   }
 
-  private static void check(Route route, Target target, Caller caller) {
-    caller.checkRole(route.role());
+  private static void check(Route route, Call call) {
+    call.caller().checkRole(route.role());
+    if (call.caller().scope().isPresent() && route.scopeRule().isEmpty()) {
+      throw Problem.forbidden(
+          "%s %s concerns the whole mesh, and your token has a scope; ask for one without --team and --only-kinds"
+              .formatted(route.method(), route.template()));
+    }
     // Probes, scrapers and caches add parameters of their own to plain reads.
     boolean isPlainRead = route.method().equals("GET") && route.parameters().isEmpty();
     if (!isPlainRead && !route.has(Trait.OWN_PARAMETERS)) {
-      Json.refuseUnknownParameters(target.query(), route.parameters());
+      Json.refuseUnknownParameters(call.query(), route.parameters());
     }
   }
 
-  private static CompletionStage<Response> run(
-      Entry entry, Target target, Exchange exchange, Caller caller, byte[] body) {
-    Call call = new Call(exchange, caller, entry.names(target.segments()), target.query(), body);
-    return entry.route().handler().answer(call);
+  private static CompletionStage<Response> run(Route route, Call call) {
+    Optional<Scope> scope = call.caller().scope();
+    return scope.isEmpty()
+        ? route.handler().answer(call)
+        : route
+            .scopeRule()
+            .orElseThrow()
+            .apply(call, scope.get())
+            .thenComposeAsync(route.handler()::answer, call.exchange().eventLoop());
   }
 
   private Response refuse(String method, Target target) {

@@ -7,6 +7,9 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.HeaderChecks;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
+import dev.mesh.http.scope.Reach;
+import dev.mesh.http.scope.ValueRights;
 import dev.mesh.http.wire.Exchange;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
@@ -42,15 +45,20 @@ public final class Transfers {
   }
 
   public List<Route> routes() {
+    ScopeRule reads = new Reach(mesh).reads(); // an upload changes no task
     return List.of(
-        Route.post("/v1/tasks/{id}/values", this::upload).taking("kind").with(Route.Trait.OWN_BODY),
-        Route.get("/v1/tasks/{id}/values/{name}", this::download));
+        Route.post("/v1/tasks/{id}/values", this::upload)
+            .taking("kind")
+            .with(Route.Trait.OWN_BODY)
+            .scoped(reads),
+        Route.get("/v1/tasks/{id}/values/{name}", this::download).scoped(reads));
   }
 
   /** Leaves the body in its socket until there is room for all of it, which its name needs. */
   private CompletionStage<Response> upload(Call call) {
     String id = Task.checkId(call.path("id"));
     String kind = call.parameter("kind").map(Task::checkKind).orElse("");
+    call.caller().scope().filter(any -> !kind.isEmpty()).ifPresent(it -> it.checkStart(kind));
     Exchange exchange = call.exchange();
     HeaderChecks.checkBody(exchange);
     long length = exchange.bodyLength().orElse((long) LargeValue.MAX_BYTES);
@@ -59,6 +67,7 @@ public final class Transfers {
     }
     return mesh.values()
         .withRoom(length, () -> store(exchange, (int) length, id, kind))
+        .thenCompose(it -> new ValueRights(mesh).uploaded(call.caller(), it).thenApply(done -> it))
         .thenApply(it -> Response.of(200, JsonResponses.TYPE, it.reference()));
   }
 
@@ -111,11 +120,17 @@ public final class Transfers {
                         .formatted(name)));
   }
 
-  /** Reads the last piece first, so that a missing value gets its status. */
   private CompletionStage<Response> download(Call call) {
     String id = Task.checkId(call.path("id"));
     LargeValue value = named(call.path("name"));
     checkHasReferences();
+    return new ValueRights(mesh)
+        .checkRead(call.caller(), id, value)
+        .thenCompose(any -> download(id, value));
+  }
+
+  /** Reads the last piece first, so that a missing value gets its status. */
+  private CompletionStage<Response> download(String id, LargeValue value) {
     return read(
         id,
         value,

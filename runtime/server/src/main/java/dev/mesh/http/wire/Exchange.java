@@ -22,12 +22,14 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 
@@ -64,6 +66,10 @@ public final class Exchange {
 
   private volatile Optional<Supplier<Response>> earlyAnswer = Optional.empty();
 
+  private volatile Consumer<Throwable> failureListener = failure -> {};
+
+  private volatile boolean isForAnyOrigin;
+
   private BodyReader reader; // null while the body is not wanted
   private StreamedBody stream; // null unless the response is streamed
   private boolean isRead;
@@ -96,6 +102,13 @@ public final class Exchange {
 
   public List<String> headers(String name) {
     return head.headers().getAll(name);
+  }
+
+  /** Returns the IP address of the client, or of its proxy. */
+  public String clientAddress() {
+    return connection.channel.remoteAddress() instanceof InetSocketAddress it
+        ? it.getAddress().getHostAddress()
+        : "unknown";
   }
 
   public Optional<SSLSession> tls() {
@@ -167,10 +180,21 @@ public final class Exchange {
           if (stream != null) {
             stream.fail(failure);
           } else if (!hasResponse) {
+            failureListener.accept(failure);
             respond(JsonResponses.problem(failure));
             abandoned.complete(null);
           }
         });
+  }
+
+  /** Sets the listener for a failure that takes the place of the response. */
+  public void onFailure(Consumer<Throwable> listener) {
+    failureListener = listener;
+  }
+
+  /** Lets web pages of any origin read the response, even if it is an error. */
+  public void allowAnyOrigin() {
+    isForAnyOrigin = true;
   }
 
   /** Sets a check that runs before each piece of a streamed response; a problem ends the stream. */
@@ -369,6 +393,9 @@ public final class Exchange {
   private HttpHeaders beginResponse(Response response) {
     hasResponse = true;
     HttpHeaders headers = Heads.headers(response);
+    if (isForAnyOrigin) {
+      headers.set("Access-Control-Allow-Origin", "*");
+    }
     if (connection.isLast()) {
       headers.set(Heads.CONNECTION, HttpHeaderValues.CLOSE);
     } else if (!head.protocolVersion().isKeepAliveDefault()) {

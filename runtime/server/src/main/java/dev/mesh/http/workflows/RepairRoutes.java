@@ -2,10 +2,12 @@ package dev.mesh.http.workflows;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Role;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.scope.Reach;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.data.TaskRepair;
@@ -19,7 +21,9 @@ import java.util.concurrent.CompletionStage;
 public record RepairRoutes(ServedPeer mesh) {
   public List<Route> routes() {
     return List.of(
-        Route.get("/v1/tasks/{id}/history", this::history).taking("from"),
+        Route.get("/v1/tasks/{id}/history", this::history)
+            .taking("from")
+            .scoped(new Reach(mesh).reads()),
         Route.post("/v1/tasks/{id}/repairs", this::repair).needing(Role.ADMIN));
   }
 
@@ -35,9 +39,10 @@ public record RepairRoutes(ServedPeer mesh) {
     Requests.Repair asked = Wire.parse("a repair", call.json(), Requests.Repair.class);
     String note =
         call.caller()
-            .name()
+            .label()
             .map(name -> asked.reason().isEmpty() ? name : name + ": " + asked.reason())
             .orElse(asked.reason());
+    call.audit().countAs(asked.preview() ? Audit.Kind.READ : Audit.Kind.CHANGE);
     TaskRepair repair = asked.toRepair().reason(note);
     return (asked.preview() ? mesh.tasks().planRepair(id, repair) : mesh.tasks().repair(id, repair))
         .thenApply(plan -> JsonResponses.ok(jsonOf(plan)));

@@ -7,6 +7,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.data.RetentionRule;
@@ -26,11 +27,18 @@ import java.util.concurrent.TimeUnit;
 public record RetentionRoutes(ServedPeer mesh) {
   public List<Route> routes() {
     return List.of(
-        Route.get("/v1/retentions", call -> answer(mesh.tasks().retentions())),
+        Route.get("/v1/retentions", this::list).scoped(ScopeRule.FILTERED),
         Route.put("/v1/kinds/{kind}/retention", this::put).needing(Role.ADMIN),
         Route.delete("/v1/kinds/{kind}/retention", call -> set(call, Optional.empty()))
             .needing(Role.ADMIN),
-        Route.post("/v1/work/kinds/{kind}", this::declare));
+        Route.post("/v1/work/kinds/{kind}", this::declare).scoped(ScopeRule.IN_HANDLER));
+  }
+
+  private CompletionStage<Response> list(Call call) {
+    return answer(
+        mesh.tasks()
+            .retentions()
+            .thenApply(all -> all.stream().filter(it -> call.owns(it.kind())).toList()));
   }
 
   private CompletionStage<Response> put(Call call) {
@@ -46,6 +54,7 @@ public record RetentionRoutes(ServedPeer mesh) {
 
   private CompletionStage<Response> declare(Call call) {
     String kind = call.path("kind");
+    call.caller().scope().ifPresent(it -> it.checkClaim(kind));
     KindRetention rule =
         retention(call)
             .map(it -> new KindRetention(kind, KindRetention.Source.CODE, checkedMillis(it)))

@@ -9,6 +9,10 @@ import dev.mesh.http.json.Submission;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.route.ScopeRule;
+import dev.mesh.http.scope.Admission;
+import dev.mesh.http.scope.Reach;
+import dev.mesh.http.scope.ValueRights;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.served.ServedPeer;
@@ -26,12 +30,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The routes that signal a task, ask it for a reply, or start it with a signal. */
-public record SignalRoutes(ServedPeer mesh, Duration maxWait, Inliner inliner) {
+public record SignalRoutes(
+    ServedPeer mesh, Duration maxWait, Inliner inliner, Admission admission) {
   public List<Route> routes() {
+    ScopeRule changes = new Reach(mesh).changes();
     return List.of(
-        Route.post("/v1/tasks/{id}/signals/{name}", this::signal).taking("id", "wait"),
+        Route.post(
+                "/v1/tasks/{id}/signals/{name}",
+                call -> checkValue(call, Bytes.wrap(call.body())).thenCompose(any -> signal(call)))
+            .taking("id", "wait")
+            .scoped(changes),
         Route.post("/v1/tasks/{id}/signals/{name}/start", this::signalOrStart)
-            .taking("id", NewTask.WITH_HEADERS));
+            .taking("id", NewTask.WITH_HEADERS)
+            .scoped(changes));
+  }
+
+  private CompletionStage<?> checkValue(Call call, Bytes value) {
+    return new ValueRights(mesh).checkUse(call.caller(), call.path("id"), value);
   }
 
   private CompletionStage<Response> signal(Call call) {
@@ -79,6 +94,16 @@ public record SignalRoutes(ServedPeer mesh, Duration maxWait, Inliner inliner) {
         Wire.parse("a signal with a task", call.json(), Requests.SignalOrStart.class);
     Task task =
         new Submission(taskOf(call, asked.task()), false, Optional.empty()).tracedBy(call).task();
+    // A key in the body changes the id, so the rule for the path may have checked another task.
+    return new Reach(mesh)
+        .changeable(call.caller(), task.id())
+        .thenCompose(id -> checkValue(call.withPath("id", id), asked.value()))
+        .thenCompose(allowed -> admission.admit(call.caller(), task))
+        .thenCompose(admitted -> signalOrStart(call, admitted, asked));
+  }
+
+  private CompletionStage<Response> signalOrStart(
+      Call call, Task task, Requests.SignalOrStart asked) {
     if (call.prefersMinimal()) {
       return mesh.tasks()
           .postSignalOrStart(task, call.path("name"), signalId(call), asked.value().toArray())
@@ -95,7 +120,12 @@ public record SignalRoutes(ServedPeer mesh, Duration maxWait, Inliner inliner) {
   private Task taskOf(Call call, ObjectNode json) {
     Optional<String> stated = JsonFields.text(json, "id").map(any -> NewTask.idOf(json));
     Task task = NewTask.parse(json.put("id", call.path("id")), mesh.now());
-    if (stated.isPresent() && !stated.get().equals(task.id())) {
+    if (stated.isPresent()
+        && !stated.get().equals(task.id())
+        && call.caller()
+            .scope()
+            .filter(it -> it.withTeam(stated.get()).equals(task.id()))
+            .isEmpty()) {
       throw Problem.invalid(
           "the task has the id '%.200s', and the path '%s'; leave the task's id out"
               .formatted(stated.get(), task.id()));

@@ -7,6 +7,7 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.route.Call;
 import dev.mesh.http.route.Route;
+import dev.mesh.http.scope.Reach;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.Tasks;
@@ -25,10 +26,14 @@ public record StreamRoute(ServedPeer mesh, Duration maxWait) {
   private static final Duration POLL = Duration.ofSeconds(20);
 
   public List<Route> routes() {
-    return List.of(Route.get("/v1/tasks/{id}/stream", this::read).taking("after", "wait"));
+    return List.of(
+        Route.get("/v1/tasks/{id}/stream", this::read)
+            .taking("after", "wait")
+            .scoped(new Reach(mesh).reads()));
   }
 
-  private CompletionStage<Response> read(Call call) {
+  /** Answers with the stream of the task {@code {id}}, without any check of rights. */
+  public CompletionStage<Response> read(Call call) {
     String id = Task.checkId(call.path("id"));
     long after =
         call.header("Last-Event-ID")

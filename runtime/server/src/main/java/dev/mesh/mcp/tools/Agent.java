@@ -1,7 +1,9 @@
 package dev.mesh.mcp.tools;
 
 import dev.mesh.http.access.Caller;
+import dev.mesh.http.access.Scope;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.Json;
 import dev.mesh.lock.Locks;
 import dev.mesh.protocols.swarm.Roster;
@@ -24,6 +26,7 @@ import java.util.concurrent.CompletionStage;
  */
 public record Agent(
     Caller caller,
+    Audit audit,
     Optional<String> name,
     String swarm,
     Duration lease,
@@ -34,7 +37,8 @@ public record Agent(
    *
    * @throws Problem if the query is wrong, or if its agent name differs from the token's name
    */
-  public static Agent of(Caller caller, Map<String, String> query, CompletionStage<?> gone) {
+  public static Agent of(
+      Caller caller, Audit audit, Map<String, String> query, CompletionStage<?> gone) {
     Json.refuseUnknownParameters(query, Set.of("agent", "swarm", "lease", "tools"));
     if (!query.getOrDefault("tools", "all").equals("all")) {
       throw Problem.invalid(
@@ -49,18 +53,29 @@ public record Agent(
     }
     return new Agent(
         caller,
+        audit,
         caller
             .actingAs(Optional.ofNullable(query.get("agent")))
             .map(name -> Roster.checkName("an agent", name)),
-        Roster.checkName("a swarm", query.getOrDefault("swarm", SwarmKeys.DEFAULT_SWARM)),
+        checkSwarm(caller, query.getOrDefault("swarm", prefixOf(caller) + SwarmKeys.DEFAULT_SWARM)),
         lease,
         query.containsKey("tools"),
         gone);
   }
 
+  /** Returns the beginning of the default swarm and the default kind. Each team has its own. */
+  static String prefixOf(Caller caller) {
+    return caller.scope().map(Scope::prefix).orElse("");
+  }
+
+  static String checkSwarm(Caller caller, String swarm) {
+    caller.scope().ifPresent(it -> it.checkName("the swarm", swarm));
+    return Roster.checkName("a swarm", swarm);
+  }
+
   /** Returns this agent for a request that it can also cancel. */
   public Agent orCancelling(CompletionStage<?> cancel) {
     return new Agent(
-        caller, name, swarm, lease, seesAllTools, gone.runAfterEither(cancel, () -> {}));
+        caller, audit, name, swarm, lease, seesAllTools, gone.runAfterEither(cancel, () -> {}));
   }
 }

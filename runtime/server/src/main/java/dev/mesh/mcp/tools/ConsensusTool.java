@@ -81,7 +81,7 @@ final class ConsensusTool {
   }
 
   private static CompletionStage<String> propose(ToolCall call, Decisions decisions) {
-    call.agent.caller().checkRole(Role.WORK);
+    call.beginChange(Role.WORK);
     ObjectNode json =
         call.arguments
             .deepCopy()
@@ -137,7 +137,7 @@ final class ConsensusTool {
    * {@code agents}.
    */
   private static String voter(ToolCall call) {
-    call.agent.caller().checkRole(Role.WORK);
+    call.beginChange(Role.WORK);
     List<String> named = call.texts("agents");
     if (call.arguments.has("proposal") || named.isEmpty() || named.contains(ToolCall.ALL)) {
       return call.name();

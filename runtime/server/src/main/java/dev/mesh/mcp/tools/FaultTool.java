@@ -35,9 +35,7 @@ final class FaultTool {
       return forPeer(call, peer.get(), isFailover);
     }
     if (isFailover) {
-      call.agent
-          .caller()
-          .checkRole(call.agent.name().equals(Optional.of(id)) ? Role.WORK : Role.ADMIN);
+      call.beginChange(call.agent.name().equals(Optional.of(id)) ? Role.WORK : Role.ADMIN);
     }
     List<PeerInfo> named =
         call.mesh.peers().stream().filter(it -> new PeerId(it.id()).name().equals(id)).toList();
@@ -76,7 +74,7 @@ final class FaultTool {
     if (!isFailover) {
       return CompletableFuture.completedStage(json);
     }
-    call.agent.caller().checkRole(Role.ADMIN);
+    call.beginChange(Role.ADMIN);
     return call.mesh
         .operate(it -> it.drain(new PeerId(peer.id()), true))
         .thenApply(it -> json.put("done", it.message()));
@@ -86,7 +84,7 @@ final class FaultTool {
       ToolCall call, String name, String session, boolean isFailover) {
     return call.tasks()
         .claims()
-        .claimable(Set.of(TaskTools.AGENT_KIND), Set.of(), Optional.of(session))
+        .claimable(Set.of(call.defaultKind()), Set.of(), Optional.of(session))
         .thenCompose(
             tasks -> {
               ObjectNode json = agent(name, isFailover ? "left" : "up");

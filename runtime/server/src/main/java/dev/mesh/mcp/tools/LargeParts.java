@@ -45,7 +45,8 @@ public final class LargeParts {
   }
 
   /** Adds the part at the argument {@code offset} to an answer. */
-  static CompletionStage<ObjectNode> read(ToolCall call, LargeValue value, ObjectNode answer) {
+  static CompletionStage<ObjectNode> read(
+      ToolCall call, String id, LargeValue value, ObjectNode answer) {
     int from = JsonFields.integer(call.arguments, "offset").orElse(0);
     if (from < 0 || from >= value.length()) {
       throw Problem.invalid(
@@ -55,7 +56,7 @@ public final class LargeParts {
     int end = Math.min(value.length(), from + PART_BYTES + MAX_TRAILING);
     List<Integer> indexes =
         IntStream.rangeClosed(from / PIECE_BYTES, (end - 1) / PIECE_BYTES).boxed().toList();
-    return Stages.each(indexes, it -> call.mesh.values().readPiece(TaskTools.id(call), value, it))
+    return Stages.each(indexes, it -> call.mesh.values().readPiece(id, value, it))
         .thenApply(
             pieces -> {
               ByteBuffer all = ByteBuffer.allocate(pieces.size() * PIECE_BYTES);

@@ -55,7 +55,7 @@ final class MemoryTool {
   }
 
   private static CompletionStage<ObjectNode> store(ToolCall call, Memory memory) {
-    call.agent.caller().checkRole(Role.WORK);
+    call.beginChange(Role.WORK);
     Bytes value =
         call.content("value")
             .orElseThrow(() -> WireException.missing("value", "\"any text or JSON\""));
@@ -69,7 +69,7 @@ final class MemoryTool {
   }
 
   private static CompletionStage<ObjectNode> delete(ToolCall call, Memory memory) {
-    call.agent.caller().checkRole(Role.WORK);
+    call.beginChange(Role.WORK);
     return memory.delete(key(call)).thenApply(existed -> named(call).put("found", existed));
   }
 

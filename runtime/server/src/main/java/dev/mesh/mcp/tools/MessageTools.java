@@ -3,6 +3,7 @@ package dev.mesh.mcp.tools;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.swarm.Mailbox;
@@ -86,6 +87,7 @@ final class MessageTools {
     String name = call.name();
     Set<String> done = Set.copyOf(call.texts("acknowledge"));
     Duration wait = call.waitTime();
+    call.audit.countAs(done.isEmpty() ? Audit.Kind.READ : Audit.Kind.WORK);
     return swarm
         .updateMailbox(name, it -> it.acknowledge(done))
         .thenCompose(

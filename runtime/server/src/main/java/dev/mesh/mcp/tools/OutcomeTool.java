@@ -106,7 +106,7 @@ final class OutcomeTool {
   }
 
   private static UnaryOperator<OutcomeCounts> learn(ToolCall call) {
-    call.agent.caller().checkRole(Role.WORK);
+    call.beginChange(Role.WORK);
     String outcome = call.required("outcome", "success");
     return counts -> counts.add(outcome, call.content("metadata").map(Bytes::asUtf8).orElse(""));
   }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.json.Submission;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.scope.ValueRights;
 import dev.mesh.http.values.Transfers;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.TaskView;
@@ -19,11 +20,6 @@ import java.util.concurrent.CompletionStage;
 
 /** The tools with which agents submit, follow and cancel tasks. */
 final class TaskTools {
-  /**
-   * The default task kind. No peer has a handler for this kind, so such tasks wait for an agent.
-   */
-  static final String AGENT_KIND = "agent";
-
   private TaskTools() {}
 
   /**
@@ -41,11 +37,17 @@ final class TaskTools {
   }
 
   static CompletionStage<ObjectNode> submit(ToolCall call) {
-    ObjectNode task = call.arguments.deepCopy().put("kind", call.text("kind").orElse(AGENT_KIND));
+    ObjectNode task =
+        call.arguments.deepCopy().put("kind", call.text("kind").orElse(call.defaultKind()));
     task.remove("wait");
     Duration wait = call.waitTime();
     return Submission.parse(task, call.mesh.now(), call.mesh.tagUse())
-        .enqueue(call.tasks())
+        .admitted(call.admission, call.caller())
+        .thenCompose(
+            it -> {
+              call.audit.about(it.task().id());
+              return it.enqueue(call.tasks());
+            })
         .thenCompose(
             accepted ->
                 awaitAccepted(call.tasks(), accepted.submitted().view(), wait)
@@ -70,20 +72,31 @@ final class TaskTools {
   }
 
   static CompletionStage<ObjectNode> status(ToolCall call) {
+    return call.reach().readable(call.caller(), id(call)).thenCompose(id -> status(call, id));
+  }
+
+  private static CompletionStage<ObjectNode> status(ToolCall call, String id) {
     Optional<LargeValue> value = call.text("value").map(Transfers::named);
     if (value.isPresent()) {
       return call.tasks()
-          .get(id(call))
-          .thenCompose(it -> LargeParts.read(call, value.get(), TaskJson.brief(it)));
+          .get(id)
+          .thenCompose(
+              it ->
+                  new ValueRights(call.mesh)
+                      .checkRead(call.caller(), id, value.get())
+                      .thenApply(allowed -> it))
+          .thenCompose(it -> LargeParts.read(call, id, value.get(), TaskJson.brief(it)));
     } else if (call.arguments.hasNonNull("offset")) {
       throw Problem.invalid("'offset' has no 'value'; give that of payloadLarge or resultLarge");
     }
-    return TaskJson.read(call.tasks(), id(call), Optional.of(call.waitTime()));
+    return TaskJson.read(call.tasks(), id, Optional.of(call.waitTime()));
   }
 
   static CompletionStage<ObjectNode> cancel(ToolCall call) {
     boolean ifOpen = call.arguments.path("ifOpen").asBoolean();
-    return (ifOpen ? call.tasks().cancelIfOpen(id(call)) : call.tasks().cancel(id(call)))
+    return call.reach()
+        .changeable(call.caller(), id(call))
+        .thenCompose(id -> call.caller().callsTo(call.tasks()).cancel(id, ifOpen))
         .thenApply(TaskJson::write);
   }
 

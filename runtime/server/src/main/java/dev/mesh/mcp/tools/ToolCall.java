@@ -1,8 +1,12 @@
 package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
+import dev.mesh.http.scope.Admission;
+import dev.mesh.http.scope.Reach;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.served.ServedPeer;
@@ -35,11 +39,15 @@ final class ToolCall {
   private static final long RENEWAL_MILLIS = 3_000;
 
   final ServedPeer mesh;
+  final Admission admission;
   final Agent agent;
+  final Audit audit;
   final ObjectNode arguments;
   private Optional<CompletionStage<String>> session = Optional.empty();
 
-  ToolCall(ServedPeer mesh, Agent agent, ObjectNode arguments) {
+  ToolCall(ServedPeer mesh, Admission admission, Agent agent, Audit audit, ObjectNode arguments) {
+    this.admission = admission;
+    this.audit = audit;
     this.mesh = mesh;
     this.agent = agent;
     this.arguments = arguments;
@@ -47,6 +55,25 @@ final class ToolCall {
 
   ClassicActorSystemProvider system() {
     return mesh.system();
+  }
+
+  Caller caller() {
+    return agent.caller();
+  }
+
+  Reach reach() {
+    return new Reach(mesh);
+  }
+
+  /** Checks the role for a call that changes something, and lets the audit log have the call. */
+  void beginChange(Role needed) {
+    audit.countAs(Audit.Kind.CHANGE);
+    caller().checkRole(needed);
+  }
+
+  /** Returns the kind of a task that names none. No peer has a handler for this kind. */
+  String defaultKind() {
+    return Agent.prefixOf(caller()) + "agent";
   }
 
   /** Returns whether the agent can hold tasks. */
@@ -106,7 +133,8 @@ final class ToolCall {
    * belongs to, even if the call names another swarm.
    */
   Swarm swarm() {
-    return new Swarm(text("swarmId").filter(id -> !id.equals(CURRENT)).orElse(agent.swarm()), mesh);
+    String id = text("swarmId").filter(it -> !it.equals(CURRENT)).orElse(agent.swarm());
+    return new Swarm(Agent.checkSwarm(caller(), id), mesh);
   }
 
   Tasks tasks() {

@@ -1,11 +1,14 @@
 package dev.mesh.mcp.tools;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.scope.Admission;
 import dev.mesh.protocols.Spelling;
 import dev.mesh.served.ServedPeer;
 import java.util.HashMap;
@@ -24,12 +27,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The table of all tools. To add a tool, describe it in {@code mcp-tools.conf}, write its method,
- * and list the method here with the role that it needs. Thread-safe.
+ * and list the method here with the role that it needs. The default tools keep a scoped token
+ * within its scope, and the others refuse such a token. Thread-safe.
  */
 public final class Tools {
   private static final Logger LOG = LoggerFactory.getLogger(Tools.class);
   private static final long ANSWER_SECONDS = 49;
   private static final int MAX_IGNORED = 10;
+
+  /** The arguments that the audit log may have, because they are names. */
+  private static final List<String> AUDITED =
+      List.of("action", "operation", "id", "swarmId", "agentId", "namespace", "key", "to");
 
   /**
    * A tool.
@@ -72,9 +80,11 @@ public final class Tools {
   private final Config descriptions =
       ConfigFactory.parseResources(Tools.class, "/mcp-tools.conf").resolve();
   private final ServedPeer mesh;
+  private final Admission admission;
   private final Executor threads;
 
-  public Tools(ServedPeer mesh, Executor threads) {
+  public Tools(ServedPeer mesh, Admission admission, Executor threads) {
+    this.admission = admission;
     this.mesh = mesh;
     this.threads = threads;
   }
@@ -118,17 +128,34 @@ public final class Tools {
     Set<String> described = descriptions.getObject(name + ".inputSchema.properties").keySet();
     Set<String> known =
         name.equals("task_submit") ? TaskTools.heeded(described, arguments, mesh.now()) : described;
-    ToolCall call = new ToolCall(mesh, agent, arguments.deepCopy().retain(known));
-    return CompletableFuture.completedFuture(tool.role())
-        .thenAccept(agent.caller()::checkRole)
+    Audit audit = agent.audit().part("tool " + name, Audit.Kind.READ);
+    ToolCall call = new ToolCall(mesh, admission, agent, audit, arguments.deepCopy().retain(known));
+    AUDITED.stream()
+        .map(call.arguments::path)
+        .filter(JsonNode::isTextual)
+        .forEach(it -> audit.about(it.asText()));
+    return CompletableFuture.completedFuture(tool)
+        .thenAccept(it -> check(it, call))
         .thenCompose(allowed -> call.renewLease())
         .thenComposeAsync(renewed -> tool.method().apply(call), threads)
         .thenApply(it -> name.startsWith("task_") ? LargeParts.describe(mesh, it) : it)
         .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
+        .whenComplete((content, failure) -> audit.ended(failure))
         .handleAsync(
             (content, failure) ->
                 failure == null ? result(withIgnored(content, arguments, known)) : error(failure),
             threads);
+  }
+
+  private static void check(Tool tool, ToolCall call) {
+    if (tool.role() != Role.READ) {
+      call.beginChange(tool.role());
+    }
+    if (call.caller().scope().isPresent() && !DEFAULT_TOOLS.contains(tool)) {
+      throw Problem.forbidden(
+          "the tool %s concerns the whole mesh, and your token has a scope; use the default tools"
+              .formatted(tool.name()));
+    }
   }
 
   /** Adds warnings about unknown arguments, so that a model notices misspelt names. */
@@ -151,7 +178,7 @@ public final class Tools {
 
   /** Renews an agent's lease without calling a tool. */
   public CompletionStage<?> renewLease(Agent agent) {
-    return new ToolCall(mesh, agent, JsonResponses.object()).renewLease();
+    return new ToolCall(mesh, admission, agent, agent.audit(), JsonResponses.object()).renewLease();
   }
 
   /**

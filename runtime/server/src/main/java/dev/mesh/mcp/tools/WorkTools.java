@@ -1,7 +1,9 @@
 package dev.mesh.mcp.tools;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.http.access.Scope;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.ClaimJson;
 import dev.mesh.http.json.TaskJson;
@@ -28,9 +30,16 @@ final class WorkTools {
   }
 
   private static Set<String> kinds(ToolCall call) {
-    return call.texts("kinds").isEmpty()
-        ? Set.of(TaskTools.AGENT_KIND)
-        : Set.copyOf(call.texts("kinds"));
+    List<String> kinds = call.texts("kinds");
+    Optional<Scope> scope = call.caller().scope();
+    scope.ifPresent(it -> kinds.forEach(it::checkClaim));
+    return Set.copyOf(
+        kinds.isEmpty()
+            ? scope
+                .filter(Scope::isLimitedToKinds)
+                .map(it -> it.limits().onlyKinds())
+                .orElse(List.of(call.defaultKind()))
+            : kinds);
   }
 
   private static Set<String> capabilities(ToolCall call) {
@@ -70,7 +79,13 @@ final class WorkTools {
         .thenApply(
             tasks -> {
               Set<String> kinds =
-                  new TreeSet<>(tasks.ready().stream().map(TaskClaims.Preview::kind).toList());
+                  new TreeSet<>(
+                      tasks.ready().stream()
+                          .map(TaskClaims.Preview::kind)
+                          .filter(
+                              kind ->
+                                  call.caller().scope().map(it -> it.mayClaim(kind)).orElse(true))
+                          .toList());
               return kinds.isEmpty()
                   ? json
                   : json.put(
@@ -87,7 +102,12 @@ final class WorkTools {
                 call.text("id").isPresent()
                     ? fetch(call, session, TaskTools.id(call))
                     : claimNext(call, session))
-        .thenCompose(runs -> ClaimJson.write(claims(call), runs))
+        .thenCompose(
+            runs -> {
+              call.audit.countAs(runs.isEmpty() ? Audit.Kind.QUIET : Audit.Kind.WORK);
+              runs.forEach(it -> call.audit.about(it.task().id()));
+              return ClaimJson.write(claims(call), runs);
+            })
         .thenCompose(
             tasks -> {
               ObjectNode json = JsonResponses.object().put("claimed", !tasks.isEmpty());
@@ -122,17 +142,24 @@ final class WorkTools {
   private static CompletionStage<List<StepClaims.Run>> fetch(
       ToolCall call, String session, String id) {
     return request(call, session, Optional.of(id))
-        .thenCompose(
-            tasks ->
-                call.swarm()
-                    .updateAssignedTasks(call.name(), it -> it.without(id))
-                    .thenApply(rest -> tasks));
+        .exceptionallyCompose(
+            failure -> // a task outside the scope must not block the agent's further claims
+            (Problem.of(failure).status() == 403
+                        ? unassign(call, id)
+                        : CompletableFuture.completedStage(null))
+                    .thenCompose(rest -> CompletableFuture.failedStage(failure)))
+        .thenCompose(tasks -> unassign(call, id).thenApply(rest -> tasks));
+  }
+
+  private static CompletionStage<?> unassign(ToolCall call, String id) {
+    return call.swarm().updateAssignedTasks(call.name(), it -> it.without(id));
   }
 
   private static CompletionStage<List<StepClaims.Run>> request(
       ToolCall call, String session, Optional<String> id) {
-    return claims(call)
-        .claimRuns(
+    return call.reach()
+        .claim(
+            call.caller(),
             new TaskClaims.Claim(
                 call.name(),
                 kinds(call),
@@ -142,7 +169,7 @@ final class WorkTools {
                 call.waitTime(),
                 call.agent.lease(),
                 Optional.of(session)),
-            Optional.of(call.agent.gone()));
+            claim -> claims(call).claimRuns(claim, Optional.of(call.agent.gone())));
   }
 
   private static CompletionStage<String> whyNone(ToolCall call, Set<String> kinds) {
@@ -151,8 +178,9 @@ final class WorkTools {
           "no task of the kinds %s is ready for you; call again with 'wait', or see task_ready"
               .formatted(kinds));
     }
-    return call.tasks()
-        .get(TaskTools.id(call))
+    return call.reach()
+        .readable(call.caller(), TaskTools.id(call))
+        .thenCompose(call.tasks()::get)
         .thenApply(
             task ->
                 switch (task.status()) {
@@ -167,6 +195,7 @@ final class WorkTools {
     String id = TaskTools.id(call);
     long token = JsonFields.number(call.arguments, "token").orElseThrow();
     Optional<String> note = call.text("progress");
+    call.audit.countAs(Audit.Kind.QUIET);
     return call.agent
         .caller()
         .checkHolds(call.tasks(), id, token)
@@ -180,12 +209,14 @@ final class WorkTools {
     if (report.result().isPresent() == report.error().isPresent()) {
       throw Problem.invalid("give either 'result', or 'error' if you could not do the task");
     }
+    call.audit.countAs(Audit.Kind.WORK);
     long token = report.token();
     RunOutput end = report.toOutput(call.mesh.now());
     return call.agent
         .caller()
         .checkHolds(call.tasks(), id, token)
-        .thenCompose(held -> claims(call).report(id, token, end))
+        .thenCompose(held -> call.admission.admit(call.caller(), call.audit, id, end))
+        .thenCompose(output -> claims(call).report(id, token, output))
         .thenApply(task -> TaskJson.write(task.orElseThrow()));
   }
 }

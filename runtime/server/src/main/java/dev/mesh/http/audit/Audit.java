@@ -1,0 +1,184 @@
+package dev.mesh.http.audit;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.http.access.Caller;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.body.Json;
+import dev.mesh.http.body.JsonResponses;
+import dev.mesh.http.body.Response;
+import dev.mesh.http.wire.Exchange;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The lines of the audit log for one request. Each line is a JSON object with names and ids, and
+ * never has a value, a secret or the text of an error. Thread-safe.
+ *
+ * <p>The router writes one line for a request that changes something or is refused. A request with
+ * several parts, such as a batch, writes a line for each part instead.
+ */
+public final class Audit {
+  /** The logger of all lines but those of {@link #WORK}, at the level INFO. */
+  public static final String LOGGER = "dev.mesh.audit";
+
+  /**
+   * The logger of the accepted claims and reports of workers, at the level DEBUG. These are so many
+   * that they would push the other lines out of a file.
+   */
+  public static final String WORK = LOGGER + ".work";
+
+  private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
+  private static final Logger WORK_LOG = LoggerFactory.getLogger(WORK);
+  private static final int MAX_ID_CHARS = 220;
+
+  /** Which requests to a route get a line, besides those that are refused for lack of rights. */
+  public enum Kind {
+    /** None, because the route changes nothing. */
+    READ,
+    /** Those that fail. The route renews a lease, or writes a line for each of its parts. */
+    QUIET,
+    /** All, and the accepted ones go to {@link #WORK}. */
+    WORK,
+    /** All. */
+    CHANGE
+  }
+
+  private final boolean isOn;
+  private final Exchange exchange;
+  private final List<String> ids = new ArrayList<>(2);
+  private final String action;
+  private volatile Kind kind;
+  private volatile Caller caller = Caller.ANONYMOUS;
+  private volatile boolean isByPass;
+  private volatile boolean hasEnded;
+
+  public Audit(boolean isOn, Exchange exchange, String action, Kind kind) {
+    this.isOn = isOn;
+    this.exchange = exchange;
+    this.action = action;
+    this.kind = kind;
+  }
+
+  /** Names the caller, once it is known. */
+  public void by(Caller known) {
+    caller = known;
+  }
+
+  /** Says that the request has come with a pass of this caller. */
+  public void byPassOf(Caller issuer) {
+    caller = issuer;
+    isByPass = true;
+  }
+
+  /** Changes which outcomes get a line, once the route knows what the request does. */
+  public void countAs(Kind other) {
+    kind = other;
+  }
+
+  /** Adds the id or the name of something that the request is about. */
+  public synchronized void about(String id) {
+    if (!ids.contains(id)) {
+      ids.add(id);
+    }
+  }
+
+  /** Returns the audit for one part of the request, which has its own action and outcome. */
+  public Audit part(String partAction, Kind partKind) {
+    Audit part = new Audit(isOn, exchange, partAction, partKind);
+    part.by(caller);
+    return part;
+  }
+
+  /** Writes the line of a part that is about one id. {@code failure} is null after a success. */
+  public void part(String partAction, Kind partKind, String id, Throwable failure) {
+    Audit part = part(partAction, partKind);
+    part.about(id);
+    part.ended(failure);
+  }
+
+  /** Writes the line for the end of the request. {@code failure} is null after a success. */
+  public void ended(Throwable failure) {
+    hasEnded = true;
+    if (failure != null) {
+      write(Problem.of(failure));
+    } else if (kind == Kind.CHANGE && isOn && LOG.isInfoEnabled()) {
+      LOG.info(line("ok"));
+    } else if (kind == Kind.WORK && isOn && WORK_LOG.isDebugEnabled()) {
+      WORK_LOG.debug(line("ok"));
+    }
+  }
+
+  /** Writes the line for a response. Some routes return their refusal, and do not throw it. */
+  public void answered(Response response) {
+    int status = response.status();
+    if (!hasEnded) {
+      ended(status < 400 ? null : problemIn(response));
+    }
+  }
+
+  private static Problem problemIn(Response refusal) {
+    boolean isJson = JsonResponses.TYPE.equals(refusal.headers().get("Content-Type"));
+    JsonNode json = Json.readTree(isJson ? refusal.body().toArray() : new byte[0]);
+    String code = json.path("error").isTextual() ? json.path("error").asText() : "invalid";
+    return json.path("outcomeKnown").asBoolean(true)
+        ? new Problem(refusal.status(), code, "")
+        : Problem.outcomeUnknown("");
+  }
+
+  /**
+   * Writes a line for a request that the server has ended before its route. The route's own outcome
+   * may follow as a second line.
+   */
+  public void cutShort(Throwable failure) {
+    if (!hasEnded) {
+      write(Problem.of(failure));
+    }
+  }
+
+  private void write(Problem problem) {
+    boolean lacksRights = problem.status() == 401 || problem.status() == 403;
+    if ((lacksRights || kind != Kind.READ) && isOn && LOG.isInfoEnabled()) {
+      LOG.info(line(problem.outcomeKnown() ? problem.code() : "unknown"));
+    }
+  }
+
+  private synchronized String line(String outcome) {
+    StringBuilder line = new StringBuilder(256).append("{\"time\":\"");
+    line.append(Instant.ofEpochMilli(System.currentTimeMillis())).append('"');
+    caller.name().ifPresent(it -> field(line, "token", it));
+    caller.scope().flatMap(it -> it.limits().team()).ifPresent(it -> field(line, "team", it));
+    caller.key().ifPresent(it -> field(line, "key", it));
+    line.append(isByPass ? ",\"pass\":true" : "");
+    field(line, "address", exchange.clientAddress());
+    exchange.header("X-Forwarded-For").ifPresent(it -> field(line, "forwardedFor", it));
+    field(line, "action", action);
+    line.append(",\"ids\":[");
+    for (int i = 0; i < ids.size(); i++) {
+      quote(line.append(i == 0 ? "" : ","), ids.get(i));
+    }
+    field(line.append(']'), "outcome", outcome);
+    return line.append('}').toString();
+  }
+
+  private static void field(StringBuilder line, String name, String value) {
+    quote(line.append(",\"").append(name).append("\":"), value);
+  }
+
+  /** Writes only printable ASCII, so that no name can forge or reorder a line on a screen. */
+  private static void quote(StringBuilder line, String text) {
+    line.append('"');
+    for (int i = 0; i < Math.min(text.length(), MAX_ID_CHARS); i++) {
+      char c = text.charAt(i);
+      if (c < ' ' || c > '~' || c == '"' || c == '\\') {
+        line.append("\\u").append(HexFormat.of().toHexDigits(c));
+      } else {
+        line.append(c);
+      }
+    }
+    line.append(text.length() > MAX_ID_CHARS ? "...\"" : "\"");
+  }
+}

@@ -1,0 +1,165 @@
+package dev.mesh.http.scope;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.mesh.http.access.Caller;
+import dev.mesh.http.access.Scope;
+import dev.mesh.http.access.Tokens;
+import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
+import dev.mesh.http.body.Json;
+import dev.mesh.persistence.Stages;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.served.ServedPeer;
+import dev.mesh.task.BuiltInKinds;
+import dev.mesh.task.Relations;
+import dev.mesh.task.Task;
+import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.StepRequest;
+import dev.mesh.task.steps.Vote;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+
+/**
+ * The one check of every new task of a scoped token, whether it comes alone, in a batch, with a
+ * signal, in a schedule or as a child. A caller without a scope passes at no cost. Thread-safe.
+ */
+public final class Admission {
+  private final Tokens tokens;
+  private final Reach reach;
+  private final ValueRights values;
+
+  public Admission(ServedPeer mesh, Tokens tokens) {
+    this.tokens = tokens;
+    this.reach = new Reach(mesh);
+    this.values = new ValueRights(mesh);
+  }
+
+  /** Returns the task to submit. Its random ids have the team in front. */
+  public CompletionStage<Task> admit(Caller caller, Task task) {
+    return caller.scope().isEmpty()
+        ? CompletableFuture.completedStage(task)
+        : CompletableFuture.completedStage(caller.scope().get())
+            .thenCompose(
+                scope -> {
+                  scope.checkStart(task.kind());
+                  scope.checkShared(task);
+                  String id = scope.owns(task.id()) ? task.id() : scope.withTeam(task.id());
+                  return admit(caller, task.id(scope.checkName("the id", id)), id, any -> false);
+                });
+  }
+
+  /**
+   * @param holder the task through which a large payload was uploaded
+   */
+  private CompletionStage<Task> admit(
+      Caller caller, Task task, String holder, Predicate<String> isSibling) {
+    Relations relations = task.relations();
+    return values
+        .checkUse(caller, holder, task.payload())
+        .thenCompose(
+            allowed ->
+                Stages.each(
+                    relations.after(),
+                    id ->
+                        isSibling.test(id)
+                            ? CompletableFuture.completedStage(id)
+                            : reach.readable(caller, id)))
+        .thenApply(ids -> ids.toArray(String[]::new))
+        .thenApply(ids -> relations.anyEnd() ? task.afterAny(ids) : task.after(ids));
+  }
+
+  /**
+   * Returns the report to store for a task that the caller holds. A child outside the scope fails
+   * like any child that the mesh refuses, so that the handler and the task's readers see why.
+   */
+  public CompletionStage<RunOutput> admit(Caller caller, Audit audit, String id, RunOutput report) {
+    if (caller.scope().isEmpty()) {
+      return CompletableFuture.completedStage(report);
+    }
+    Bytes output =
+        report.outcome() == Outcome.CONTINUED
+            ? Continuation.fromBytes(report.output()).payload()
+            : report.output();
+    return values
+        .checkUse(caller, id, output)
+        .thenCompose(allowed -> Stages.each(report.requests(), it -> admit(caller, audit, id, it)))
+        .thenApply(requests -> new RunOutput(report.outcome(), report.output(), requests));
+  }
+
+  private CompletionStage<StepRequest> admit(
+      Caller caller, Audit audit, String parent, StepRequest request) {
+    if (!(request instanceof StepRequest.Child child)) {
+      return ((StepRequest.Plain) request).command() instanceof StepCommand.Store it
+          ? values.checkUse(caller, parent, it.value()).thenApply(allowed -> request)
+          : CompletableFuture.completedStage(request);
+    }
+    return CompletableFuture.completedStage(child.task())
+        .thenCompose(task -> admitChild(caller, parent, task))
+        .handle(
+            (task, failure) -> {
+              if (failure == null) {
+                return new StepRequest.Child(child.name(), child.check(), child.isDetached(), task);
+              }
+              Problem problem = Problem.of(failure);
+              if (problem.status() != 403) {
+                throw problem;
+              }
+              audit.part("a child", Audit.Kind.CHANGE, parent, problem);
+              return new StepRequest.Plain(
+                  new StepCommand.RefuseChild(child.name(), child.check(), problem.getMessage()));
+            });
+  }
+
+  private CompletionStage<Task> admitChild(Caller caller, String parent, Task child) {
+    Scope scope = caller.scope().orElseThrow();
+    scope.checkShared(child);
+    // A clean-up's handler knows itself by the id of the stopped task.
+    String family = parent.replaceFirst(":cleanup(\\.\\d+)?$", "") + ":";
+    CompletionStage<?> allowed = CompletableFuture.completedStage(null);
+    switch (child.kind()) {
+      case Vote.KIND -> checkVoters(scope, child.payload());
+      case BuiltInKinds.WINNER -> allowed = checkWinner(caller, scope, child.payload());
+      default -> scope.checkStart(child.kind());
+    }
+    return allowed.thenCompose(any -> admit(caller, child, parent, id -> id.startsWith(family)));
+  }
+
+  /** The mesh hands the result of the task in the payload to the parent. */
+  private CompletionStage<?> checkWinner(Caller caller, Scope scope, Bytes payload) {
+    JsonNode id = parse(payload);
+    if (!id.isTextual()) {
+      throw Problem.forbidden("the payload is not the id of a task; give that id as a JSON text");
+    }
+    return reach.readable(caller, scope.checkName("the task", id.asText()));
+  }
+
+  /** A voter reads the question, so a team could otherwise write to the tokens of another. */
+  private void checkVoters(Scope scope, Bytes payloadOfVote) {
+    JsonNode voters = parse(payloadOfVote).path("voters");
+    if (!voters.isArray()) {
+      throw Problem.forbidden("the vote names no voters; give a JSON object of up to 256 KiB");
+    }
+    for (JsonNode voter : voters) {
+      if (tokens
+          .scopeOf(voter.asText())
+          .filter(it -> !it.prefix().equals(scope.prefix()))
+          .isPresent()) {
+        throw Problem.forbidden(
+            "the voter '%s' is outside your token's team; name others".formatted(voter.asText()));
+      }
+    }
+  }
+
+  private static JsonNode parse(Bytes payload) {
+    try {
+      return Json.readTree(payload.toArray());
+    } catch (Problem noJson) {
+      return MissingNode.getInstance();
+    }
+  }
+}
