@@ -94,7 +94,7 @@ final class BenchPeerCommand extends UpCommand {
   @Override
   protected void onStarted(MeshNode node) {
     Mesh mesh = node.mesh().orElseThrow();
-    loops.ifPresent(kept -> BenchLoop.handle(mesh.workflows(), kept));
+    loops.ifPresent(kept -> node.forEachSystem(it -> BenchLoop.handle(it.workflows(), kept)));
     Store store = StoreExtension.get(mesh.system()).store();
     mesh.ready()
         .thenCompose(ready -> ready.replicate(GROUP, BenchCounter::new, protocol))

@@ -78,6 +78,7 @@ public final class MeshNode implements AutoCloseable {
   private final CompletableFuture<Void> handingOver = new CompletableFuture<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
   private volatile boolean isAborted;
+  private volatile Consumer<Mesh> onNewSystem = started -> {};
   private Optional<RemotingProxy> proxy = Optional.empty();
 
   private MeshNode(Config config, NodeSettings settings, OpenStores.Lease store, PeerId self) {
@@ -174,6 +175,15 @@ public final class MeshNode implements AutoCloseable {
     return server.peer().mesh();
   }
 
+  /** Runs an action for the present actor system, and for each one that replaces it. */
+  public void forEachSystem(Consumer<Mesh> action) {
+    lifecycle.execute(
+        () -> {
+          onNewSystem = action;
+          mesh().ifPresent(action);
+        });
+  }
+
   ServedPeer api() {
     return server.peer();
   }
@@ -268,7 +278,9 @@ public final class MeshNode implements AutoCloseable {
   private void startAgain() {
     if (!stopping.get()) {
       try {
-        watch(startSystem(system -> {}));
+        Mesh started = startSystem(system -> {});
+        watch(started);
+        onNewSystem.accept(started);
       } catch (RuntimeException e) {
         fail(e);
       }
