@@ -16,6 +16,7 @@ final class LinkPage {
       <!doctype html>
       <meta charset="utf-8">
       <meta name="viewport" content="width=device-width, initial-scale=1">
+      <meta name="color-scheme" content="light dark">
       <title>%1$s</title>
       <style>body, button { font: 1.2rem system-ui; text-align: center; padding: 1rem 2rem }</style>
       <body>%2$s

@@ -33,6 +33,10 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
 
   private static final String TEMPLATE = PATH + "{pass}";
   private static final int MAX_BODY_BYTES = 64 * 1024;
+
+  /** A body up to this size passes even if the server's memory for requests is used up. */
+  private static final int SMALL_BODY_BYTES = 4 * 1024;
+
   private static final Bytes RECONNECT = Bytes.utf8("retry: 1000\n\n");
 
   /** The answer to a signal. {@code reply} is present if the caller has waited for it. */
@@ -161,6 +165,9 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     Optional<Duration> wait = call.waitUpTo(maxWait);
     HeaderChecks.checkBody(call.exchange());
     long length = Math.min(call.exchange().bodyLength().orElse(Long.MAX_VALUE), MAX_BODY_BYTES);
+    if (length > SMALL_BODY_BYTES) {
+      call.exchange().memory().add(length);
+    }
     return call.exchange()
         .readLargeBody((int) length, Pass.tooLarge(MAX_BODY_BYTES))
         .thenCompose(body -> send(pass, valueOf(pass, body).toArray(), wait))
