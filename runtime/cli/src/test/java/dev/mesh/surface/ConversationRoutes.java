@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 
-/** The part of {@link Routes} with replies, streams, large values, tags, retention and repairs. */
+/**
+ * The part of {@link Routes} with replies, streams, passes, large values, tags, retention and
+ * repairs.
+ */
 final class ConversationRoutes {
   private static final String TASK = "/v1/tasks/{id=talk}";
   private static final String ASK = "POST " + TASK + "/signals/{name=ask}";
@@ -27,6 +30,7 @@ final class ConversationRoutes {
     replies();
     repairs();
     stream();
+    passes();
     end();
   }
 
@@ -135,6 +139,31 @@ final class ConversationRoutes {
     assertEquals(List.of("reset", "chunk", "chunk"), page.findValuesAsText("type"));
     assertEquals(4, page.get("last").asInt());
     peer.call("GET /v1/tasks/{id=nobody}/stream").expect(404);
+  }
+
+  private void passes() {
+    String stream = pass("{'ttl':'1h','origin':'https://shop.example.org'}");
+    peer.ok("GET" + stream + "?after=1&wait=60s");
+    peer.call("GET" + stream).header("Accept", "application/json").expect(200);
+    peer.call("GET" + stream).header("Last-Event-ID", "1").until("chunk").expect(200);
+    peer.ok("OPTIONS" + stream);
+    peer.call("POST" + stream).expect(403);
+    peer.call("GET /v1/passes/{pass=wrong}").expect(401);
+
+    String link = pass("{'signal':'go','signalId':'ada','value':true,'label':'Approve'}");
+    peer.ok("GET" + link);
+    peer.ok("POST" + link);
+    peer.call("POST" + pass("{'signal':'go','valueBase64':'/w=='}") + "?wait=1ms").expect(202);
+    peer.call("POST" + pass("{'signal':'poll'}")).body("text/plain", "1").expect(200);
+    String asking = "POST" + pass("{'signal':'quiz','value':1}");
+    peer.ok(asking);
+    store("{'name':'taken:signal:quiz'},{'name':'reply:signal:quiz','value':'yes'}");
+    assertEquals("yes", peer.ok(asking + "?wait=60s").path("reply").asText());
+  }
+
+  private String pass(String json) {
+    String path = peer.call("POST " + TASK + "/passes").json(json).expect(201).get("path").asText();
+    return " /v1/passes/{pass=%s}".formatted(path.substring(path.lastIndexOf('/') + 1));
   }
 
   private void end() {

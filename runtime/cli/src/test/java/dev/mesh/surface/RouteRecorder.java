@@ -194,7 +194,9 @@ final class RouteRecorder {
         throws IOException {
       String answerType = response.headers().firstValue("Content-Type").orElse("").split(";", 2)[0];
       Consumer<String> check = operation.checkAnswer(response, answerType);
-      notes.accept("type " + answerType);
+      if (!answerType.isEmpty()) {
+        notes.accept("type " + answerType);
+      }
       response.headers().map().keySet().stream()
           .map(name -> name.toLowerCase(Locale.ROOT))
           .filter(HEADERS.asMatchPredicate())

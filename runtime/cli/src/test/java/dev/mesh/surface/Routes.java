@@ -410,7 +410,12 @@ final class Routes {
     samples.ok("PUT /v1/consensus/leaders/zone", "{'zone':'east'}");
     both("DELETE /v1/consensus/leaders/zone");
     peer.call("POST /v1/tokens").json("{'name':'n','role':'read'}").expect(201);
+    peer.call("POST /v1/tokens")
+        .json(
+            "{'name':'s','team':'a','onlyKinds':['a.b'],'mayStart':['c'],'mayNotify':['example.org']}")
+        .expect(201);
     peer.ok("GET /v1/tokens");
+    peer.ok("DELETE /v1/tokens/{name=s}");
     peer.ok("DELETE /v1/tokens/{name=n}");
     peer.call("DELETE /v1/keys/{name=n}").expect(409);
 
