@@ -34,12 +34,25 @@ record Proxy(Process process, String url) implements AutoCloseable {
    * @param peers the ports of three peers
    */
   static Proxy start(String program, Path keys, List<Integer> peers) throws IOException {
+    Path file = Path.of("../config/deploy", program.equals("nginx") ? "nginx.conf" : "haproxy.cfg");
+    return start(program, Files.readString(file), "/mesh", keys, peers);
+  }
+
+  /** Starts nginx with the file that the manual gives for passes. */
+  static Proxy forPasses(Path keys, List<Integer> peers) throws IOException {
+    String page = Files.readString(Path.of("../runtime/docs/proxies.md"));
+    return start("nginx", page.split("```(nginx)?", -1)[1], "", keys, peers);
+  }
+
+  private static Proxy start(
+      String program, String settings, String prefix, Path keys, List<Integer> peers)
+      throws IOException {
     assumeTrue(Programs.find(program).isPresent(), program + " is not on the PATH");
     boolean isNginx = program.equals("nginx");
     int port = Ports.free();
     Path home = Files.createTempDirectory(keys, program);
     String text =
-        Files.readString(Path.of("../config/deploy", isNginx ? "nginx.conf" : "haproxy.cfg"))
+        settings
             .replace("/etc/mesh", keys.toString())
             .replaceFirst("(listen|bind) :?443", "$1 127.0.0.1:" + port);
     for (int i = 0; i < peers.size(); i++) {
@@ -59,7 +72,7 @@ record Proxy(Process process, String url) implements AutoCloseable {
             .start();
     await().atMost(TestPeer.TIMEOUT).until(() -> !process.isAlive() || listens(port));
     assertTrue(process.isAlive(), Files.readString(log));
-    return new Proxy(process, "https://localhost:%d/mesh".formatted(port));
+    return new Proxy(process, "https://localhost:%d%s".formatted(port, prefix));
   }
 
   private static boolean listens(int port) {
