@@ -8,8 +8,8 @@
           _simple.py _typed.py _tagger.py _packing.py _state_parts.py _unknown_fields.py _kinds.py
           _entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py _failures.py
           _routes.py _modes.py _interceptors.py _connections.py _transport.py _headers.py
-          _large.py _streams.py _key_order.py _task_calls.py _schedules.py _handles.py _watches.py _memory.py
-            _locks.py _client.py
+          _large.py _streams.py _key_order.py _task_calls.py _schedules.py _passes.py _handles.py _watches.py
+            _memory.py _locks.py _client.py
           _background.py _waiting.py _leases.py _reports.py _run.py _cache.py _kept.py
           _rules.py _late.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py
           _namesakes.py _names.py

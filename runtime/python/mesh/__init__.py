@@ -18,7 +18,7 @@ The modules stand in floors, from the ground up. A module imports only those tha
     packing   _tagger _packing _state_parts _unknown_fields _kinds
     stored    _entries _library_objects _freezer _thawer _old_releases _failures
     http      _routes _modes _interceptors _connections _transport _headers
-    client    _large _streams _key_order _task_calls _schedules _handles _watches _memory _locks _client
+    client    _large _streams _key_order _task_calls _schedules _passes _handles _watches _memory _locks _client
     run       _background _waiting _leases _reports _run _cache _kept
     replay    _rules _late _unsent _history _notes _stacks _run_values _fingerprints _namesakes _names
     calls     _pending _signals _variables _tries _steps _checkpoints _caught _cancellation _key_state _branches
@@ -62,6 +62,7 @@ from ._kinds import Kind, Signal
 from ._leases import _LeaseProcess as _LeaseProcess
 from ._locks import Lock, LockLost
 from ._memory import AsyncMemory, Change, Entry, Memory, VersionMismatch
+from ._passes import Pass
 from ._pending import Pending
 from ._replies import Request
 from ._streams import StreamEvent
@@ -73,5 +74,5 @@ from ._worker import Worker
 
 __all__ = ["AsyncClient", "AsyncHandle", "AsyncMemory", "AsyncPending", "AsyncRequest", "AsyncTask", "Cancelled",
            "Change", "Client", "Entry", "Handle", "Interceptor", "Kind", "Lock", "LockLost", "Memory", "MeshError",
-           "NewTask", "NoReply", "NotCompleted", "OutcomeUnknown", "Pending", "PermanentFailure", "Request", "Signal",
-           "StreamEvent", "Task", "TaskRun", "Verdict", "VersionMismatch", "Worker", "WrongVersion"]
+           "NewTask", "NoReply", "NotCompleted", "OutcomeUnknown", "Pass", "Pending", "PermanentFailure", "Request",
+           "Signal", "StreamEvent", "Task", "TaskRun", "Verdict", "VersionMismatch", "Worker", "WrongVersion"]

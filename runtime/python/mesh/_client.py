@@ -35,6 +35,10 @@ class _Calls(_TaskCalls, _ScheduleCalls):
         share: Json = {"mode": "shared"} if shared else {} if permits is None else {"permits": permits}
         return Lock(self, name, share, timeout, lease, on_lost)
 
+    def _own_namespace(self, name: str) -> str:
+        """Gives each team a default namespace of its own."""
+        return self._team_prefix + name if name == "default" else name
+
 
 class Client(_Calls, _Transport):
     """Uses tasks, schedules, memory and locks. Thread-safe and fork-safe. A failed request moves on to the next peer.
@@ -87,7 +91,7 @@ class Client(_Calls, _Transport):
 
     def memory(self, namespace: str = "default", type: Any = Any) -> Memory[Any]:
         """Returns a namespace of the shared memory, whose values are read as a type."""
-        return Memory(self, namespace, type)
+        return Memory(self, self._own_namespace(namespace), type)
 
     def __enter__(self: _SomeClient) -> _SomeClient:
         return self
@@ -140,7 +144,7 @@ class AsyncClient(_Calls, _AsyncTransport):
 
     def memory(self, namespace: str = "default", type: Any = Any) -> AsyncMemory[Any]:
         """Returns a namespace of the shared memory, whose values are read as a type."""
-        return AsyncMemory(self, namespace, type)
+        return AsyncMemory(self, self._own_namespace(namespace), type)
 
     async def __aenter__(self: _SomeClient) -> _SomeClient:
         return self

@@ -6,9 +6,10 @@ from typing import Any, AsyncGenerator, Generic
 
 from ._kinds import R, Signal
 from ._modes import _Async, _call, _calls, _finish, _Plain, _written
+from ._passes import Pass, _make_pass
 from ._streams import StreamEvent
-from ._task_calls import _TaskCalls
-from ._values import Json, Seconds, T
+from ._task_calls import _name_in, _signal_data, _TaskCalls
+from ._values import Json, Seconds, T, _field
 
 
 class _TaskHandle(Generic[R]):
@@ -38,6 +39,27 @@ class _TaskHandle(Generic[R]):
         events: AsyncGenerator[StreamEvent, None]
         events = _written(_TaskCalls.stream)(self._client, self.id, after=after, timeout=timeout)
         return events
+
+    @_call
+    async def stream_pass(self, *, ttl: Seconds | None = None, origin: str | None = None) -> Pass:
+        """Makes a pass with which a browser follows the stream.
+
+        ttl: 1 second to 30 days; 15 minutes by default
+        origin: the only origin whose pages may use the pass, like "https://shop.example.org"
+        """
+        return await _make_pass(self._client, self.id, ttl, {"origin": origin})
+
+    @_call
+    async def signal_pass(self, name: str | Signal[Any], value: Any = ..., *, ttl: Seconds | None = None,
+                          origin: str | None = None, signal_id: str | None = None, label: str | None = None) -> Pass:
+        """Makes a pass with which a browser queues one signal. ttl and origin are those of stream_pass().
+
+        value: up to 4 KiB, which a button with the `label` sends; without a value, the page sends its own
+        signal_id: of the passes with one signal and id, only the first used one counts
+        """
+        fixed = {} if value is ... else _field("value", _signal_data(name, value, self._is_strict))
+        fields = {"origin": origin, "signal": _name_in(name), "signalId": signal_id, "label": label, **fixed}
+        return await _make_pass(self._client, self.id, ttl, fields)
 
     @_call
     async def get(self) -> Json:

@@ -15,6 +15,8 @@ from ._values import Json, _duration_text
 
 # A name of dots alone, or an encoded slash, backslash, semicolon or control character.
 _FRAGILE = re.compile(r"/\.\.?(/|$)|%(2F|5C|3B|7F|[01])")
+_TEAM_TOKEN = re.compile(r"mesh_([A-Za-z0-9]+)_[0-9a-fA-F]{64}")
+_RANDOM_ID = re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")
 
 
 def _route(collection: str, *names: str) -> str:
@@ -106,6 +108,22 @@ def _id_with_key(task: Json) -> str:
     """Returns the id that the mesh gives to a submitted task: KEY~ID if the task has a key."""
     task_id, key = str(task["id"]), task.get("serialKey")
     return f"{key}~{task_id}" if isinstance(key, str) and not task_id.startswith(key + "~") else task_id
+
+
+def _team_prefix_of(token: str) -> str:
+    """Returns the beginning of the names of a token's team, like "billing."; empty without a team."""
+    return f"{match[1]}." if (match := _TEAM_TOKEN.fullmatch(token.strip())) else ""
+
+
+def _id_with_team(prefix: str, task_id: Any) -> Any:
+    """Returns the id that the mesh gives to a new task: the team stands before a UUID. A stored task keeps its id."""
+    return prefix + task_id if prefix and isinstance(task_id, str) and _RANDOM_ID.match(task_id) else task_id
+
+
+def _shows_task(answer: object, asked_id: str) -> bool:
+    """Returns whether an answer is about the asked task, whose id may have got a team in front."""
+    shown = answer.get("id") if isinstance(answer, dict) else None
+    return isinstance(shown, str) and shown in (asked_id, _id_with_team(shown.partition(".")[0] + ".", asked_id))
 
 
 def _safe_form(target: str) -> str:

@@ -17,7 +17,7 @@ from ._kinds import Kind, Signal
 from ._large import _load_large, _needs_reference, _reference_in, _store_large
 from ._modes import _Async, _call, _calls, _written
 from ._packing import _is_repetition, _pack_at_client
-from ._routes import _id_with_key, _in_camel_case, _path, _query, _route, _task_fields, _with_time_fields
+from ._routes import _id_with_key, _id_with_team, _in_camel_case, _path, _query, _route, _task_fields, _with_time_fields
 from ._streams import StreamEvent, _events_of, _WholeCharacters
 from ._transport import _Call, _Peers
 from ._typed import _read_as
@@ -59,7 +59,7 @@ class _TaskCalls(_Peers):
         return str((await self._submit(kind, payload, fields))["id"])
 
     async def _submit(self, kind: str | Kind[Any, Any], payload: Any, fields: Json, wait: float = 0) -> Json:
-        data, task = _payload_for(kind, payload), _new_task(kind, fields)
+        data, task = _payload_for(kind, payload), _new_task(kind, fields, self._team_prefix)
         # The interceptors wrap only the start, so its request does not wait for the result.
         wait = 0 if self._interceptors.starts else wait
         return await self._intercept(task, lambda it: self._send_new(kind, it, data, payload, wait))
@@ -230,7 +230,7 @@ class _TaskCalls(_Peers):
         """
         if not task_id:
             raise ValueError(f"the id of the task is {task_id!r}; name the task that gets the signal")
-        own, task = _payload_for(kind, payload), _new_task(kind, {**fields, "id": task_id})
+        own, task = _payload_for(kind, payload), _new_task(kind, {**fields, "id": task_id}, self._team_prefix)
         path = _path(task["id"], "signals", _name_in(name), "start") + _query(id=uuid.uuid4() if id is None else id)
         packed = _signal_data(name, value, getattr(kind, "strict", False))
 
@@ -368,12 +368,14 @@ class _TaskCalls(_Peers):
         return list((await self._json(_Call("GET", "/v1/tenants")))["tenants"])
 
 
-def _new_task(kind: str | Kind[Any, Any], fields: Json) -> Json:
+def _new_task(kind: str | Kind[Any, Any], fields: Json, team_prefix: str) -> Json:
     """Returns a task without its payload."""
     task = {**_task_fields(kind, fields), "kind": _name_in(kind)}
     task["id"] = fields.get("id") or str(uuid.uuid4())  # a repeated request adds no second task
     if "serialKey" in task:
         task["id"] = _id_with_key(task)  # a peer of 0.3 refuses this id; it would ignore the key
+    else:
+        task["id"] = _id_with_team(team_prefix, task["id"])
     return task
 
 

@@ -21,7 +21,7 @@ from ._errors import _LIBRARY, MeshError, _describe, _log
 from ._interceptors import Interceptor, _Interceptors
 from ._modes import _Async, _call, _finish, _Plain
 from ._old_releases import _is_answer_of_0_3, _is_missing_route_of_0_3
-from ._routes import _asked_id, _safe_form
+from ._routes import _asked_id, _safe_form, _shows_task, _team_prefix_of
 from ._values import Json, Seconds, T, _decode, _seconds
 
 _ABORTED = 499  # in place of a proxy's 400 for a claim that a stopping worker has half closed
@@ -79,7 +79,7 @@ async def _read_answer(call: _Call, connection: _Connection) -> _Answer:
             raise ConnectionError(f"got a damaged value of {len(data)} bytes")
         return _Answer(status, data, None, headers)
     value, task_id = _decode(data), _asked_id(call.method, call.path, call.body)
-    if task_id and status < 300 and not (isinstance(value, dict) and value.get("id") == task_id):
+    if task_id and status < 300 and not _shows_task(value, task_id):
         raise ConnectionError(f"asked for task '{task_id}', and got another answer")
     link = "link" in headers and re.search(r'(\?[^>]*)>; *rel="next"', headers["link"])
     return _Answer(status, value, link[1] if link else None, headers)
@@ -126,6 +126,7 @@ class _Peers:
                 raise ValueError("the token has a line break or a control character; give the token alone")
             self._headers["Authorization"] = "Bearer " + token.strip()
         self._has_named_token = is_secure and bool(token)
+        self._team_prefix = _team_prefix_of(token or "")
         self._patience = _seconds(patience)
         self._current = 0
         self._handshakes: list[None] = []  # a counter that needs no lock

@@ -6,6 +6,7 @@ export type { ClientOptions } from "./client/connect.js";
 export type { SignalOptions, TaskHandle } from "./client/handle.js";
 export type { Lock, LockOptions } from "./client/lock.js";
 export type { Change, Entry, Memory, ReadOptions, Transaction, WriteOptions } from "./client/memory.js";
+export type { Pass, PassOptions, SignalPassOptions } from "./client/passes.js";
 export type { Repair, RepairPlan } from "./client/repairs.js";
 export type { ScheduleOptions, Schedules } from "./client/schedules.js";
 export { type StreamEvent, withdraws } from "./client/streams.js";

@@ -108,7 +108,7 @@ class WorkflowKit:
 class _KitClient(Client):
     def __init__(self, door: _Door) -> None:
         super().__init__(_NO_ADDRESS)
-        self._door = door
+        self._door, self._team_prefix = door, ""
 
     async def _try(self, call: _Call) -> _Answer:
         return self._door.answer(call)
@@ -117,7 +117,7 @@ class _KitClient(Client):
 class _AsyncKitClient(AsyncClient):
     def __init__(self, door: _Door) -> None:
         super().__init__(_NO_ADDRESS)
-        self._door, self._plain = door, _KitClient(door)
+        self._door, self._plain, self._team_prefix = door, _KitClient(door), ""
 
     async def _try(self, call: _Call) -> _Answer:
         return self._door.answer(call)

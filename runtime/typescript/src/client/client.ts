@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { type Api, BRIEFLY, POLL } from "../http/api.js";
 import { query, route } from "../http/routes.js";
+import { idWithTeam } from "../http/teams.js";
 import { hasCode, unless } from "../http/transport.js";
 import { type Data, dataOf, field, needsReference, textOf } from "../values/data.js";
 import { type Duration, timeText } from "../values/durations.js";
@@ -51,10 +52,11 @@ export interface KeyFilter extends Abortable {
 type NewTask = Record<string, unknown> & { readonly id: string; readonly kind: string };
 
 /** Returns a task's whole id, so that a repeated request adds no second task, and a peer of 0.3 cannot ignore the key. */
-function idOf({ id = randomUUID(), key }: TaskOptions): string {
+function idOf({ id = randomUUID(), key }: TaskOptions, teamPrefix: string): string {
   if (typeof id !== "string") throw new InvalidValue(`the id ${String(id)} is no text; convert it with String()`);
   taskFields({ key }); // refuses a key that is no text
-  return key === undefined || id.startsWith(`${key}~`) ? id : `${checkName(key)}~${id}`;
+  if (key === undefined) return idWithTeam(teamPrefix, id);
+  return id.startsWith(`${key}~`) ? id : `${checkName(key)}~${id}`;
 }
 
 /** Internal: gives a worker the routes of its client. */
@@ -114,7 +116,7 @@ export class Client {
     const { id = randomUUID(), signal } = checked("signalOrStart()", options, "id");
     if (!taskOptions.id) throw new InvalidValue("signalOrStart() has no id of a task; name the task that gets the signal, like { id: 'cart-ada' }");
     const declared = signalOf(name);
-    const taskId = idOf(taskOptions);
+    const taskId = idOf(taskOptions, this.#api.teamPrefix);
     const its = this.#kindToSubmit(kind);
     const encoded = encode(`signal '${declared.name}'`, value, declared.value, this.#api.rules(its.strict));
     const values = Promise.all([this.#encodePayload(its, payload), encoded]);
@@ -138,7 +140,7 @@ export class Client {
   /** A task with a key is submitted without a wait for its end, which would hold up the later ones. */
   async #submit(kind: Kind, payload: unknown, { signal, ...options }: StartOptions, poll?: typeof POLL): Promise<Pick<TaskView, "id">> {
     checked("a task", { signal });
-    const id = idOf(options);
+    const id = idOf(options, this.#api.teamPrefix);
     const isAlone = options.key === undefined;
     const answer = await this.#begin(kind, id, options, this.#encodePayload(kind, payload), signal, (task, data) => {
       const line = isAlone || needsReference(data) ? undefined : JSON.stringify({ ...task, ...field("payload", data) });
@@ -267,8 +269,9 @@ export class Client {
     return this.#api.json({ method: "POST", path: route`/v1/decisions/${decision}/votes`, body: JSON.stringify({ voter, approve }), signal, once });
   }
 
+  /** Returns a namespace of the shared memory. With a team's token, "default" stands for TEAM.default. */
   memory<T = unknown>(namespace = "default", schema?: Schema<T>): Memory<T> {
-    return new Memory(this.#api, namespace, schema);
+    return new Memory(this.#api, namespace === "default" ? this.#api.teamPrefix + namespace : namespace, schema);
   }
 
   /** Waits for a lock. Waiters get it in the order of their requests. */

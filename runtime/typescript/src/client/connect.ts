@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { Api, type Log } from "../http/api.js";
 import { Peers } from "../http/peers.js";
+import { teamPrefixOf } from "../http/teams.js";
 import type { Transport } from "../http/transport.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue, messageOf } from "../values/errors.js";
@@ -32,7 +33,9 @@ export function connect(given: ClientOptions | URL | string | readonly string[])
   checkOptions("a client", options, ["urls", "token", "ca", "patience", "log", "interceptors", "transport"]);
   const { log = toConsole } = options;
   if (typeof log !== "function") throw new InvalidValue("the option log is no function; pass one like (message) => logger.warn(message)");
-  return new Api(options.transport ?? peersOf(options), log, Interceptors.of(options.interceptors));
+  const transport = options.transport ?? peersOf(options);
+  const token = transport instanceof Peers ? transport.access.token : undefined;
+  return new Api(transport, log, Interceptors.of(options.interceptors), teamPrefixOf(token));
 }
 
 function peersOf({ urls, token = process.env.MESH_HTTP_TOKEN, ca = process.env.MESH_KEYS, patience = "60s" }: ClientOptions): Peers {

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { type Api, BRIEFLY, POLL } from "../http/api.js";
 import { query, route } from "../http/routes.js";
 import { problemOf } from "../http/transport.js";
-import { type Data, dataOf } from "../values/data.js";
+import { type Data, dataOf, field } from "../values/data.js";
 import { decode, encode } from "../values/encoding.js";
 import type { Schema } from "../values/schema.js";
 import { stringifyJson } from "../values/writer.js";
@@ -11,6 +11,7 @@ import type { TaskHeaders } from "../workflow/headers.js";
 import { checkOptions, checkSchemas, type Kind, type Signal, signalOf } from "../workflow/kinds.js";
 import { type Abortable, checked } from "./arguments.js";
 import { blocking } from "./blocking.js";
+import { makePass, type Pass, type PassOptions, type SignalPassOptions } from "./passes.js";
 import type { Repair, RepairPlan } from "./repairs.js";
 import { follow, type StreamEvent } from "./streams.js";
 import type { HistoryEntry, TaskView } from "./views.js";
@@ -86,9 +87,29 @@ export class TaskHandle<R = unknown> {
     }
   }
 
-  async #prepare({ name, value: schema }: Signal, value: unknown, signal?: AbortSignal): Promise<[path: string, body: Data]> {
-    const data = await encode(`signal '${name}'`, value, schema, this.#api.rules(this.#isStrict));
-    return [this.#path + route`/signals/${name}`, await this.#api.pack(this.id, undefined, data, signal)];
+  async #prepare(declared: Signal, value: unknown, signal?: AbortSignal): Promise<[path: string, body: Data]> {
+    const data = await this.#encode(declared, value);
+    return [this.#path + route`/signals/${declared.name}`, await this.#api.pack(this.id, undefined, data, signal)];
+  }
+
+  async #encode({ name, value: schema }: Signal, value: unknown): Promise<Data> {
+    return encode(`signal '${name}'`, value, schema, this.#api.rules(this.#isStrict));
+  }
+
+  /** Makes a pass with which a browser follows the stream. */
+  async streamPass(options: PassOptions = {}): Promise<Pass> {
+    return makePass(this.#api, this.id, checked("streamPass()", options, "ttl", "origin"));
+  }
+
+  /**
+   * Makes a pass with which a browser queues one signal. With a value of up to 4 KiB, or with a label, the pass is a link
+   * with a button. Without both, the page sends its own value.
+   */
+  async signalPass<T>(name: Signal<T> | string, value?: NoInfer<T>, options: SignalPassOptions = {}): Promise<Pass> {
+    const { label } = checked("signalPass()", options, "ttl", "origin", "signalId", "label");
+    const declared = signalOf(name);
+    const fixed = value === undefined && label === undefined ? {} : field("value", await this.#encode(declared, value));
+    return makePass(this.#api, this.id, options, { signal: declared.name, ...fixed });
   }
 
   /** Follows what the handler emits, up to the event `end`. Goes on at another peer if one fails. */

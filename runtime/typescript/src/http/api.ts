@@ -29,7 +29,7 @@ export type Log = (message: string, error?: unknown, fields?: LogFields) => void
 
 /** What all routes share: refusals, JSON, warnings, pages and large values. */
 export class Api {
-  constructor(readonly transport: Transport, readonly warn: Log, public interceptors?: Interceptors) {}
+  constructor(readonly transport: Transport, readonly warn: Log, public interceptors?: Interceptors, readonly teamPrefix = "") {}
 
   async send(call: Call): Promise<Answer> {
     return accepted(await this.transport.send(call));

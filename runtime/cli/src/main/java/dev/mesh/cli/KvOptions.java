@@ -14,12 +14,13 @@ class KvOptions {
   @Option(
       names = {"-n", "--namespace"},
       defaultValue = "default",
-      description = "Namespace of the key. Default: 'default'.")
+      description =
+          "Namespace of the key. Default: 'default', which is TEAM.default for a team's token.")
   private String namespace;
 
   /** Opens the namespace. With {@code --json}, it prints each answer that is JSON. */
   final RemoteMemory open(ClientOptions mesh, boolean isStale) {
-    return new RemoteMemory(mesh.client(), namespace, isStale, mesh::printIfJson);
+    return new RemoteMemory(mesh.client(), namespace(), isStale, mesh::printIfJson);
   }
 
   final RemoteMemory open(ClientOptions mesh) {
@@ -28,6 +29,10 @@ class KvOptions {
 
   final CliException notFound(String key) {
     return new CliException(
-        ExitCode.FAILED, "key '%s' is not in namespace '%s'".formatted(key, namespace));
+        ExitCode.FAILED, "key '%s' is not in namespace '%s'".formatted(key, namespace()));
+  }
+
+  private String namespace() {
+    return ClientOptions.team().ownDefault(namespace);
   }
 }

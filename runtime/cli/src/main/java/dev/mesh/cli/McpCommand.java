@@ -64,7 +64,8 @@ final class McpCommand implements Callable<Integer> {
       names = "--swarm",
       paramLabel = "NAME",
       defaultValue = "default",
-      description = "Swarm (group of agents) that the agent joins (${DEFAULT-VALUE}).")
+      description =
+          "Swarm (group of agents) that the agent joins (${DEFAULT-VALUE}; TEAM.default for a team's token).")
   private String swarm;
 
   @Option(
@@ -131,7 +132,8 @@ final class McpCommand implements Callable<Integer> {
 
   /** Returns the part of the URL's query that says who the agent is. */
   private String member() {
-    String query = "swarm=%s&lease=%s".formatted(Urls.encode(swarm), lease);
+    String query =
+        "swarm=%s&lease=%s".formatted(Urls.encode(ClientOptions.team().ownDefault(swarm)), lease);
     if (hasRandomName()) {
       return query + "&agent=agent-%08x".formatted(ThreadLocalRandom.current().nextInt());
     }

@@ -66,6 +66,7 @@ public final class MeshClient {
 
   private final List<URI> peers;
   private final Optional<String> token;
+  private final TeamPrefix team;
   private final Duration retryTimeout;
   private final Duration answerTimeout;
   private final AtomicInteger current;
@@ -112,6 +113,7 @@ public final class MeshClient {
     this.answerTimeout = answerTimeout;
     this.peers = Urls.ofPeers(peers);
     this.token = credentials.token();
+    this.team = TeamPrefix.of(token);
     this.retryTimeout = retryTimeout;
     this.current = new AtomicInteger();
     this.reached = new AtomicBoolean();
@@ -141,6 +143,7 @@ public final class MeshClient {
     this.interceptors = other.interceptors;
     this.peers = other.peers;
     this.token = other.token;
+    this.team = other.team;
     this.reached = reached;
     this.takesReferences = takesReferences;
     this.retryTimeout = retryTimeout;
@@ -177,6 +180,11 @@ public final class MeshClient {
   @API(status = API.Status.INTERNAL)
   public Interceptors interceptors() {
     return interceptors;
+  }
+
+  @API(status = API.Status.INTERNAL)
+  public TeamPrefix team() {
+    return team;
   }
 
   public JsonNode get(String path) {

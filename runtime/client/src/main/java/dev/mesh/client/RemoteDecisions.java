@@ -3,6 +3,7 @@ package dev.mesh.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.wire.DecisionJson;
 import dev.mesh.wire.DecisionJson.Decision;
+import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -19,13 +20,25 @@ public record RemoteDecisions(MeshClient client) {
     return read(client.postOnce(PATH, Wire.write(proposal)));
   }
 
-  /** Casts a vote; without a voter, in the name of the first peer that answers. */
+  /** Casts a vote; without a voter, in the name of the token, or else of the answering peer. */
   public Reply<Decision> vote(String id, Optional<String> voter, boolean approves) {
     // Always name the voter, so that a vote retried at another peer is counted only once.
-    String name = voter.orElseGet(() -> client.get("/v1/health").path("peer").asText());
+    String name =
+        voter.or(this::nameOfToken).orElseGet(() -> client.get("/v1/health").path("peer").asText());
     return read(
         client.post(
             path(id) + "/votes", Wire.write(new DecisionJson.Vote(Optional.of(name), approves))));
+  }
+
+  private Optional<String> nameOfToken() {
+    try {
+      return Optional.ofNullable(client.get("/v1/caller").path("name").textValue());
+    } catch (ClientException e) {
+      if (!e.isAbout(Refusal.ROUTE)) {
+        throw e;
+      }
+      return Optional.empty(); // a peer of 0.4 does not tell
+    }
   }
 
   /**

@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -89,7 +90,7 @@ public record RemoteMesh(MeshClient client) {
     }
     TransactionWarning.check(kind);
     ObjectNode task = MeshClient.MAPPER.createObjectNode();
-    String id = UUID.randomUUID().toString();
+    String id = client.team().idOfNew(UUID.randomUUID().toString());
     TraceHeaders.current().forEach(task::put);
     calls().submit(task.put("id", id).put("kind", kind).put("payloadBase64", payload));
     return id;
@@ -97,10 +98,16 @@ public record RemoteMesh(MeshClient client) {
 
   /**
    * Submits a task, and returns its id once a majority has stored it. It is safe to submit the same
-   * task again; a different task under the same id fails with the code {@code conflict}.
+   * task again; a different task under the same id fails with the code {@code conflict}. With a
+   * team's token, an id that begins with a UUID gets the team in front.
    */
   public String submit(Task task) {
-    return client.interceptors().start(task, this::submitIntercepted);
+    return start(task, this::submitIntercepted);
+  }
+
+  /** Passes a new task to the interceptors, with the id that the mesh will give it. */
+  private <T> T start(Task task, Function<Task, T> submit) {
+    return client.interceptors().start(client.team().named(task), submit);
   }
 
   /** Submits a task that has passed the interceptors already. */
@@ -116,10 +123,10 @@ public record RemoteMesh(MeshClient client) {
    * others. A task that finds no room keeps the later ones of its key out. If this method fails, it
    * is safe to submit all tasks again.
    *
-   * @return why tasks were refused, by their ids; empty if a majority has stored all
+   * @return why tasks were refused, by their ids as given; empty if a majority has stored all
    */
   public Map<String, ClientException> submitAll(List<Task> given) {
-    List<Task> tasks = given.stream().map(client.interceptors()::start).toList();
+    List<Task> tasks = given.stream().map(task -> start(task, it -> it)).toList();
     tasks.forEach(it -> TransactionWarning.check(it.kind()));
     List<ObjectNode> all = tasks.stream().map(TraceHeaders::traced).map(NewTask::write).toList();
     Map<String, ClientException> refused = new LinkedHashMap<>();
@@ -130,7 +137,8 @@ public record RemoteMesh(MeshClient client) {
           submitBatch(tasks.subList(first, end), all.subList(first, end), keys);
       for (int i = first; i < end; i++) {
         Task task = tasks.get(i);
-        answers.get(i - first).ifPresent(it -> refused.put(task.id(), it));
+        String id = given.get(i).id();
+        answers.get(i - first).ifPresent(it -> refused.put(id, it));
         answers
             .get(i - first)
             .filter(ClientException::isTemporary)
@@ -175,7 +183,7 @@ public record RemoteMesh(MeshClient client) {
 
   /** Submits a task and waits like {@link #result}. A short task needs only one request. */
   public TaskResult run(Task task, Duration timeout) {
-    return client.interceptors().start(task, it -> runIntercepted(it, timeout));
+    return start(task, it -> runIntercepted(it, timeout));
   }
 
   private TaskResult runIntercepted(Task task, Duration timeout) {
@@ -272,9 +280,7 @@ public record RemoteMesh(MeshClient client) {
 
   /** Queues a signal, and first starts its task if need be; see {@link Tasks#signalOrStart}. */
   public Tasks.Submitted signalOrStart(Task task, String name, String signalId, byte[] value) {
-    return client
-        .interceptors()
-        .start(task, it -> signalOrStartIntercepted(it, name, signalId, value));
+    return start(task, it -> signalOrStartIntercepted(it, name, signalId, value));
   }
 
   /** Signals or starts a task that has passed the interceptors already. */
@@ -419,6 +425,11 @@ public record RemoteMesh(MeshClient client) {
   /** Returns the calls for tasks that run at set times. */
   public RemoteSchedules schedules() {
     return new RemoteSchedules(client, answer -> {});
+  }
+
+  /** Returns the calls that let a browser follow a stream or send a signal. */
+  public RemotePasses passes() {
+    return new RemotePasses(client);
   }
 
   // ---- the shared memory

@@ -26,6 +26,17 @@ public interface Door {
   /** Returns the interceptors of the peer, client or kit. No start of a door passes them. */
   Interceptors interceptors();
 
+  /** Returns the id that the mesh gives to a new task. A team's token may add the team. */
+  default String idOfNew(String id) {
+    return id;
+  }
+
+  /** Returns a new task with the id that the mesh gives to it. */
+  default Task named(Task task) {
+    String id = idOfNew(task.id());
+    return id.equals(task.id()) ? task : task.id(id);
+  }
+
   CompletionStage<?> enqueue(Task task);
 
   /** Submits a task like {@link #enqueue}, but fails at once if the mesh has no room for it. */

@@ -25,7 +25,8 @@ record DoorWorkflows(Door door) implements Workflows {
   }
 
   @Override
-  public <R> TaskHandle<R> start(TypedTask<R> task) {
+  public <R> TaskHandle<R> start(TypedTask<R> given) {
+    TypedTask<R> task = given.with(door::named);
     intercepted(task, it -> TaskHandle.join(RepeatedSubmission.enqueue(door.blocking(), it)));
     return task(task.kind, task.untyped().id());
   }
@@ -35,7 +36,8 @@ record DoorWorkflows(Door door) implements Workflows {
   }
 
   @Override
-  public <R> CompletionStage<TaskHandle<R>> startAsync(TypedTask<R> task) {
+  public <R> CompletionStage<TaskHandle<R>> startAsync(TypedTask<R> given) {
+    TypedTask<R> task = given.with(door::named);
     TransactionWarning.check(task.kind.name());
     return door.interceptors()
         .startAsync(task.untyped(), it -> RepeatedSubmission.enqueue(door, task.with(any -> it)))
@@ -52,7 +54,8 @@ record DoorWorkflows(Door door) implements Workflows {
   public <R, T> TaskHandle<R> signalOrStart(
       TypedTask<R> task, Signal<T> signal, T value, String signalId) {
     return intercepted(
-        task, it -> TaskHandle.join(signalOrStart(door.blocking(), it, signal, value, signalId)));
+        task.with(door::named),
+        it -> TaskHandle.join(signalOrStart(door.blocking(), it, signal, value, signalId)));
   }
 
   @Override
@@ -60,7 +63,7 @@ record DoorWorkflows(Door door) implements Workflows {
       TypedTask<R> task, Signal<T> signal, T value, String signalId) {
     return door.interceptors()
         .startAsync(
-            task.untyped(),
+            door.named(task.untyped()),
             it -> signalOrStart(door, task.with(any -> it), signal, value, signalId));
   }
 

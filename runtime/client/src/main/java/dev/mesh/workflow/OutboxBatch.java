@@ -208,9 +208,10 @@ final class OutboxBatch {
     List<Entry> later = new ArrayList<>();
     for (Entry it : left) {
       boolean isFirstOfKey = it.row().key().map(keys::add).orElse(true);
-      boolean isFree = isFirstOfKey && Collections.disjoint(ids, it.task().relations().after());
+      List<String> after = it.task().relations().after().stream().map(door::idOfNew).toList();
+      boolean isFree = isFirstOfKey && Collections.disjoint(ids, after);
       (isFree ? wave : later).add(it);
-      ids.add(it.task().id());
+      ids.add(door.idOfNew(it.task().id()));
     }
     left.clear();
     left.addAll(later);

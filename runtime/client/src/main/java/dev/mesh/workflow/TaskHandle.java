@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import org.apiguardian.api.API;
 
 /**
  * A started task. A handle holds nothing but the id, so any program can get one from {@link
@@ -120,6 +121,12 @@ public final class TaskHandle<R> {
   public <T> CompletionStage<Void> signalAsync(Signal<T> signal, T value, String signalId) {
     return door.signal(id, signal.name(), checked(signalId), signal.write(value, kind))
         .thenRun(() -> {});
+  }
+
+  /** Returns the bytes that {@link #signal} sends for a value. */
+  @API(status = API.Status.INTERNAL)
+  public <T> byte[] bytesOf(Signal<T> signal, T value) {
+    return signal.write(value, kind);
   }
 
   /**

@@ -88,7 +88,8 @@ public final class TaskOutbox implements AutoCloseable {
   }
 
   /** Adds a task of any kind in the connection's transaction, and returns its id. */
-  public String enqueue(Connection connection, Task task) throws SQLException {
+  public String enqueue(Connection connection, Task given) throws SQLException {
+    Task task = door.named(given);
     if (task.payload().length() > LargeValue.MAX_BYTES) {
       throw new InvalidTaskException(
           "the payload of task '%s' has %d bytes, more than %d; store it elsewhere and submit its name"

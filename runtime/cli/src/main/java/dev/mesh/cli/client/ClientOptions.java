@@ -5,6 +5,7 @@ import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Reply;
 import dev.mesh.client.TaskCalls;
+import dev.mesh.client.TeamPrefix;
 import dev.mesh.client.operator.Done;
 import dev.mesh.client.operator.RemoteOperator;
 import java.net.URI;
@@ -149,6 +150,11 @@ public final class ClientOptions {
       return tls.withToken(oldToken().get());
     }
     return token().map(tls::withToken).orElse(tls);
+  }
+
+  /** Returns the beginning of the names of the token's team. */
+  public static TeamPrefix team() {
+    return TeamPrefix.of(token());
   }
 
   public static Optional<String> token() {

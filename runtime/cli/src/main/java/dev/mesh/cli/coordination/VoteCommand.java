@@ -26,7 +26,8 @@ public final class VoteCommand implements Runnable {
   @Option(
       names = "--voter",
       paramLabel = "NAME",
-      description = "The voter. Default: the first peer of --mesh that answers.")
+      description =
+          "The voter. Default: the token's name, or else the first peer of --mesh that answers.")
   private String voter;
 
   @Override

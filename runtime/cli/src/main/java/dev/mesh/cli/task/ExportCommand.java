@@ -5,9 +5,11 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.client.ClientException;
 import dev.mesh.client.Page;
 import dev.mesh.client.TaskCalls;
 import dev.mesh.persistence.Failures;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.Tasks;
@@ -80,8 +82,7 @@ public final class ExportCommand implements Callable<Integer> {
       int count = 0;
       try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(draft))) {
         TaskCalls tasks = mesh.tasks();
-        ExportWriter writer =
-            new ExportWriter(tasks, mesh.operator().upgrade().value().level(), withFailed, out);
+        ExportWriter writer = new ExportWriter(tasks, featureLevel(), withFailed, out);
         writer.begin();
         for (TaskSearch search : searches()) {
           count += export(tasks, search.limit(Tasks.MAX_LIST), writer);
@@ -93,6 +94,12 @@ public final class ExportCommand implements Callable<Integer> {
     } finally {
       Files.deleteIfExists(draft);
     }
+  }
+
+  /** A scoped token may not ask for the level, but exists only from the level of scopes on. */
+  private int featureLevel() {
+    return ClientException.unless("forbidden", () -> mesh.operator().upgrade().value().level())
+        .orElse(Behaviour.SCOPES.level());
   }
 
   /** Names no status, because a task that changes its status could slip between two lists. */

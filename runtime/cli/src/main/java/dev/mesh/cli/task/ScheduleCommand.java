@@ -122,7 +122,7 @@ public final class ScheduleCommand implements Runnable {
     }
     task.setAll(Wire.write(turns.toTurns()));
     tags.addTo(task);
-    String id = name == null ? UUID.randomUUID().toString().substring(0, NAME_LENGTH) : name;
+    String id = name == null ? randomName() : name;
     RemoteSchedules.Request request =
         new RemoteSchedules.Request(
             when,
@@ -131,6 +131,10 @@ public final class ScheduleCommand implements Runnable {
             Optional.ofNullable(overlap),
             task);
     mesh.printUnlessJson("%s runs at %s".formatted(id, schedules(mesh).put(id, request)));
+  }
+
+  private static String randomName() {
+    return ClientOptions.team().text() + UUID.randomUUID().toString().substring(0, NAME_LENGTH);
   }
 
   /** Opens the schedules. With {@code --json}, they print each answer. */

@@ -100,8 +100,9 @@ final class NestedWaits {
         return List.of();
       }
       for (String id : awaited) {
-        if (alive.containsKey(id)) {
-          Stream.of(alive.get(id)).filter(met::add).forEach(next::add);
+        RemoteRun running = alive.getOrDefault(id, alive.get(client.team().idOfNew(id)));
+        if (running != null) {
+          Stream.of(running).filter(met::add).forEach(next::add);
         } else if (starved.size() < BATCH) {
           Optional<String> kind = kindIfQueued(id);
           List<RemoteRun> ahead = kind.map(NestedWaits::runsAhead).orElse(List.of());

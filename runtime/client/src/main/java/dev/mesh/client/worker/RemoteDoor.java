@@ -100,6 +100,11 @@ record RemoteDoor(
   }
 
   @Override
+  public String idOfNew(String id) {
+    return mesh.client().team().idOfNew(id);
+  }
+
+  @Override
   public CompletionStage<?> enqueue(Task task) {
     return submit(mesh, task);
   }
@@ -253,7 +258,7 @@ record RemoteDoor(
 
   /** Makes a call after the earlier ones of the same task, or of any task with its key. */
   private CompletionStage<?> inOrder(Optional<String> id, Supplier<?> request) {
-    Optional<String> subject = id.map(Serial::laneOf);
+    Optional<String> subject = id.map(this::idOfNew).map(Serial::laneOf);
     if (subject.isPresent() && !isBlocking) {
       return order.add(subject.get(), () -> call(calls, request));
     }
