@@ -3,6 +3,7 @@ package dev.mesh.http;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import dev.mesh.http.api.Problem;
+import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Outlet;
 import dev.mesh.http.body.Response;
@@ -96,6 +97,7 @@ final class LiveRoutes {
     private final Outlet out;
     private final long openedNanos = System.nanoTime();
     private byte[] latest = {};
+    private boolean isRefusalLogged;
 
     Follower(String name, String path, Call call, Outlet out) {
       this.name = name;
@@ -112,12 +114,21 @@ final class LiveRoutes {
       ServerSentEvents.room(out)
           .thenCompose(room -> reads.apply(path, call))
           .thenApply(this::requireJson)
-          .exceptionally(JsonResponses::problem)
+          .exceptionally(this::refusal)
           .thenAccept(
               answer -> {
                 send(event(name, answer));
                 readAgain(System.nanoTime() - startNanos);
               });
+    }
+
+    /** Logs a lack of rights once, because the reads repeat as long as the stream is open. */
+    private Response refusal(Throwable failure) {
+      if (!isRefusalLogged && Problem.of(failure).status() == 403) {
+        isRefusalLogged = true;
+        call.audit().part("GET /v1/live", Audit.Kind.READ, path.split("\\?", 2)[0], failure);
+      }
+      return JsonResponses.problem(failure);
     }
 
     private Response requireJson(Response answer) {

@@ -90,7 +90,13 @@ final class TokenRoutes {
   }
 
   private CompletionStage<Response> revoke(String name) {
-    Optional<Scope> team = tokens.scopeOf(name).filter(it -> !it.isLimitedToKinds());
+    return tokens
+        .scopes()
+        .thenApply(all -> Optional.ofNullable(all.get(name)).filter(it -> !it.isLimitedToKinds()))
+        .thenCompose(team -> revoke(name, team));
+  }
+
+  private CompletionStage<Response> revoke(String name, Optional<Scope> team) {
     return tokens
         .revoke(name)
         .thenCompose(

@@ -198,13 +198,14 @@ public final class Tokens {
         : nextRead().thenApply(copy -> copy.find(hash));
   }
 
-  /** Returns the scope of the token with a name, if the cached copy has one. */
-  public Optional<Scope> scopeOf(String name) {
-    return latest.stream()
-        .flatMap(copy -> copy.callers().values().stream())
-        .filter(it -> it.name().orElseThrow().equals(name))
-        .findAny()
-        .flatMap(Caller::scope);
+  /** Reads the scopes by their tokens' names. The cached copy would lack the newest tokens. */
+  public CompletionStage<Map<String, Scope>> scopes() {
+    return list(Consistency.LINEARIZABLE)
+        .thenApply(
+            all ->
+                all.stream()
+                    .filter(it -> it.scope().isPresent())
+                    .collect(Collectors.toMap(Stored::name, it -> it.scope().orElseThrow())));
   }
 
   /** Returns whether the cached copy has a token. */

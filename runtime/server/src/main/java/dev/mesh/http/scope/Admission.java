@@ -49,7 +49,10 @@ public final class Admission {
                   scope.checkStart(task.kind());
                   scope.checkShared(task);
                   String id = scope.owns(task.id()) ? task.id() : scope.withTeam(task.id());
-                  return admit(caller, task.id(scope.checkName("the id", id)), id, any -> false);
+                  // The id may be that of another kind's task, or of such a task's clean-up.
+                  return reach
+                      .changeable(caller, scope.checkName("the id", id))
+                      .thenCompose(own -> admit(caller, task.id(id), id, any -> false));
                 });
   }
 
@@ -122,7 +125,7 @@ public final class Admission {
     String family = parent.replaceFirst(":cleanup(\\.\\d+)?$", "") + ":";
     CompletionStage<?> allowed = CompletableFuture.completedStage(null);
     switch (child.kind()) {
-      case Vote.KIND -> checkVoters(scope, child.payload());
+      case Vote.KIND -> allowed = checkVoters(scope, child.payload());
       case BuiltInKinds.WINNER -> allowed = checkWinner(caller, scope, child.payload());
       default -> scope.checkStart(child.kind());
     }
@@ -139,20 +142,23 @@ public final class Admission {
   }
 
   /** A voter reads the question, so a team could otherwise write to the tokens of another. */
-  private void checkVoters(Scope scope, Bytes payloadOfVote) {
+  private CompletionStage<?> checkVoters(Scope scope, Bytes payloadOfVote) {
     JsonNode voters = parse(payloadOfVote).path("voters");
     if (!voters.isArray()) {
       throw Problem.forbidden("the vote names no voters; give a JSON object of up to 256 KiB");
     }
-    for (JsonNode voter : voters) {
-      if (tokens
-          .scopeOf(voter.asText())
-          .filter(it -> !it.prefix().equals(scope.prefix()))
-          .isPresent()) {
-        throw Problem.forbidden(
-            "the voter '%s' is outside your token's team; name others".formatted(voter.asText()));
-      }
-    }
+    return tokens
+        .scopes()
+        .thenAccept(
+            scopes -> {
+              for (JsonNode voter : voters) {
+                if (!scopes.getOrDefault(voter.asText(), scope).prefix().equals(scope.prefix())) {
+                  throw Problem.forbidden(
+                      "the voter '%s' is outside your token's team; name others"
+                          .formatted(voter.asText()));
+                }
+              }
+            });
   }
 
   private static JsonNode parse(Bytes payload) {
