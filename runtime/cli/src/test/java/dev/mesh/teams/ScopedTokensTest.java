@@ -121,6 +121,25 @@ class ScopedTokensTest {
   }
 
   @Test
+  void neitherAPassNorAKeysStateReachesAForeignLargeValue() {
+    String reference = "";
+    for (int i = 0; i < 20; i++) { // some of these ids are in each ledger
+      reference = billing.upload("billing.large" + i, "billing.mail", "foreign");
+      billing.submit("billing.large" + i, "billing.mail", "payload: " + reference);
+    }
+    String id = shop.submit("shop.keyed", "shop.job", "serialKey: shop.key");
+    String passes = "/v1/tasks/%s/passes".formatted(id);
+    String open = shop.post(passes, "signal: a").ok().path("path").asText();
+    assertEquals(4, peer.stranger.send("POST", open, reference).status() / 100);
+    assertEquals(4, shop.post(passes, "signal: b, value: " + reference).status() / 100);
+
+    JsonNode task = shop.claim(id);
+    String result = "result: a, steps: [{ name: \"note:key\", value: %s }]";
+    shop.report(task, "result", result.formatted(reference)).is("invalid");
+    shop.report(task, "result", result.formatted("own")).ok();
+  }
+
+  @Test
   void aReaderOfATeamChangesNothing() {
     User reader = peer.token("shop-reader", "team: shop, role: read");
     String task = "/v1/tasks/" + shop.submit("shop.read", "shop.idle", "");
