@@ -79,6 +79,32 @@ class ScopedTokensTest {
   }
 
   @Test
+  void anIdThatOnlyLooksLikeASiblingIsNoPredecessor() {
+    for (String origin : List.of("billing.orders", "shop.orders")) {
+      peer.admin.ended(peer.admin.submit(origin + ":17", "echo", "payload: secret"));
+      String spy = child("spy", "kind: billing.mail, after: [\"%s:17\"]".formatted(origin));
+      for (String id : List.of(origin + ":cleanup", origin)) {
+        JsonNode parent = billing.claim(peer.admin.submit(id, "billing.mail", ""));
+        billing.report(parent, "steps", "steps: [%s]".formatted(spy)).ok();
+        peer.admin.get("/v1/tasks/%s:spy".formatted(id)).is("not-found");
+      }
+    }
+  }
+
+  @Test
+  void aSiblingFromAnEarlierReportIsAPredecessorWhateverItsKind() {
+    User caller =
+        peer.token("caller", "team: billing, onlyKinds: [billing.call], mayStart: [echo]");
+    JsonNode parent = caller.claim(peer.admin.submit("shop.call", "billing.call", ""));
+    String first = child("a", "kind: echo, payload: first");
+    String second = child("b", "kind: billing.call, after: [\"shop.call:a\"]");
+    caller.report(parent, "steps", "steps: [%s]".formatted(first)).ok();
+    peer.admin.ended("shop.call:a");
+    caller.report(parent, "steps", "steps: [%s]".formatted(second)).ok();
+    assertEquals("first", caller.claim("shop.call:b").at("/predecessors/0/result").asText());
+  }
+
+  @Test
   void aWorkerRunsAnUnscopedTaskWhoseIdIsAUuid() {
     String id = peer.admin.submit(UUID.randomUUID().toString(), "billing.mail", "");
     JsonNode task = billing.claim(id);

@@ -87,8 +87,11 @@ record Pass(String task, Instant submitted, Instant expires, Issuer issuer, Gran
 
   /** Refuses a large value, and a reference, which would reach the value of any task. */
   static Bytes checkValue(Bytes value, int maxBytes) {
-    if (value.length() > maxBytes || LargeValue.referredBy(value).isPresent()) {
+    if (value.length() > maxBytes) {
       throw tooLarge(maxBytes);
+    } else if (LargeValue.referredBy(value).isPresent()) {
+      throw new Problem(
+          413, "too-large", "the signal refers to a large value; send a short value itself");
     }
     return value;
   }

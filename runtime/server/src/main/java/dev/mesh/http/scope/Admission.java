@@ -22,7 +22,8 @@ import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.steps.Vote;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Predicate;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The one check of every new task of a scoped token, whether it comes alone, in a batch, with a
@@ -52,26 +53,26 @@ public final class Admission {
                   // The id may be that of another kind's task, or of such a task's clean-up.
                   return reach
                       .changeable(caller, scope.checkName("the id", id))
-                      .thenCompose(own -> admit(caller, task.id(id), id, any -> false));
+                      .thenCompose(
+                          own ->
+                              admit(
+                                  caller, task.id(id), id, other -> reach.readable(caller, other)));
                 });
   }
 
   /**
    * @param holder the task through which a large payload was uploaded
+   * @param checkPredecessor returns the id to use for a predecessor
    */
   private CompletionStage<Task> admit(
-      Caller caller, Task task, String holder, Predicate<String> isSibling) {
+      Caller caller,
+      Task task,
+      String holder,
+      Function<String, CompletionStage<String>> checkPredecessor) {
     Relations relations = task.relations();
     return values
         .checkUse(caller, holder, task.payload())
-        .thenCompose(
-            allowed ->
-                Stages.each(
-                    relations.after(),
-                    id ->
-                        isSibling.test(id)
-                            ? CompletableFuture.completedStage(id)
-                            : reach.readable(caller, id)))
+        .thenCompose(allowed -> Stages.each(relations.after(), checkPredecessor))
         .thenApply(ids -> ids.toArray(String[]::new))
         .thenApply(ids -> relations.anyEnd() ? task.afterAny(ids) : task.after(ids));
   }
@@ -88,21 +89,24 @@ public final class Admission {
         report.outcome() == Outcome.CONTINUED
             ? Continuation.fromBytes(report.output()).payload()
             : report.output();
+    Family family = new Family(reach.mesh().tasks(), id, report.requests());
     return values
         .checkUse(caller, id, output)
-        .thenCompose(allowed -> Stages.each(report.requests(), it -> admit(caller, audit, id, it)))
+        .thenCompose(
+            allowed -> Stages.each(report.requests(), it -> admit(caller, audit, family, it)))
         .thenApply(requests -> new RunOutput(report.outcome(), report.output(), requests));
   }
 
   private CompletionStage<StepRequest> admit(
-      Caller caller, Audit audit, String parent, StepRequest request) {
+      Caller caller, Audit audit, Family family, StepRequest request) {
+    String parent = family.parent();
     if (!(request instanceof StepRequest.Child child)) {
       return ((StepRequest.Plain) request).command() instanceof StepCommand.Store it
           ? values.checkUse(caller, parent, it.value()).thenApply(allowed -> request)
           : CompletableFuture.completedStage(request);
     }
-    return CompletableFuture.completedStage(child.task())
-        .thenCompose(task -> admitChild(caller, parent, task))
+    return CompletableFuture.completedStage(child)
+        .thenCompose(it -> admitChild(caller, family, it))
         .handle(
             (task, failure) -> {
               if (failure == null) {
@@ -118,18 +122,34 @@ public final class Admission {
             });
   }
 
-  private CompletionStage<Task> admitChild(Caller caller, String parent, Task child) {
+  private CompletionStage<Task> admitChild(
+      Caller caller, Family family, StepRequest.Child request) {
+    Task child = request.task();
     Scope scope = caller.scope().orElseThrow();
     scope.checkShared(child);
-    // A clean-up's handler knows itself by the id of the stopped task.
-    String family = parent.replaceFirst(":cleanup(\\.\\d+)?$", "") + ":";
     CompletionStage<?> allowed = CompletableFuture.completedStage(null);
     switch (child.kind()) {
       case Vote.KIND -> allowed = checkVoters(scope, child.payload());
       case BuiltInKinds.WINNER -> allowed = checkWinner(caller, scope, child.payload());
       default -> scope.checkStart(child.kind());
     }
-    return allowed.thenCompose(any -> admit(caller, child, parent, id -> id.startsWith(family)));
+    return allowed.thenCompose(
+        any ->
+            admit(
+                caller,
+                child,
+                family.parent(),
+                id -> checkPredecessor(caller, id, () -> family.isSibling(id, request))));
+  }
+
+  /** Asks for siblings last, because that reads the parent's history. */
+  private CompletionStage<String> checkPredecessor(
+      Caller caller, String id, Supplier<CompletionStage<Boolean>> isSibling) {
+    CompletionStage<String> readable = reach.readable(caller, id);
+    return readable
+        .handle((own, refusal) -> id.equals(own))
+        .thenCompose(isOwn -> isOwn ? CompletableFuture.completedStage(true) : isSibling.get())
+        .thenCompose(isAllowed -> isAllowed ? CompletableFuture.completedStage(id) : readable);
   }
 
   /** The mesh hands the result of the task in the payload to the parent. */
