@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
 import dis
 import enum
@@ -20,6 +21,8 @@ from ._tries import _current_try
 _owner_of_branch: contextvars.ContextVar[_Branches | None] = contextvars.ContextVar("mesh_branches", default=None)
 _open_blocks: contextvars.ContextVar[tuple[object, ...]] = contextvars.ContextVar("mesh_blocks", default=())
 _TIMEOUT: Any = getattr(asyncio, "Timeout", None)  # from Python 3.11 on
+_SUSPENDED = {"cr": "cr_await", "ag": "ag_await", "gi": "gi_yieldfrom"}  # by the prefix of the type's attributes
+_WRAPPERS = {"async_generator_asend", "async_generator_athrow", "anext_awaitable", "coroutine_wrapper"}
 
 
 class _OwnFuture(asyncio.Future[Any]):
@@ -51,24 +54,36 @@ def _gathered(future: Any) -> Iterator[Any]:
         yield from _gathered(child)
 
 
-def _awaiting_chain(coroutine: Any) -> Iterator[Any]:
-    while getattr(coroutine, "cr_frame", None):
-        yield coroutine
-        coroutine = coroutine.cr_await
+def _frame_of(suspended: Any) -> Any:
+    """Returns the frame of a coroutine or a generator that has not ended, or else None."""
+    return next(filter(None, (getattr(suspended, it + "_frame", None) for it in _SUSPENDED)), None)
+
+
+def _awaiting_chain(awaited: Any) -> Iterator[Any]:
+    """Yields a coroutine, and the coroutines and generators in which it waits."""
+    while awaited is not None:
+        if _frame_of(awaited):
+            yield awaited
+            awaited = next(getattr(awaited, it) for it in _SUSPENDED.values() if hasattr(awaited, it))
+        elif type(awaited).__name__ in _WRAPPERS:
+            awaited = next(iter(gc.get_referents(awaited)), None)
+        else:
+            return
 
 
 def _module_of(coroutine: Any) -> str:
-    return str(coroutine.cr_frame.f_globals.get("__name__"))
+    return str(_frame_of(coroutine).f_globals.get("__name__"))
 
 
 def _time_limits_in(coroutine: Any) -> Iterator[_TimeLimit]:
     """Yields the running time-outs of a suspended coroutine, the outermost first."""
     for it in _awaiting_chain(coroutine):
         if _module_of(it) == "asyncio.tasks":
-            names = it.cr_frame.f_locals
+            names = _frame_of(it).f_locals
             if (timer := names.get("timeout_handle")) and not timer.cancelled():
                 yield _limit_of_waiter(names["waiter"], timer)
-        for manager in _open_timeouts(it) if _TIMEOUT and _has_async_with(it.cr_code) else ():
+        managers = _open_managers(it) if _TIMEOUT and _has_async_with(_frame_of(it).f_code) else ()
+        for manager in dict.fromkeys(timeout for opened in managers for timeout in _timeouts_of(opened)):
             if manager.when() is not None and _is_entered(manager):
                 yield _TimeLimit(manager, manager.when(), functools.partial(manager.reschedule, None),
                                  _expiry_of(manager), functools.partial(_is_entered, manager))
@@ -80,15 +95,35 @@ def _has_async_with(code: types.CodeType) -> bool:
     return any(it.opname == "GET_AWAITABLE" and it.arg for it in dis.get_instructions(code))
 
 
-def _open_timeouts(coroutine: Any) -> Iterator[Any]:
+def _open_managers(coroutine: Any) -> Iterator[Any]:
     """Finds the exit of each open `with` in a frame: a method, or from Python 3.14 on a function and its object."""
     previous = None
     for held in gc.get_referents(coroutine):
-        if type(held) is types.MethodType and type(held.__self__) is _TIMEOUT:
+        if type(held) is types.MethodType and _is_exit(held.__func__):
             yield held.__self__
-        elif type(held) is _TIMEOUT and previous is _TIMEOUT.__aexit__:
+        elif _is_exit(previous) and getattr(type(held), "__aexit__", None) is previous:
             yield held
         previous = held
+
+
+def _is_exit(function: Any) -> bool:
+    return type(function) is types.FunctionType and function.__name__ == "__aexit__"
+
+
+def _timeouts_of(manager: Any) -> Iterator[Any]:
+    """Yields a time-out, or those that a context manager has opened for its block."""
+    if type(manager) is _TIMEOUT:
+        yield manager
+        return
+    fields = list(getattr(manager, "__dict__", {}).values())
+    if isinstance(manager, contextlib.AsyncExitStack):
+        inner = [getattr(leave, "__self__", None) for _, leave in vars(manager)["_exit_callbacks"]]
+    else:  # that of asynccontextmanager has a generator
+        inner = [it for it in fields if type(it) in (_TIMEOUT, contextlib.AsyncExitStack)]
+        inner += [it for field in fields if type(field) is types.AsyncGeneratorType and field.ag_await is None
+                  for it in _open_managers(field)]
+    for it in inner:
+        yield from _timeouts_of(it)
 
 
 def _expiry_of(timeout: Any) -> Callable[[], object]:
@@ -316,7 +351,7 @@ class _Branches:
             return _Awaits.BRANCH
         chain = list(_awaiting_chain(self._coroutine_of(task)))
         module = _module_of(chain[-1]) if chain else ""
-        if module in ("asyncio.tasks", "asyncio.taskgroups") and chain[-1].cr_code.co_name != "sleep":
+        if module in ("asyncio.tasks", "asyncio.taskgroups") and _frame_of(chain[-1]).f_code.co_name != "sleep":
             return _Awaits.BRANCH
         if module in ("asyncio.locks", "asyncio.queues") and not any(map(self._is_of_library, chain)):
             return _Awaits.LOCK
@@ -325,5 +360,5 @@ class _Branches:
     def _is_of_library(self, coroutine: Any) -> bool:
         """Recognizes installed packages, because a client like httpx waits for its socket with an event."""
         own = _module_of(self.handler) if getattr(self.handler, "cr_frame", None) else ""
-        return ("-packages" in coroutine.cr_code.co_filename
+        return ("-packages" in _frame_of(coroutine).f_code.co_filename
                 and _module_of(coroutine).partition(".")[0] != own.partition(".")[0])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import sys
 import threading
 import unittest
@@ -62,6 +63,56 @@ class TimeOuts(Case):
 
         self.check(limited)
         self.check(in_branch)
+
+    def test_a_time_out_inside_an_async_generator_outlasts_the_run(self) -> None:
+        async def answers(task: mesh.AsyncTask) -> Any:
+            yield await asyncio.wait_for(approval(task), 3600)
+
+        async def passed_on(task: mesh.AsyncTask) -> Any:
+            async for it in answers(task):
+                yield it
+
+        class Awaitable:
+            def __init__(self, task: mesh.AsyncTask) -> None:
+                self.task = task
+
+            def __await__(self) -> Any:
+                return (yield from asyncio.wait_for(approval(self.task), 3600).__await__())
+
+        async def first(generator: Any) -> Any:
+            return [it async for it in generator][0]
+
+        self.check(lambda task: first(answers(task)))
+        self.check(lambda task: first(passed_on(task)))
+        self.check(Awaitable)
+
+    @needs_3_11
+    def test_a_time_out_that_another_manager_has_opened_outlasts_the_run(self) -> None:
+        @contextlib.asynccontextmanager
+        async def generated() -> Any:
+            async with asyncio.timeout(3600):
+                yield
+
+        @contextlib.asynccontextmanager
+        async def stacked() -> Any:
+            async with contextlib.AsyncExitStack() as stack:
+                await stack.enter_async_context(generated())
+                yield
+
+        class Written:
+            async def __aenter__(self) -> None:
+                self.limit = await asyncio.timeout(3600).__aenter__()
+
+            async def __aexit__(self, *failure: Any) -> Any:
+                return await self.limit.__aexit__(*failure)
+
+        async def inside(manager: Any, task: mesh.AsyncTask) -> Any:
+            async with manager():
+                return await approval(task)
+
+        for manager in (generated, stacked, Written):
+            with self.subTest(manager.__name__):
+                self.check(functools.partial(inside, manager))
 
     @needs_3_11
     def test_a_time_out_also_covers_a_lookup_between_calls(self) -> None:
