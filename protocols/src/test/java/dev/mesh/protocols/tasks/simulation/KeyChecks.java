@@ -287,6 +287,13 @@ final class KeyChecks {
     }
   }
 
+  /** A discard waits for no run, and the ledger knows the run of a forgotten task by its id. */
+  void discardedAfterForgetting(String id) {
+    for (ModelKey key : keys.values()) {
+      key.stopped = key.stopped != null && key.stopped.id.equals(id) ? null : key.stopped;
+    }
+  }
+
   private void markTasksBehind(ModelTask cancelled) {
     if (cancelled.key().flatMap(it -> keys.get(it).shownHead).equals(Optional.of(cancelled.id))) {
       for (ModelTask it : model.open) {

@@ -215,6 +215,7 @@ final class LogChecks implements LedgerEntry.Applier {
       task =
           ledger.find(id).filter(TaskRecord::hasFailed).map(it -> tasks.accept(id, it.content()));
       world.coverage.addIf(task.isPresent(), Situation.DISCARDED_SUBMISSION);
+      task.ifPresent(it -> world.keys.discardedAfterForgetting(id));
     }
     task.ifPresent(
         it -> {
