@@ -33,10 +33,14 @@ abstract class DrawnCases extends PassFixture {
       List.of(
           new Issuer("unscoped", "'role':'work'", TASKS, TASKS),
           new Issuer("reader", "'role':'read'", TASKS, List.of()),
-          new Issuer("team", "'team':'a'", List.of("a.1", "a.2", "b.1"), List.of("a.1", "a.2")),
+          new Issuer(
+              "team", "'team':'a'", List.of("a.1", "a.2", "b.1"), List.of("a.1", "a.2", "b.1")),
           new Issuer("team-reader", "'team':'b','role':'read'", List.of("b.1", "b.2"), List.of()),
           new Issuer(
-              "mailer", "'team':'a','onlyKinds':['a.mail']", List.of("a.1", "b.1"), List.of("a.1")),
+              "mailer",
+              "'team':'a','onlyKinds':['a.mail']",
+              List.of("a.1", "b.1"),
+              List.of("a.1", "b.1")),
           new Issuer("resizer", "'onlyKinds':['resize']", List.of("plain"), List.of("plain")));
 
   private record Drawn(

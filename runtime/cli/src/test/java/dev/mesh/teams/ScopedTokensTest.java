@@ -4,6 +4,7 @@ import static dev.mesh.cli.node.TestNode.assertHas;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -68,14 +69,28 @@ class ScopedTokensTest {
     assertEquals(parent.path("token"), leases.at("/0/token"));
     assertEquals(b.path("token"), leases.at("/1/token"));
     assertEquals("not-found", leases.at("/2/error").asText());
-    billing.delete("/v1/tasks/" + id).is("forbidden");
-    billing.post("/v1/tasks/%s/signals/s".formatted(id), "").is("forbidden");
+    billing.post("/v1/tasks/%s/signals/s".formatted(id), "").ok();
     shop.report(b, "result", "result: forged").is("conflict");
 
     shop.delete("/v1/tasks/%s:b".formatted(id)).ok();
     billing.report(parent, "result", "result: sent").ok();
     assertEquals("sent", shop.ended(id).path("result").asText());
     assertEquals(LARGE + "b", shop.ended(id + ":a").path("result").asText());
+  }
+
+  @Test
+  void aTeamCannotSignalTheInnerChildrenOfAnotherTeamsWorkflow() {
+    User payer = peer.token("payer", "team: billing");
+    JsonNode parent = payer.claim(shop.submit("shop.pay", "billing.mail", ""));
+    payer.report(parent, "steps", "steps: [%s]".formatted(child("c", "kind: billing.check"))).ok();
+
+    shop.get("/v1/tasks/shop.pay:c").ok();
+    shop.post("/v1/tasks/shop.pay:c/signals/ok", "").is("forbidden");
+    shop.post("/v1/tasks/shop.pay:c/signals/ok/start?id=a", "task.kind: echo").is("forbidden");
+    shop.post("/v1/tasks/shop.pay:c/passes", "signal: ok").is("forbidden");
+    shop.delete("/v1/tasks/shop.pay:c").is("forbidden");
+    payer.post("/v1/tasks/shop.pay:c/signals/ok", "").ok();
+    shop.delete("/v1/tasks/shop.pay").ok();
   }
 
   @Test
@@ -115,7 +130,10 @@ class ScopedTokensTest {
 
     assertEquals(LARGE, peer.admin.ended(id).path("result").asText());
     shop.get("/v1/tasks/" + id).is("not-found");
-    assertEquals("shop." + id, shop.submit(id, "echo", ""));
+    shop.post("/v1/tasks", "kind: echo, id: \"%s\"".formatted(id)).is("forbidden");
+    shop.post("/v1/tasks/%s/signals/s/start?id=a".formatted(id), "task.kind: echo").is("forbidden");
+    assertTrue(shop.post("/v1/tasks", "kind: echo").ok().path("id").asText().startsWith("shop."));
+    shop.submit("shop." + id, "echo", "");
     assertEquals("shop." + id, shop.ended(id).path("id").asText());
   }
 

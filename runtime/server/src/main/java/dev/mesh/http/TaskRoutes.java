@@ -120,7 +120,9 @@ final class TaskRoutes {
     Function<byte[], Submission> parser =
         json ->
             Submission.parse(
-                Submission.object(HeaderChecks.checkJson(call.exchange(), json)),
+                Admission.withId(
+                    call.caller(),
+                    Submission.object(HeaderChecks.checkJson(call.exchange(), json))),
                 mesh.now(),
                 insists ? TagUse.REQUIRED : mesh.tagUse());
     String type = mediaType(call);
@@ -151,10 +153,8 @@ final class TaskRoutes {
     Tasks tasks = tasks();
     call.exchange().memory().checkFits(Json.treeBytes(body));
     Submission task = parser.apply(body).tracedBy(call);
-    return task.admitted(admission, call.caller())
-        .whenComplete(
-            (it, refusal) -> call.audit().about((refusal == null ? it : task).task().id()))
-        .thenCompose(it -> submit(call, tasks, it, wait));
+    call.audit().about(task.task().id());
+    return task.admitted(admission, call.caller()).thenCompose(it -> submit(call, tasks, it, wait));
   }
 
   private CompletionStage<Response> submit(

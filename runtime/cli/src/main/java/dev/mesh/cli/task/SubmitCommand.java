@@ -265,7 +265,11 @@ public final class SubmitCommand implements Callable<Integer> {
   /** A peer of 0.3 refuses such an id, and so does not run a keyed task out of its order. */
   private String idWithKey() {
     String own = id == null ? UUID.randomUUID().toString() : id;
-    return turns.toTurns().key().map(it -> Turns.idWithKey(it, own)).orElse(own);
+    return turns
+        .toTurns()
+        .key()
+        .map(it -> Turns.idWithKey(it, own))
+        .orElseGet(() -> ClientOptions.team().idOfNew(own));
   }
 
   private static Task.Backoff backoff(String text) {

@@ -129,8 +129,8 @@ public record Scope(TokenScope limits) {
   }
 
   /**
-   * Puts the team in front of an id that begins with a UUID, because libraries choose such ids by
-   * themselves. Returns any other id as it is.
+   * Puts the team in front of an id that begins with a UUID, as the libraries do at a submission. A
+   * program may still know its task by the UUID alone. Returns any other id as it is.
    */
   public String withTeam(String id) {
     return RANDOM_ID.matcher(id).lookingAt() ? prefix() + id : id;
@@ -195,14 +195,25 @@ public record Scope(TokenScope limits) {
 
   // ---- tasks
 
-  /** Returns whether the token may cancel, retry and signal a task. */
+  /**
+   * Returns whether the token may cancel, retry and signal a task. A worker decides the outcome of
+   * the tasks that it may claim anyway. The inner children of another team's workflow have this
+   * team's id, and a signal to them could pass for an approval.
+   */
   public boolean mayChange(String id, String kind) {
-    return owns(id) && (!isLimitedToKinds() || mayStart(kind));
+    boolean isOfOtherTeam = WITH_TEAM.matcher(kind).lookingAt() && !kind.startsWith("mesh.");
+    boolean isInner = isOfOtherTeam && isDerived(id);
+    return mayClaim(kind) || (owns(id) && (mayStart(kind) || !(isLimitedToKinds() || isInner)));
   }
 
-  /** Returns whether the token may read a task. A worker reads all the tasks that it may claim. */
+  /** Returns whether an id may be that of a child. */
+  public static boolean isDerived(String id) {
+    return id.indexOf(':') >= 0;
+  }
+
+  /** Returns whether the token may read a task. */
   public boolean mayRead(String id, String kind) {
-    return mayChange(id, kind) || mayClaim(kind);
+    return mayChange(id, kind) || (owns(id) && !isLimitedToKinds());
   }
 
   /** Checks the names by which a new task shares something with other tasks, except for ids. */

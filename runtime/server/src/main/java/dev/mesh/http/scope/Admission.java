@@ -2,6 +2,7 @@ package dev.mesh.http.scope;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.access.Scope;
 import dev.mesh.http.access.Tokens;
@@ -20,6 +21,7 @@ import dev.mesh.task.Task;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.steps.Vote;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -40,7 +42,17 @@ public final class Admission {
     this.values = new ValueRights(mesh);
   }
 
-  /** Returns the task to submit. Its random ids have the team in front. */
+  /**
+   * Gives the JSON of a task an id of the caller's team, unless it has an id or a key. A stated id
+   * is never changed, because a library of 0.4 would take the answer for that of another task.
+   */
+  public static ObjectNode withId(Caller caller, ObjectNode task) {
+    return caller.scope().isEmpty() || task.hasNonNull("id") || task.hasNonNull("serialKey")
+        ? task
+        : task.put("id", caller.scope().get().prefix() + UUID.randomUUID());
+  }
+
+  /** Returns the task to submit. Its predecessors may have got the team in front. */
   public CompletionStage<Task> admit(Caller caller, Task task) {
     return caller.scope().isEmpty()
         ? CompletableFuture.completedStage(task)
@@ -49,14 +61,12 @@ public final class Admission {
                 scope -> {
                   scope.checkStart(task.kind());
                   scope.checkShared(task);
-                  String id = scope.owns(task.id()) ? task.id() : scope.withTeam(task.id());
+                  String id = task.id();
                   // The id may be that of another kind's task, or of such a task's clean-up.
                   return reach
                       .changeable(caller, scope.checkName("the id", id))
                       .thenCompose(
-                          own ->
-                              admit(
-                                  caller, task.id(id), id, other -> reach.readable(caller, other)));
+                          own -> admit(caller, task, id, other -> reach.readable(caller, other)));
                 });
   }
 

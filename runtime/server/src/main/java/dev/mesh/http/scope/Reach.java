@@ -43,11 +43,11 @@ public record Reach(ServedPeer mesh) {
   }
 
   public CompletionStage<String> readable(Caller caller, String id) {
-    return check(caller, id, scope -> find(scope, id, scope::mayRead));
+    return check(caller, id, scope -> find(scope, id, scope::mayRead, false));
   }
 
   public CompletionStage<String> changeable(Caller caller, String id) {
-    return check(caller, id, scope -> find(scope, id, scope::mayChange));
+    return check(caller, id, scope -> find(scope, id, scope::mayChange, Scope.isDerived(id)));
   }
 
   /** Checks a claim by id, which the ledger grants whatever the task's kind. */
@@ -109,9 +109,12 @@ public record Reach(ServedPeer mesh) {
     return caller.scope().map(rule).orElseGet(() -> CompletableFuture.completedStage(id));
   }
 
+  /**
+   * @param needsKind whether the kind matters even for a team's own id
+   */
   private CompletionStage<String> find(
-      Scope scope, String id, BiPredicate<String, String> allowsIdAndKind) {
-    if (scope.owns(Task.checkId(id)) && !scope.isLimitedToKinds()) {
+      Scope scope, String id, BiPredicate<String, String> allowsIdAndKind, boolean needsKind) {
+    if (scope.owns(Task.checkId(id)) && !scope.isLimitedToKinds() && !needsKind) {
       return CompletableFuture.completedStage(id);
     }
     return kindOf(id)
@@ -121,12 +124,12 @@ public record Reach(ServedPeer mesh) {
               if (kind.map(it -> allowsIdAndKind.test(id, it)).orElse(scope.owns(id))) {
                 return CompletableFuture.completedStage(id);
               } else if (!scope.withTeam(id).equals(id) && !scope.owns(id)) {
-                return find(scope, scope.withTeam(id), allowsIdAndKind);
+                return find(scope, scope.withTeam(id), allowsIdAndKind, needsKind);
               }
               throw scope.owns(id)
                   ? Problem.forbidden(
-                      "task '%s' is not of your token's kinds %s; ask for another token"
-                          .formatted(id, scope.limits().onlyKinds()))
+                      "task '%s' is not of a kind that your token may start; ask for another token"
+                          .formatted(id))
                   : scope.refusal("the task", id);
             });
   }

@@ -42,7 +42,7 @@ public record SignalRoutes(
             .scoped(changes),
         Route.post("/v1/tasks/{id}/signals/{name}/start", this::signalOrStart)
             .taking("id", NewTask.WITH_HEADERS)
-            .scoped(changes));
+            .scoped(ScopeRule.IN_HANDLER));
   }
 
   private CompletionStage<?> checkValue(Call call, Bytes value) {
@@ -94,12 +94,12 @@ public record SignalRoutes(
         Wire.parse("a signal with a task", call.json(), Requests.SignalOrStart.class);
     Task task =
         new Submission(taskOf(call, asked.task()), false, Optional.empty()).tracedBy(call).task();
-    // A key in the body changes the id, so the rule for the path may have checked another task.
-    return new Reach(mesh)
-        .changeable(call.caller(), task.id())
-        .thenCompose(id -> checkValue(call.withPath("id", id), asked.value()))
-        .thenCompose(allowed -> admission.admit(call.caller(), task))
-        .thenCompose(admitted -> signalOrStart(call, admitted, asked));
+    return admission
+        .admit(call.caller(), task)
+        .thenCompose(
+            admitted ->
+                checkValue(call.withPath("id", task.id()), asked.value())
+                    .thenCompose(any -> signalOrStart(call, admitted, asked)));
   }
 
   private CompletionStage<Response> signalOrStart(
@@ -120,12 +120,7 @@ public record SignalRoutes(
   private Task taskOf(Call call, ObjectNode json) {
     Optional<String> stated = JsonFields.text(json, "id").map(any -> NewTask.idOf(json));
     Task task = NewTask.parse(json.put("id", call.path("id")), mesh.now());
-    if (stated.isPresent()
-        && !stated.get().equals(task.id())
-        && call.caller()
-            .scope()
-            .filter(it -> it.withTeam(stated.get()).equals(task.id()))
-            .isEmpty()) {
+    if (stated.isPresent() && !stated.get().equals(task.id())) {
       throw Problem.invalid(
           "the task has the id '%.200s', and the path '%s'; leave the task's id out"
               .formatted(stated.get(), task.id()));

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.json.Submission;
 import dev.mesh.http.json.TaskJson;
+import dev.mesh.http.scope.Admission;
 import dev.mesh.http.scope.ValueRights;
 import dev.mesh.http.values.Transfers;
 import dev.mesh.protocols.tasks.data.LargeValue;
@@ -41,7 +42,8 @@ final class TaskTools {
         call.arguments.deepCopy().put("kind", call.text("kind").orElse(call.defaultKind()));
     task.remove("wait");
     Duration wait = call.waitTime();
-    return Submission.parse(task, call.mesh.now(), call.mesh.tagUse())
+    return Submission.parse(
+            Admission.withId(call.caller(), task), call.mesh.now(), call.mesh.tagUse())
         .admitted(call.admission, call.caller())
         .thenCompose(
             it -> {
