@@ -94,6 +94,19 @@ class ScopedTokensTest {
   }
 
   @Test
+  void aVoterNeedsATokenOfTheTeamBeforeTheVote() {
+    JsonNode parent = shop.claim(shop.submit("shop.ask", "shop.job", ""));
+    String vote =
+        "kind: mesh.vote, payload { question: q, voters: [zoe], needed: 1, withinMillis: 60000 }";
+    shop.report(parent, "steps", "steps: [%s]".formatted(child("early", vote))).ok();
+    peer.token("zoe", "team: shop");
+    shop.report(parent, "steps", "steps: [%s]".formatted(child("late", vote))).ok();
+
+    shop.get("/v1/tasks/shop.ask:early").is("not-found");
+    shop.get("/v1/tasks/shop.ask:late").ok();
+  }
+
+  @Test
   void anIdThatOnlyLooksLikeASiblingIsNoPredecessor() {
     for (String origin : List.of("billing.orders", "shop.orders")) {
       peer.admin.ended(peer.admin.submit(origin + ":17", "echo", "payload: secret"));

@@ -91,8 +91,9 @@ final class TokenRoutes {
 
   private CompletionStage<Response> revoke(String name) {
     return tokens
-        .scopes()
-        .thenApply(all -> Optional.ofNullable(all.get(name)).filter(it -> !it.isLimitedToKinds()))
+        .named(name)
+        .thenApply(
+            token -> token.flatMap(Tokens.Stored::scope).filter(it -> !it.isLimitedToKinds()))
         .thenCompose(team -> revoke(name, team));
   }
 

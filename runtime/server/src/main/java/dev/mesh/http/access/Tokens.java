@@ -198,14 +198,10 @@ public final class Tokens {
         : nextRead().thenApply(copy -> copy.find(hash));
   }
 
-  /** Reads the scopes by their tokens' names. The cached copy would lack the newest tokens. */
-  public CompletionStage<Map<String, Scope>> scopes() {
+  /** Reads a token. The cached copy would lack the newest ones. */
+  public CompletionStage<Optional<Stored>> named(String name) {
     return list(Consistency.LINEARIZABLE)
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(it -> it.scope().isPresent())
-                    .collect(Collectors.toMap(Stored::name, it -> it.scope().orElseThrow())));
+        .thenApply(all -> all.stream().filter(it -> it.name().equals(name)).findAny());
   }
 
   /** Returns whether the cached copy has a token. */

@@ -120,6 +120,10 @@ public final class Problem extends RuntimeException {
     return this;
   }
 
+  public boolean isAbout(String value) {
+    return value.equals(subject);
+  }
+
   public int status() {
     return status;
   }

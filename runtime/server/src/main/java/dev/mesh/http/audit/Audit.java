@@ -7,6 +7,7 @@ import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.wire.Exchange;
+import dev.mesh.wire.Refusal;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -35,7 +36,7 @@ public final class Audit {
   private static final Logger WORK_LOG = LoggerFactory.getLogger(WORK);
   private static final int MAX_ID_CHARS = 220;
 
-  /** Which requests to a route get a line, besides those that are refused for lack of rights. */
+  /** The requests to a route that get a line, besides those that are refused for lack of rights. */
   public enum Kind {
     /** None, because the route changes nothing. */
     READ,
@@ -142,8 +143,18 @@ public final class Audit {
   private void write(Problem problem) {
     boolean lacksRights = problem.status() == 401 || problem.status() == 403;
     if ((lacksRights || kind != Kind.READ) && isOn && LOG.isInfoEnabled()) {
-      LOG.info(line(problem.outcomeKnown() ? problem.code() : "unknown"));
+      LOG.info(line(outcomeOf(problem)));
     }
+  }
+
+  /**
+   * A worker first claims under a name of its own, and learns its token's name from the refusal.
+   */
+  private static String outcomeOf(Problem problem) {
+    if (problem.isAbout(Refusal.NAME)) {
+      return "other-name";
+    }
+    return problem.outcomeKnown() ? problem.code() : "unknown";
   }
 
   private synchronized String line(String outcome) {

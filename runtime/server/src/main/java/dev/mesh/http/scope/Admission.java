@@ -9,6 +9,7 @@ import dev.mesh.http.access.Tokens;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.Json;
+import dev.mesh.memory.Consistency;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.Continuation;
@@ -21,11 +22,13 @@ import dev.mesh.task.Task;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepRequest;
 import dev.mesh.task.steps.Vote;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The one check of every new task of a scoped token, whether it comes alone, in a batch, with a
@@ -171,20 +174,27 @@ public final class Admission {
     return reach.readable(caller, scope.checkName("the task", id.asText()));
   }
 
-  /** A voter reads the question, so a team could otherwise write to the tokens of another. */
+  /**
+   * A voter reads the question and decides. A name without a token could later go to another team.
+   */
   private CompletionStage<?> checkVoters(Scope scope, Bytes payloadOfVote) {
     JsonNode voters = parse(payloadOfVote).path("voters");
     if (!voters.isArray()) {
       throw Problem.forbidden("the vote names no voters; give a JSON object of up to 256 KiB");
     }
     return tokens
-        .scopes()
+        .list(Consistency.LINEARIZABLE)
         .thenAccept(
-            scopes -> {
+            all -> {
+              Set<String> allowed =
+                  all.stream()
+                      .filter(it -> it.scope().orElse(scope).prefix().equals(scope.prefix()))
+                      .map(Tokens.Stored::name)
+                      .collect(Collectors.toSet());
               for (JsonNode voter : voters) {
-                if (!scopes.getOrDefault(voter.asText(), scope).prefix().equals(scope.prefix())) {
+                if (!allowed.contains(voter.asText())) {
                   throw Problem.forbidden(
-                      "the voter '%s' is outside your token's team; name others"
+                      "the voter '%.100s' has no token of your team; add one before the vote, or name others"
                           .formatted(voter.asText()));
                 }
               }

@@ -71,9 +71,14 @@ final class ToolCall {
     caller().checkRole(needed);
   }
 
-  /** Returns the kind of a task that names none. No peer has a handler for this kind. */
+  /** Returns the kind of a task that names none: the token's only one, or one that no peer runs. */
   String defaultKind() {
-    return Agent.prefixOf(caller()) + "agent";
+    return caller()
+        .scope()
+        .map(it -> it.limits().onlyKinds())
+        .filter(kinds -> kinds.size() == 1)
+        .map(kinds -> kinds.get(0))
+        .orElse(Agent.prefixOf(caller()) + "agent");
   }
 
   /** Returns whether the agent can hold tasks. */
