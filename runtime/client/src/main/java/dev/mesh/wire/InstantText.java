@@ -8,13 +8,13 @@ import java.time.ZoneOffset;
  * Writes a time exactly like {@link Instant#toString}. That method is too slow for the many times
  * in the answer about a task.
  */
-final class InstantText {
+public final class InstantText {
   private static final long END_OF_YEAR_9999 = 253_402_300_800L;
   private static final int NANOS_PER_MILLI = 1_000_000;
 
   private InstantText() {}
 
-  static String of(Instant time) {
+  public static String of(Instant time) {
     long second = time.getEpochSecond();
     int nanos = time.getNano();
     if (second < 0 || second >= END_OF_YEAR_9999 || nanos == 0 || nanos % NANOS_PER_MILLI != 0) {

@@ -9,9 +9,15 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
 import ch.qos.logback.core.util.FileSize;
 import dev.mesh.http.audit.Audit;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes the audit log of a launched peer to the folder {@code audit} in its data folder, unless
@@ -21,6 +27,9 @@ import java.util.Optional;
 public final class AuditFiles {
   private static final int KEPT_DAYS = 90;
   private static final FileSize FILE_SIZE = FileSize.valueOf("10MB");
+
+  private static final long FLUSH_MILLIS = 100;
+  private static final List<BufferedFile> OPEN = new CopyOnWriteArrayList<>();
 
   private static volatile Optional<LoggerContext> waiting = Optional.empty();
 
@@ -42,8 +51,15 @@ public final class AuditFiles {
     waiting = Optional.empty();
   }
 
+  /** Writes the lines that still wait. */
+  static void flush() {
+    OPEN.forEach(BufferedFile::flush);
+  }
+
   private static void open(Logger logger, Path name, String totalSize) {
-    RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
+    BufferedFile file = new BufferedFile();
+    file.setImmediateFlush(false);
+    file.setBufferSize(FileSize.valueOf("64KB"));
     file.setContext(logger.getLoggerContext());
     file.setFile(name + ".log");
     file.setEncoder(new Lines());
@@ -59,9 +75,46 @@ public final class AuditFiles {
     policy.start();
     file.setRollingPolicy(policy);
     file.start();
+    if (!file.isStarted()) {
+      LoggerFactory.getLogger(AuditFiles.class)
+          .error(
+              "The audit log {} cannot be opened; check the folder, and restart the peer",
+              file.getFile());
+    }
+    OPEN.add(file);
     logger.addAppender(file);
     logger.setAdditive(false);
     logger.setLevel(Level.DEBUG);
+  }
+
+  /** Gathers the lines of a moment, because each write competes with the store's syncs. */
+  private static final class BufferedFile extends RollingFileAppender<ILoggingEvent> {
+    private final AtomicBoolean isFlushDue = new AtomicBoolean();
+
+    @Override
+    protected void subAppend(ILoggingEvent event) {
+      super.subAppend(event);
+      if (isFlushDue.compareAndSet(false, true)) {
+        var unused =
+            context
+                .getScheduledExecutorService()
+                .schedule(this::flush, FLUSH_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    }
+
+    void flush() {
+      isFlushDue.set(false);
+      streamWriteLock.lock();
+      try {
+        if (getOutputStream() != null) { // a file that could not be opened has none
+          getOutputStream().flush();
+        }
+      } catch (IOException e) {
+        addError("cannot write " + getFile(), e);
+      } finally {
+        streamWriteLock.unlock();
+      }
+    }
   }
 
   /** Writes each message as a line, without the cost of a pattern. */

@@ -384,6 +384,6 @@ public final class MeshNode implements AutoCloseable {
 
   private CompletionStage<Void> stopServer() {
     handingOver.complete(null);
-    return server.stop();
+    return server.stop().thenRun(AuditFiles::flush);
   }
 }

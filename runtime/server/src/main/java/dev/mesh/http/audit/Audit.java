@@ -7,6 +7,7 @@ import dev.mesh.http.body.Json;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
 import dev.mesh.http.wire.Exchange;
+import dev.mesh.wire.InstantText;
 import dev.mesh.wire.Refusal;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -159,7 +160,7 @@ public final class Audit {
 
   private synchronized String line(String outcome) {
     StringBuilder line = new StringBuilder(256).append("{\"time\":\"");
-    line.append(Instant.ofEpochMilli(System.currentTimeMillis())).append('"');
+    line.append(InstantText.of(Instant.ofEpochMilli(System.currentTimeMillis()))).append('"');
     caller.name().ifPresent(it -> field(line, "token", it));
     caller.scope().flatMap(it -> it.limits().team()).ifPresent(it -> field(line, "team", it));
     caller.key().ifPresent(it -> field(line, "key", it));
@@ -182,14 +183,16 @@ public final class Audit {
   /** Writes only printable ASCII, so that no name can forge or reorder a line on a screen. */
   private static void quote(StringBuilder line, String text) {
     line.append('"');
-    for (int i = 0; i < Math.min(text.length(), MAX_ID_CHARS); i++) {
+    int plain = 0;
+    int end = Math.min(text.length(), MAX_ID_CHARS);
+    for (int i = 0; i < end; i++) {
       char c = text.charAt(i);
       if (c < ' ' || c > '~' || c == '"' || c == '\\') {
-        line.append("\\u").append(HexFormat.of().toHexDigits(c));
-      } else {
-        line.append(c);
+        line.append(text, plain, i).append("\\u").append(HexFormat.of().toHexDigits(c));
+        plain = i + 1;
       }
     }
+    line.append(text.substring(plain, end));
     line.append(text.length() > MAX_ID_CHARS ? "...\"" : "\"");
   }
 }
