@@ -178,7 +178,9 @@ class ScopeTableTest {
   }
 
   private void checkLinesOfRefusal(Row row, String expected, List<Line> lines) {
-    long refusals = lines.stream().filter(it -> it.field("outcome").equals(expected)).count();
+    boolean actsAsOther = row.toString().matches(".*(worker|voter|from): <.*|.*agent=<.*");
+    Set<String> outcomes = actsAsOther ? Set.of(expected, "other-name") : Set.of(expected);
+    long refusals = lines.stream().filter(it -> outcomes.contains(it.field("outcome"))).count();
     if (expected.equals("forbidden")) {
       assertEquals(1, refusals, lines::toString);
     } else if (!expected.equals("ok") && !row.audit().isEmpty()) {

@@ -194,7 +194,7 @@ public final class Admission {
               for (JsonNode voter : voters) {
                 if (!allowed.contains(voter.asText())) {
                   throw Problem.forbidden(
-                      "the voter '%.100s' has no token of your team; add one before the vote, or name others"
+                      "the voter '%.100s' is not in your token's team; give the voter a token before the vote, or name others"
                           .formatted(voter.asText()));
                 }
               }
