@@ -101,7 +101,7 @@
             <goals><goal>test-jar</goal></goals>
             <configuration>
               <archive combine.self="override"/>
-              <includes><include>dev/mesh/surface/SurfaceList.class</include></includes>
+              <includes><include>dev/mesh/surface/SurfaceList.class</include><include>dev/mesh/cli/node/TestNode*.class</include></includes>
             </configuration>
           </execution>
         </executions>

@@ -15,9 +15,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** The audit log beyond the rows of {@link ScopeTableTest}, and the callers that tasks show. */
 @Timeout(120)
+@Isolated("the audit loggers are global")
 class AuditLogTest {
   @TempDir private static Path folder;
   private static SecurePeer peer;

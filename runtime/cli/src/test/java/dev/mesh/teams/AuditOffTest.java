@@ -7,9 +7,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A peer without an audit log. */
 @Timeout(120)
+@Isolated("the audit loggers are global")
 class AuditOffTest {
   @Test
   void theSettingTurnsBothLoggersOff(@TempDir Path folder) {

@@ -116,7 +116,8 @@ final class ScheduleRoutes {
     // name.
     return admission
         .admit(call.caller(), call.caller().scope().isPresent() ? task.id(name) : task)
-        .thenCompose(admitted -> mesh.schedules().put(read(name, asked, admitted)))
+        .thenApply(admitted -> read(name, asked, admitted))
+        .thenCompose(schedule -> mesh.schedules().put(schedule))
         .thenApply(
             next -> JsonResponses.ok(Wire.write(new RemoteSchedules.Stored(name, warning, next))));
   }
