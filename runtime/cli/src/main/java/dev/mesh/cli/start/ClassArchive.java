@@ -190,7 +190,6 @@ public final class ClassArchive {
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "-XX:-UsePerfData",
-            "-Xnoclassgc", // JDK 17 can crash on the lambdas of an unloaded class as it writes
             "-Dio.netty.jfr.enabled=false",
             "-Djava.io.tmpdir=" + scratch,
             "-Djava.library.path=" + System.getProperty("java.library.path"),
