@@ -17,7 +17,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks which archive the launcher chooses, with a JVM that only prints its options. */
+/**
+ * Checks which archive and collector the launcher chooses, with a JVM that only prints its options.
+ */
 class LauncherTest {
   private static final String ASKED = "-Dmesh.archive=";
   private static final String READ = "-XX:SharedArchiveFile=";
@@ -89,6 +91,23 @@ class LauncherTest {
     assertFalse(Files.exists(killed));
     Files.write(whole, new byte[] {(byte) 0xa8, (byte) 0xab, 0x0b, (byte) 0xf0});
     assertTrue(option("submit", READ).orElseThrow().endsWith("-4.jsa"));
+  }
+
+  @Test
+  void aPeerOnOneProcessorHasTheSerialCollectorOnlyWithASmallHeap() throws Exception {
+    Scripts.write(folder.resolve("bin/nproc"), "echo 1");
+    variables.put("PATH", folder.resolve("bin") + ":" + System.getenv("PATH"));
+    Map<String, String> collectors =
+        Map.of(
+            "-Xmx512m", "SerialGC",
+            "-Xmx1g", "SerialGC",
+            "-Xmx4096m", "G1GC",
+            "-Xmx512m -Xmx12g", "G1GC",
+            "-Xmx512m -XX:+UseZGC", "ZGC");
+    for (Map.Entry<String, String> row : collectors.entrySet()) {
+      variables.put("MESH_JAVA_OPTS", row.getKey());
+      assertEquals(Optional.of(row.getValue()), option("up", "-XX:+Use"), row.getKey());
+    }
   }
 
   /** Launches {@code command}, and returns the value of one of its JVM's options. */
