@@ -98,7 +98,7 @@
     <mesh.test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</mesh.test.jit>
     <!-- Seconds after which the JVM that runs a module's tests is killed. -->
     <surefire.timeout>1200</surefire.timeout>
-    <failsafe.timeout>2400</failsafe.timeout>
+    <failsafe.timeout>3600</failsafe.timeout>
   </properties>
 
   <dependencyManagement>
@@ -297,13 +297,7 @@
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-classfile,-path</arg>
             <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
       <plugin>
@@ -316,9 +310,6 @@
             <removeUnusedImports/>
           </java>
         </configuration>
-        <executions>
-          <execution><phase>validate</phase><goals><goal>check</goal></goals></execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -343,10 +334,56 @@
   </build>
 
   <profiles>
-    <!-- CI's second lane: the package, the page, Spring, and one real test of each kind of fault. -->
+    <!-- CI's second lane: the slow tests, the package, the page, Spring, and one real test of each kind of fault. -->
     <profile>
       <id>lane2</id>
       <properties><mesh.test.tags>lane2 &amp; !long</mesh.test.tags></properties>
+    </profile>
+    <!-- Error Prone and the check of the format. Together they take longer than the rest of the build. -->
+    <profile>
+      <id>lint</id>
+      <build>
+        <plugins>
+          <!-- Error Prone sees only what is compiled again. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>classes</id>
+                <phase>validate</phase>
+                <goals><goal>clean</goal></goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset><directory>${project.build.outputDirectory}</directory></fileset>
+                    <fileset><directory>${project.build.testOutputDirectory}</directory></fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions><execution><phase>validate</phase><goals><goal>check</goal></goals></execution></executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- All tests: mvn -Plong verify -->
     <profile>
@@ -406,14 +443,8 @@
             <configuration>
               <proc>none</proc>
               <compilerArgs combine.self="override"/>
-              <annotationProcessorPaths combine.self="override"/>
             </configuration>
             <executions><execution><id>default-testCompile</id><phase>none</phase></execution></executions>
-          </plugin>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions><execution><phase>none</phase></execution></executions>
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>

@@ -33,11 +33,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code runtime/examples/Assistant.java} at three peers, and kills one in mid-sentence. */
+@Tag("lane2")
 class AssistantIT {
   private static final Kind<String, String> ASSISTANT =
       Kind.of("assistant", String.class, String.class);

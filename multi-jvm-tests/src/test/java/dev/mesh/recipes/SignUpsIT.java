@@ -15,10 +15,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses a real peer, because the kit has no outbox. */
+@Tag("lane2")
 class SignUpsIT {
   @Test
   void storesAUserAndTheWelcomeTogetherOrNotAtAll(@TempDir Path folder) throws SQLException {

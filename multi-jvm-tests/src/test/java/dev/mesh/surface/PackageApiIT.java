@@ -5,9 +5,11 @@ import static java.util.stream.Collectors.toSet;
 
 import dev.mesh.multijvm.support.Languages;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the public names and arguments of the Python and the TypeScript package. */
+@Tag("lane2")
 class PackageApiIT {
   @Test
   void pythonKeepsItsNamesAndArguments() throws IOException, InterruptedException {

@@ -1,6 +1,9 @@
 package dev.mesh.multijvm.outbox;
 
+import org.junit.jupiter.api.Tag;
+
 /** The outbox on H2, in memory. */
+@Tag("lane2")
 class H2OutboxIT extends OutboxCases {
   @Override
   Database createDatabase(String name) {

@@ -22,8 +22,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("lane2")
 class ReplicaPlanTest {
   private static final PeerId A = new PeerId("a");
   private static final PeerId B = new PeerId("b");

@@ -10,11 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@link MajoritySimulation} from many seeds, with the default and the fast settings. */
+@Tag("lane2")
 class MajorityTest {
   private static final int SEEDS = 2;
   private static final long SETTLED = 30_000;

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Dmesh.limits.row=REGEX} tries only the rows whose first cell has a match.
  */
+@Tag("lane2")
 class DocumentedLimitsTest {
   private static final List<String> MODULES =
       List.of("multi-jvm-tests", "protocols", "runtime/client", "runtime/peer", "runtime/cli");

@@ -6,9 +6,11 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the client for programs outside the mesh against one real peer. */
+@Tag("lane2")
 class RemoteClientTest {
   @BeforeAll
   static void start(@TempDir Path folder) {

@@ -18,11 +18,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks virtual threads on this JDK, or on the later one that {@code MESH_TEST_JDK} names. */
+@Tag("lane2")
 class VirtualThreadsTest {
   @Test
   void anOlderJdkRefusesVirtualThreads() {

@@ -45,11 +45,13 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two peers with security on, their clients, and strangers. */
+@Tag("lane2")
 class SecureMeshTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int REMOTING_PORT = Ports.free();

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * items to the lists. The routes must also keep their {@link Contract}.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("lane2")
 class SurfaceTest {
   /** The mesh's own metrics, and those of Micrometer that every JVM has from its start. */
   private static final Pattern METRIC =

@@ -45,6 +45,7 @@ import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** The outbox in a Spring application. Most tests share one, which has just been restarted. */
 @Timeout(180)
+@Tag("lane2")
 class MeshOutboxTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final Kind<String, String> SHIP = Kind.of("ship", String.class, String.class);

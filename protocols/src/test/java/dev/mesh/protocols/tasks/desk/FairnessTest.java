@@ -23,11 +23,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Draws tenants, weights, priorities, limits, keys and cancels for the {@link ReferenceScheduler}.
  */
+@Tag("lane2")
 class FairnessTest {
   private static final int STEPS = 300;
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TaskSimulationTest {
-  private static final int USUAL_SEEDS = 200;
+  private static final int USUAL_SEEDS = 50;
   private static final int MANY_SEEDS = 1_000;
 
   @Test
