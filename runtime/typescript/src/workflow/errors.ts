@@ -1,3 +1,4 @@
+import { type Duration, millis } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";
 
 /** A request that was refused with an HTTP status, or that no peer has answered (status 0). */
@@ -44,6 +45,18 @@ export class NoReply extends Error {
 /** A failure that no retry can help, neither of the step nor of the task. */
 export class PermanentFailure extends Error {
   override name = "PermanentFailure";
+}
+
+/** A failure of a step that says when to try again, as the header Retry-After does. It uses one of the step's retries. */
+export class RetryLater extends Error {
+  override name = "RetryLater";
+  /** The shortest pause before the next try, also beyond the longest pause of the back-off. */
+  readonly afterMillis: number;
+
+  constructor(message: string, after: Duration, options?: ErrorOptions) {
+    super(message, options);
+    this.afterMillis = millis(after);
+  }
 }
 
 /** This code cannot run the task. Other workers get the task, and no retry is used. */
