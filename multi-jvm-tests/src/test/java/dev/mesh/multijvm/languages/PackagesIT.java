@@ -29,6 +29,15 @@ class PackagesIT {
         "# fail 0\n# cancelled 0\n# skipped 0", shell(Languages.TYPESCRIPT, tests, cluster.urls()));
   }
 
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  @Tag("lane2")
+  void agentsOfTheAiSdkAreDurable(MeshCluster cluster) throws Exception {
+    Languages.buildTypeScript();
+    String tests = "MESH_URL=$1 node --test --test-reporter=tap dist/test/ai-sdk/*.test.js";
+    assertHas(
+        "# fail 0\n# cancelled 0\n# skipped 0", shell(Languages.TYPESCRIPT, tests, cluster.urls()));
+  }
+
   @Test
   @Tag("lane2")
   void theSingleFileWorksLikeThePythonPackage() throws Exception {

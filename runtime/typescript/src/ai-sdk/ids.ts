@@ -1,0 +1,20 @@
+import { createHash } from "node:crypto";
+import type { Task } from "../index.js";
+
+const ofTask = new WeakMap<Task, Ids>();
+
+/** Gives the SDK the same ids in each run of a task, as for the approval of a tool. */
+export class Ids {
+  private count = 0;
+
+  /** @param seed is replaced with a random one from each stored answer, so that a task that continues as new gets other ids */
+  private constructor(public seed: string) {}
+
+  static of(task: Task): Ids {
+    const ids = ofTask.get(task) ?? new Ids(task.id);
+    ofTask.set(task, ids);
+    return ids;
+  }
+
+  readonly next = (): string => createHash("sha256").update(`${this.seed} ${this.count++}`).digest("hex").slice(0, 24);
+}

@@ -1,0 +1,122 @@
+/** Kills the worker of a long conversation, and compares its requests with those of a run without the mesh. MESH_SEED draws another script. */
+import assert from "node:assert/strict";
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import { test, type TestContext } from "node:test";
+import { tool } from "ai";
+import { all, atPeer, direct, random, seed, unique, until } from "../peer.js";
+import { textOf } from "./kit.js";
+import { type Call, callSchema, converse, INSTRUCTIONS, PLAIN } from "./long-chat.js";
+import { KEY, provider, type Reply, turnOf } from "./provider.js";
+
+const TURNS = 200;
+const ROUND = 20;
+const KILLS = 10;
+const PAUSE_MILLIS = 150;
+
+const draw = random("agent");
+const isLastOfRound = (turn: number): boolean => turn % ROUND === ROUND - 1;
+/** Draws one turn with tools from each of so many equal parts of the conversation. */
+const drawTurns = (count: number): number[] => Array.from({ length: count }, (_, part) => (part * TURNS) / count + draw(ROUND - 1));
+
+const waits = drawTurns(5);
+const replies = Array.from({ length: TURNS }, (_, turn): Reply => {
+  const call = (name: string, place: number) => [name, { turn, place, fails: draw(6) === 0 }] as const;
+  const calls = Array.from({ length: isLastOfRound(turn) ? 0 : 1 + draw(3) }, (_, place) => call("work", place));
+  return { text: `the words of turn ${turn}. `, calls: waits.includes(turn) ? [call("approve", 9), ...calls] : calls };
+});
+const firstWay = draw(4);
+const rounds = Array.from({ length: TURNS / ROUND }, (_, at) => ({ isStream: (firstWay + at) % 2 === 0, isAgent: (firstWay + at) % 4 < 2 }));
+
+/** A stage is the call of the model in a turn, or the tools of that turn. */
+const stageOf = (turn: number, isTool: boolean): number => 2 * turn + Number(isTool);
+
+/** The log of calls. A call may come again only if a kill or a 429 has hit its stage. */
+class Calls {
+  readonly faults: string[] = [];
+  readonly made = new Set<string>();
+  private readonly open = new Set<string>();
+  private stage = 0;
+
+  add(stage: number, name: string): void {
+    if (stage < this.stage || this.open.has(name)) this.faults.push(`${name} is made again`);
+    this.stage = Math.max(stage, this.stage);
+    this.open.add(name);
+    this.made.add(name);
+  }
+
+  allowRepeat(): void {
+    this.open.clear();
+  }
+}
+
+/** Starts a worker, and returns what replaces it with a new one. */
+function killable(t: TestContext, kind: string): () => Promise<void> {
+  const start = (): ChildProcess => fork(new URL("long-chat-worker.js", import.meta.url), [kind], { execArgv: [] });
+  let worker = start();
+  t.after(() => worker.kill("SIGKILL"));
+  return async () => {
+    worker.kill("SIGKILL");
+    await once(worker, "exit");
+    worker = start();
+  };
+}
+
+async function plainRequests(t: TestContext): Promise<unknown[]> {
+  const model = await provider(t, (request) => replies[turnOf(request)]);
+  const tools = await provider(t, () => ({ body: {} }));
+  await converse({ providerUrl: model.url, toolUrl: tools.url, rounds }, PLAIN, tool({ inputSchema: callSchema, execute: ({ turn }) => `yes to ${turn}` }));
+  return model.requests;
+}
+
+test(`an agent survives ${KILLS} kills in ${TURNS} turns (seed ${seed})`, { ...atPeer, timeout: 300_000 }, async (t) => {
+  const plain = plainRequests(t); // runs while the leases of killed workers end
+  const kind = unique();
+  const replaceWorker = killable(t, kind);
+  const calls = new Calls();
+  const kills = new Set(drawTurns(KILLS).map((turn) => stageOf(turn, draw(2) === 0)));
+  const refusals = new Set(drawTurns(5));
+  let notBefore = 0;
+  const kill = async (): Promise<undefined> => {
+    await replaceWorker();
+    calls.allowRepeat();
+  };
+  const model = await provider(t, (request, response) => {
+    const turn = turnOf(request);
+    calls.add(stageOf(turn, false), `model ${turn}`);
+    if (Date.now() < notBefore) calls.faults.push(`request ${turn} comes before its Retry-After`);
+    if (refusals.delete(turn)) {
+      calls.allowRepeat();
+      notBefore = Date.now() + PAUSE_MILLIS;
+      return { status: 429, headers: { "retry-after-ms": String(PAUSE_MILLIS) } };
+    }
+    if (!kills.delete(stageOf(turn, false))) return replies[turn];
+    if (request.stream) response.write('data: {"choices":[{"index":0,"delta":{"content":"lost words"}}]}\n\n');
+    return kill();
+  });
+  const tools = await provider(t, (request) => {
+    const { turn, place } = request as unknown as Call;
+    calls.add(stageOf(turn, true), `tool ${turn}.${place}`);
+    return kills.delete(stageOf(turn, true)) ? kill() : { body: {} };
+  });
+
+  const task = await direct.start(kind, { providerUrl: model.url, toolUrl: tools.url, rounds });
+  for (const turn of waits) {
+    // Each turn has its own time-out.
+    for (let earlier = 0; earlier <= turn; earlier++) await until(() => calls.made.has(`model ${earlier}`));
+    await until(async () => (await task.describe()).awaitedSignals?.includes(`turn-${turn}`));
+    await task.signal(`turn-${turn}`, `yes to ${turn}`);
+  }
+  const [expected] = await Promise.all([plain, task.result()]);
+
+  for (const request of model.requests) assert.deepEqual(request, expected[turnOf(request)]);
+  assert.deepEqual([calls.faults, kills.size, refusals.size], [[], 0, 0]);
+  assert.equal(calls.made.size, TURNS + replies.flatMap((it) => it.calls!).length - waits.length);
+  assert.equal(await textOf(task), replies.map((it) => it.text).join(""));
+  assert.equal((await task.describe()).warnings, undefined);
+  const history = await all(task.history());
+  assert.doesNotMatch(JSON.stringify(history), new RegExp(`${KEY}|${INSTRUCTIONS}`));
+  const middle = history.findIndex((it) => it.name === `agent.model.${TURNS / 2 + 1}`);
+  const [early = 0, late = 0] = [history.slice(0, middle), history.slice(middle)].map((it) => JSON.stringify(it).length);
+  assert(late < 1.3 * early && early + late < 3000 * TURNS, `the halves of the history have ${early} and ${late} characters`);
+});
