@@ -1,7 +1,7 @@
 /** Kills the worker of a long conversation, and compares its requests with those of a run without the mesh. MESH_SEED draws another script. */
 import assert from "node:assert/strict";
 import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { test, type TestContext } from "node:test";
 import { tool } from "ai";
 import { all, atPeer, direct, random, seed, unique, until } from "../peer.js";
@@ -76,6 +76,7 @@ test(`an agent survives ${KILLS} kills in ${TURNS} turns (seed ${seed})`, { ...a
   const calls = new Calls();
   const kills = new Set(drawTurns(KILLS).map((turn) => stageOf(turn, draw(2) === 0)));
   const refusals = new Set(drawTurns(5));
+  const answers = new EventEmitter();
   let notBefore = 0;
   const kill = async (): Promise<undefined> => {
     await replaceWorker();
@@ -97,17 +98,18 @@ test(`an agent survives ${KILLS} kills in ${TURNS} turns (seed ${seed})`, { ...a
   const tools = await provider(t, (request) => {
     const { turn, place } = request as unknown as Call;
     calls.add(stageOf(turn, true), `tool ${turn}.${place}`);
-    return kills.delete(stageOf(turn, true)) ? kill() : { body: {} };
+    if (kills.delete(stageOf(turn, true))) return kill();
+    answers.emit(`turn ${turn}`);
+    return { body: {} };
   });
 
   const task = await direct.start(kind, { providerUrl: model.url, toolUrl: tools.url, rounds });
-  for (const turn of waits) {
-    // Each turn has its own time-out.
-    for (let earlier = 0; earlier <= turn; earlier++) await until(() => calls.made.has(`model ${earlier}`));
+  const approve = async (turn: number): Promise<void> => {
+    await once(answers, `turn ${turn}`);
     await until(async () => (await task.describe()).awaitedSignals?.includes(`turn-${turn}`));
     await task.signal(`turn-${turn}`, `yes to ${turn}`);
-  }
-  const [expected] = await Promise.all([plain, task.result()]);
+  };
+  const [expected] = await Promise.all([plain, task.result({ signal: t.signal }), ...waits.map(approve)]);
 
   for (const request of model.requests) assert.deepEqual(request, expected[turnOf(request)]);
   assert.deepEqual([calls.faults, kills.size, refusals.size], [[], 0, 0]);
