@@ -31,7 +31,7 @@ class _OwnFuture(asyncio.Future[Any]):
 
 class _Awaits(enum.Enum):
     CALL = enum.auto()  # a call of the handler's task
-    BRANCH = enum.auto()  # other asyncio tasks
+    BRANCH = enum.auto()  # other asyncio tasks, also through the queue of a package
     LOCK = enum.auto()  # a lock, an event or a queue, which another branch may serve
     LOOKUP = enum.auto()  # anything else, which takes its own time
 
@@ -73,6 +73,10 @@ def _awaiting_chain(awaited: Any) -> Iterator[Any]:
 
 def _module_of(coroutine: Any) -> str:
     return str(_frame_of(coroutine).f_globals.get("__name__"))
+
+
+def _package_of(coroutine: Any) -> str:
+    return _module_of(coroutine).partition(".")[0] if _frame_of(coroutine) else ""
 
 
 def _time_limits_in(coroutine: Any) -> Iterator[_TimeLimit]:
@@ -284,7 +288,8 @@ class _Branches:
         self.ready = 0  # its callbacks that the loop is about to run, as _ReadyCallbacks has last counted them
         self._callbacks = factory.callbacks
         self._tasks: set[asyncio.Task[Any]] = set()  # that have not ended
-        self._known: dict[asyncio.Task[Any], tuple[object, _Awaits]] = {}  # each with its future
+        self._known: dict[asyncio.Task[Any], tuple[Any, _Awaits]] = {}  # each with its future
+        self._readers: dict[asyncio.Task[Any], str] = {}  # the tasks that wait for a package's queue, with that package
 
     def add(self, task: asyncio.Task[Any]) -> None:
         if task not in self._tasks:
@@ -293,6 +298,7 @@ class _Branches:
 
     def _note_end(self, task: asyncio.Task[Any]) -> None:
         self._tasks.discard(task)
+        self._readers.pop(task, None)
         if _has_unseen_exception(task):
             self._failed.append(task)
             self._on_failure()
@@ -328,7 +334,21 @@ class _Branches:
             if (future := getattr(task, "_fut_waiter", None)) is not None:
                 is_same = task in known and known[task][0] is future
                 self._known[task] = known[task] if is_same else (future, self._awaits(task, future))
-        return {task: awaits for task, (_, awaits) in self._known.items()}
+        found = {task: awaits for task, (_, awaits) in self._known.items()}
+        if self._readers:
+            self._find_producers(found)
+        return found
+
+    def _find_producers(self, found: dict[asyncio.Task[Any], _Awaits]) -> None:
+        """Lets the reader of a package's queue wait for a branch, as long as that package runs one that may fill it.
+
+        Frameworks stream their events that way. A producer that awaits a socket is a lookup itself.
+        """
+        readers = {it: package for it, package in self._readers.items() if it in found}
+        producers = {_package_of(it.get_coro()) for it in self._tasks if it not in readers and it is not self.main}
+        for task, package in readers.items():
+            if package in producers or self._known[task][0].done():
+                found[task] = _Awaits.BRANCH
 
     def when_resumed(self, task: asyncio.Task[Any], action: Callable[[Any], None]) -> None:
         future: Any = self._known[task][0]
@@ -344,6 +364,7 @@ class _Branches:
         return self.handler if task is self.main else task.get_coro()
 
     def _awaits(self, task: asyncio.Task[Any], future: Any) -> _Awaits:
+        self._readers.pop(task, None)
         if isinstance(future, _OwnFuture):
             return _Awaits.CALL
         is_shield = any(getattr(it, "__qualname__", "").startswith("shield.") for it, _ in future._callbacks or ())
@@ -355,6 +376,10 @@ class _Branches:
             return _Awaits.BRANCH
         if module in ("asyncio.locks", "asyncio.queues") and not any(map(self._is_of_library, chain)):
             return _Awaits.LOCK
+        if module == "asyncio.queues" and len(chain) > 1:
+            if _module_of(chain[-2]) == "asyncio.tasks":  # as_completed()
+                return _Awaits.BRANCH
+            self._readers[task] = _package_of(chain[-2])
         return _Awaits.LOOKUP
 
     def _is_of_library(self, coroutine: Any) -> bool:
