@@ -41,7 +41,7 @@ Each value goes through _pack, which reads it back with _Converter, and stores w
 
 Each call of the clients is one coroutine, which _call offers both plain and async. _Peers repeats a
 request at the next peer, and _Connection speaks HTTP. The test kit in mesh.testing stands on top of all floors,
-and so do the spans in mesh.opentelemetry.
+and so do the spans in mesh.opentelemetry and the adapter in mesh.openai_agents.
 
 Stored failures and pickles name a class by its module, so public classes and exceptions stay in their modules.
 
@@ -55,7 +55,7 @@ from __future__ import annotations
 from ._async_task import AsyncRequest, AsyncTask
 from ._awaiting import AsyncPending
 from ._client import AsyncClient, Client
-from ._errors import Cancelled, MeshError, NoReply, NotCompleted, PermanentFailure, WrongVersion
+from ._errors import Cancelled, MeshError, NoReply, NotCompleted, PermanentFailure, RetryAfter, WrongVersion
 from ._handles import AsyncHandle, Handle
 from ._interceptors import Interceptor, NewTask, TaskRun
 from ._kinds import Kind, Signal
@@ -75,4 +75,5 @@ from ._worker import Worker
 __all__ = ["AsyncClient", "AsyncHandle", "AsyncMemory", "AsyncPending", "AsyncRequest", "AsyncTask", "Cancelled",
            "Change", "Client", "Entry", "Handle", "Interceptor", "Kind", "Lock", "LockLost", "Memory", "MeshError",
            "NewTask", "NoReply", "NotCompleted", "OutcomeUnknown", "Pass", "Pending", "PermanentFailure", "Request",
-           "Signal", "StreamEvent", "Task", "TaskRun", "Verdict", "VersionMismatch", "Worker", "WrongVersion"]
+           "RetryAfter", "Signal", "StreamEvent", "Task", "TaskRun", "Verdict", "VersionMismatch", "Worker",
+           "WrongVersion"]

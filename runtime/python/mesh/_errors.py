@@ -57,6 +57,21 @@ class PermanentFailure(Exception):
     __module__ = _LIBRARY
 
 
+class RetryAfter(Exception):
+    """A failure of a step that names the `seconds` before its next try, in place of the back-off. It uses a retry."""
+
+    __module__ = _LIBRARY
+
+    def __init__(self, message: str, seconds: float) -> None:
+        if not 0 <= seconds <= 365 * 86_400:
+            raise ValueError(f"a retry is asked for after {seconds} s; choose 0 s to 365 days")
+        super().__init__(message)
+        self.seconds = seconds
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (*self.args, self.seconds), vars(self)
+
+
 class WrongVersion(Exception):
     """This code cannot run the task. Other workers get it, and no retry is used."""
 

@@ -13,7 +13,7 @@ from typing import Any, Callable
 
 from ._additions import _ADDITIONS_STEP, _changes_value, _split_additions
 from ._entries import _EntryKind
-from ._errors import Cancelled, PermanentFailure, WrongVersion, _describe
+from ._errors import Cancelled, PermanentFailure, RetryAfter, WrongVersion, _describe
 from ._failures import _thaw
 from ._history import _Entry, _History
 from ._modes import _finish
@@ -291,6 +291,7 @@ class _Steps:
             raise self.run.leave({"error": _describe(outcome)})
         elif used < step.retries and not isinstance(outcome, (PermanentFailure, WrongVersion)):
             pause = min(step.backoff[0] * 2 ** min(used, 31), step.backoff[1])
+            pause = outcome.seconds if isinstance(outcome, RetryAfter) else pause
             note = ascii(f"{step.name}: {_describe(outcome)}")[1:-1][:200]
             self.stacks.log(f"step '{step.name}' of task '{self.run.id}' is retried", outcome, step.name)
             self.stacks.show(outcome)

@@ -100,7 +100,7 @@ class Task(_BaseTask):
         work: may return a concurrent.futures.Future or a coroutine, which the step waits for
         retries: how often the work is repeated after a failure, without using the task's retries;
             by default those of a Kind, or else none
-        backoff: the pause before the first retry, and the longest one; each retry doubles it
+        backoff: the pause before the first retry, and the longest one; each retry doubles it. RetryAfter overrides it
         returns: the type of the result; by default the work's annotation, or else plain JSON
         timeout: for each try, which then fails with TimeoutError. Async work is cancelled; a thread goes on
         final_failure: whether no retry of the task runs the failed step again; it has no retries by default

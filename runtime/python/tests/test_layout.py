@@ -98,7 +98,8 @@ class Layout(unittest.TestCase):
     def test_stored_failures_name_no_inner_module(self) -> None:
         for name in mesh.__all__:
             if issubclass(kind := getattr(mesh, name), Exception):
-                self.assertEqual(f"mesh:{name}", json.loads(internals._freeze(kind("why")))["type"])
+                arguments = ("why", 1) if kind is mesh.RetryAfter else ("why",)
+                self.assertEqual(f"mesh:{name}", json.loads(internals._freeze(kind(*arguments)))["type"])
                 old = {"type": f"mesh:{name}", "message": "why", "python": {"args": ["'why'"], "fields": {}}}
                 self.assertIs(kind, type(internals._thaw(json.dumps(old).encode())))
 
