@@ -9,6 +9,7 @@ import importlib
 import inspect
 import re
 import sys
+import types
 from typing import Any, Callable, Iterator
 from unittest import mock
 
@@ -68,6 +69,26 @@ def lines_of_class(name: str, kind: type) -> Iterator[str]:
                 yield from (f"{name}.{member} | {it}" for it in uses_of_call(value, 1))
 
 
+def stand_in(name: str) -> types.ModuleType:
+    """Returns a module that has a class for every name, in place of a package that need not be installed."""
+    module = types.ModuleType(name)
+    vars(module).update(__path__=[], __getattr__=lambda member: type(member, (), {"__module__": name}))
+    return module
+
+
+def lines_of_adapter() -> Iterator[str]:
+    for name in ("agents", "agents.run", "agents.tool", "openai", "openai.types", "pydantic"):
+        sys.modules[name] = stand_in(name)
+    adapter = importlib.import_module("mesh.openai_agents")
+    for name in adapter.__all__:
+        whole, value = f"{adapter.__name__}.{name}", getattr(adapter, name)
+        yield whole
+        if inspect.isclass(value):
+            yield from lines_of_class(whole, value)
+        else:
+            yield from (f"{whole} | {it}" for it in uses_of_call(value, 0))
+
+
 def lines() -> Iterator[str]:
     for module in (mesh, mesh.testing):
         for name, value in vars(module).items():
@@ -84,6 +105,7 @@ def lines() -> Iterator[str]:
     for name in spans.__all__:
         yield f"{spans.__name__}.{name}"
         yield from lines_of_class(f"{spans.__name__}.{name}", getattr(spans, name))
+    yield from lines_of_adapter()
     with_headers = internals._task_fields("kind", {"task_headers": {"name": "text"}})
     yield f"**fields | task_headers= sets {', '.join(with_headers)}"
     for option in TASK_OPTIONS:

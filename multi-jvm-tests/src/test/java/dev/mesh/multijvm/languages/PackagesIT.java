@@ -9,6 +9,7 @@ import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -19,6 +20,16 @@ class PackagesIT {
     Languages.assumePython();
     String tests = "MESH_URL=$1 python3 -Bm unittest discover -s tests";
     assertHas("\nOK", shell(Languages.PYTHON, tests, cluster.urls()));
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  @Tag("lane2")
+  void agentsOfOpenAisSdkAreDurable(MeshCluster cluster) throws Exception {
+    Languages.assumePython("agents");
+    for (String module : List.of("openai_agents_cases", "openai_agents_kills")) {
+      String tests = "MESH_URL=$1 PYTHONPATH=tests python3 -Bm unittest $2";
+      assertHas("\nOK", shell(Languages.PYTHON, tests, cluster.urls(), module));
+    }
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)

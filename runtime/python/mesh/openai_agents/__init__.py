@@ -1,0 +1,20 @@
+"""Durable runs of the OpenAI Agents SDK. This package needs openai-agents, and only the public API of mesh.
+
+    @worker.handle(SUPPORT)
+    async def support(task: mesh.AsyncTask, question: str) -> str:
+        with durable(task):
+            return str((await Runner.run(agent, question)).final_output)
+
+The SDK's loop is handler code, so a replay builds the conversation again from the results of the steps. _runner gives
+that loop copies of the agents, whose models (_models), tools and guardrails (_tools) make steps. _places names these
+steps, _provider makes one try at the provider, and _contexts guards the run's context.
+"""
+
+from __future__ import annotations
+
+from ._places import Call, current_call
+from ._provider import ModelFailure
+from ._runner import durable
+from ._tools import in_handler
+
+__all__ = ["Call", "ModelFailure", "current_call", "durable", "in_handler"]

@@ -1,0 +1,127 @@
+"""Knows where in an agent's run the code stands, and gives each step the name that it has in every replay."""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import contextvars
+import dataclasses
+import hashlib
+import re
+from typing import Any, Awaitable, Callable, Iterator
+
+import mesh
+
+Stored = dict[str, Any]  # the result of a step
+
+_MAX_NAME = 80  # leaves room for a suffix within the mesh's 100 characters
+
+
+def digest(value: object) -> str:
+    return hashlib.sha256(ascii(value).encode()).hexdigest()[:12]
+
+
+class Names:
+    """The names that one run of a handler has used."""
+
+    def __init__(self) -> None:
+        self.inputs: set[str] = set()  # the digests of the inputs of its agents' runs
+        self._uses: collections.Counter[str] = collections.Counter()
+
+    def new(self, parent: str, part: str) -> str:
+        """Returns PARENT.PART, with a number from its second use on."""
+        name = first = ".".join(filter(None, (parent, re.sub(r"[^A-Za-z0-9_-]", "_", part) or "_")))
+        while self._uses[name]:
+            self._uses[first] += 1
+            name = f"{first}-{self._uses[first]}"
+        self._uses[name] += 1
+        return name if len(name) <= _MAX_NAME else f"{digest(name)}.{name[13 - _MAX_NAME:]}"
+
+
+@dataclasses.dataclass
+class Run:
+    """One call of Runner.run() or run_streamed()."""
+
+    name: str
+    input: str  # a digest
+    emits: bool
+    turn: int = 0
+    calls: list[Any] = dataclasses.field(default_factory=list)  # the tool calls of the latest response
+
+    def part_of(self, call: Any) -> str:
+        """Names a tool call by its place in the response, because providers repeat ids and hooks delay calls."""
+        for at, it in enumerate(self.calls, 1):
+            if it is call:
+                return f"{self.turn}-{at}-{call.name}"
+        return f"{digest((call.call_id, call.arguments))}-{call.name}"  # a RunState has brought it from another run
+
+
+@dataclasses.dataclass(frozen=True)
+class Place:
+    """The block of durable(), or a run, a tool or a guardrail inside that block."""
+
+    task: mesh.AsyncTask
+    names: Names
+    name: str
+    model_options: dict[str, Any]
+    emits: bool
+    run: Run | None = None
+    is_call: bool = False
+    is_step: bool = False
+
+    def call(self, part: str) -> Place:
+        return dataclasses.replace(self, name=self.names.new(self.name, part), is_call=True)
+
+    async def step(self, work: Callable[[], Awaitable[Stored]], **options: Any) -> Stored:
+        stored: Stored = await self.task.step(self.name, _Work(self, work).run, returns=Stored, **options)
+        return stored
+
+
+class _Work:
+    """The work of a step. An object keeps the prompt out of the step's fingerprint, so a deploy may change it."""
+
+    def __init__(self, place: Place, work: Callable[[], Awaitable[Stored]]) -> None:
+        self._place = dataclasses.replace(place, is_step=True)
+        self._work = work
+
+    async def run(self) -> Stored:
+        with inside(self._place):
+            return await self._work()
+
+
+_current: contextvars.ContextVar[Place | None] = contextvars.ContextVar("mesh_agent_place", default=None)
+
+
+@contextlib.contextmanager
+def inside(place: Place) -> Iterator[None]:
+    before = _current.set(place)
+    try:
+        yield
+    finally:
+        _current.reset(before)
+
+
+def handler_place() -> Place | None:
+    """Returns None outside durable() and inside a step, where the SDK works as it does without the mesh."""
+    place = _current.get()
+    return None if place is None or place.is_step else place
+
+
+class Call:
+    """A call of a tool or a guardrail.
+
+    name: unique in the task, and the same in every replay. It suits a child or a vote, and with task.id a key
+        for idempotency
+    """
+
+    def __init__(self, task: mesh.AsyncTask, name: str) -> None:
+        self.task = task
+        self.name = name
+
+
+def current_call() -> Call:
+    """Returns the call of the running tool or guardrail. Raises RuntimeError elsewhere."""
+    place = _current.get()
+    if place is None or not place.is_call:
+        raise RuntimeError("no tool or guardrail of a durable agent is running; run the agent inside durable(task)")
+    return Call(place.task, place.name)
