@@ -259,7 +259,8 @@ public interface DurableSteps {
    * Adds up to 64 KiB to the task's {@linkplain Tasks#stream stream}. Unlike the other calls, this
    * works inside a step. If that step runs again, readers drop its chunks since its last
    * checkpoint; if the handler goes on without its result, they drop all. Each run replaces the
-   * chunks from outside steps. Blocks while too much is unsent.
+   * chunks from outside steps. Blocks while too much is unsent. An empty chunk adds nothing, but
+   * also throws if the run has ended.
    */
   default void emit(byte[] chunk) {
     throw unsupported();

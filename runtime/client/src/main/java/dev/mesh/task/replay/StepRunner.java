@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.replay.StepWork.State;
 import dev.mesh.task.steps.OutcomeUnknown;
+import dev.mesh.task.steps.RetryAfter;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.task.transfer.ChunkSources;
 import dev.mesh.task.transfer.RunRoom;
@@ -395,7 +396,11 @@ final class StepRunner {
       unseen.add(step, failure);
       return;
     }
-    Duration pause = step.backoff.after(++step.retried - step.forgiven);
+    step.retried++;
+    Duration pause =
+        StoredFailures.unwrap(failure) instanceof RetryAfter asked
+            ? asked.pause()
+            : step.backoff.after(step.retried - step.forgiven);
     String note = RunTexts.shortenProgress("'%s': %s".formatted(step.name, host.describe(failure)));
     history.startTimer(step.retryTimer(step.retried), pause.toMillis(), note);
     log.ofTry(

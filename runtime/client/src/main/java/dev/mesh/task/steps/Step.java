@@ -23,7 +23,7 @@ public final class Step<T> {
   private static final int MAX_RETRIES = 1_000;
   private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
-  private static final Duration MAX_PAUSE = Duration.ofDays(365);
+  static final Duration MAX_PAUSE = Duration.ofDays(365);
 
   /** Work that can go on from a {@link Checkpoint}. */
   @FunctionalInterface
@@ -118,7 +118,8 @@ public final class Step<T> {
 
   /**
    * Sets the pause before the first retry, which doubles up to {@code longest}. The defaults are
-   * 200 ms and 30 s. A handler that waits only for such a pause needs no slot.
+   * 200 ms and 30 s. A handler that waits only for such a pause needs no slot. A try that throws
+   * {@link RetryAfter} names its own pause.
    */
   public Step<T> backoff(Duration first, Duration longest) {
     if (first.isNegative() || longest.compareTo(first) < 0 || longest.compareTo(MAX_PAUSE) > 0) {
