@@ -14,7 +14,7 @@
     </license>
   </licenses>
 
-  <!-- Downward only: multi-jvm-tests -> cli -> server -> peer -> persistence -> protocols, peer -> client -> protocols, and spring -> peer. -->
+  <!-- Downward only: multi-jvm-tests -> cli -> server -> peer -> persistence -> protocols, peer -> client -> protocols, spring -> peer, and langchain4j -> client. -->
   <modules>
     <module>protocols</module>
     <module>persistence</module>
@@ -25,6 +25,7 @@
     <module>runtime/spring</module>
     <module>runtime/spring/client</module>
     <module>runtime/spring/example</module>
+    <module>runtime/langchain4j</module>
     <module>multi-jvm-tests</module>
   </modules>
 
@@ -57,6 +58,7 @@
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <spring.version>6.2.19</spring.version> <!-- as in Spring Boot 3 -->
     <spring-boot4.version>4.2.1</spring-boot4.version>
+    <langchain4j.version>1.24.0</langchain4j.version>
     <jazzer.version>0.30.0</jazzer.version>
     <apiguardian.version>1.1.2</apiguardian.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -202,6 +204,7 @@
               <sourceFileInclude>dev/mesh/gossip/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/json/MeshJson.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/json/ValueMapper.java</sourceFileInclude>
+              <sourceFileInclude>dev/mesh/langchain4j/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/lock/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/memory/*.java</sourceFileInclude>
               <sourceFileInclude>dev/mesh/spring/*.java</sourceFileInclude>

@@ -25,6 +25,10 @@
       <groupId>dev.mesh</groupId><artifactId>mesh-client-spring-boot-starter</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
+    <!-- JavaApiTest reads its signatures. -->
+    <dependency>
+      <groupId>dev.mesh</groupId><artifactId>mesh-langchain4j</artifactId><version>${project.version}</version><scope>test</scope>
+    </dependency>
     <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.mariadb.jdbc</groupId><artifactId>mariadb-java-client</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.mysql</groupId><artifactId>mysql-connector-j</artifactId><scope>test</scope></dependency>

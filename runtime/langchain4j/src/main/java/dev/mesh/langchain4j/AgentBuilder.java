@@ -1,0 +1,145 @@
+package dev.mesh.langchain4j;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.langchain4j.data.message.ChatMessage;
+import dev.langchain4j.data.message.SystemMessage;
+import dev.langchain4j.data.message.UserMessage;
+import dev.langchain4j.memory.ChatMemory;
+import dev.langchain4j.memory.chat.ChatMemoryProvider;
+import dev.langchain4j.model.chat.StreamingChatModel;
+import dev.langchain4j.service.AiServiceContext;
+import dev.langchain4j.service.AiServices;
+import dev.langchain4j.service.tool.ToolProvider;
+import dev.langchain4j.service.tool.search.ToolSearchStrategy;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.workflow.Steps;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+
+/** Collects the settings as LangChain4j does, and puts steps around the models and the tools. */
+final class AgentBuilder<T> extends AiServices<T> {
+  private final Steps steps;
+  private final Set<ToolProvider> providers = new LinkedHashSet<>();
+  private Optional<ChatMemory> memory = Optional.empty();
+  private boolean isParallel;
+  private boolean isWrapped;
+
+  AgentBuilder(Class<T> service, Steps steps) {
+    super(AiServiceContext.create(service));
+    this.steps = steps;
+  }
+
+  /** Turns on parallel steps. The framework itself stays on the handler's thread. */
+  @Override
+  public AiServices<T> executeToolsConcurrently() {
+    isParallel = true;
+    return this;
+  }
+
+  @Override
+  public AiServices<T> executeToolsConcurrently(Executor executor) {
+    throw unsupported("an executor for tools", "call executeToolsConcurrently() without one");
+  }
+
+  @Override
+  public AiServices<T> toolSearchStrategy(ToolSearchStrategy strategy) {
+    throw unsupported("a search for tools", "choose the tools in a step");
+  }
+
+  @Override
+  public AiServices<T> compensateOnToolErrors(boolean compensates) {
+    if (compensates) {
+      throw unsupported("compensateOnToolErrors", "compensate in steps of the handler");
+    }
+    return this;
+  }
+
+  @Override
+  public AiServices<T> toolProvider(ToolProvider provider) {
+    return toolProviders(Stream.ofNullable(provider).toList());
+  }
+
+  @Override
+  public AiServices<T> toolProviders(ToolProvider... given) {
+    return toolProviders(List.of(given));
+  }
+
+  @Override
+  public AiServices<T> toolProviders(Collection<ToolProvider> given) {
+    providers.addAll(given);
+    return this;
+  }
+
+  @Override
+  public AiServices<T> chatMemory(ChatMemory given) {
+    memory = Optional.ofNullable(given);
+    return super.chatMemory(given);
+  }
+
+  @Override
+  public AiServices<T> chatMemoryProvider(ChatMemoryProvider provider) {
+    memory = Optional.empty();
+    return super.chatMemoryProvider(provider == null ? null : id -> checked(provider.get(id)));
+  }
+
+  @Override
+  public T build() {
+    if (isWrapped) {
+      throw unsupported("a second call of build()", "take a new builder for each service");
+    } else if (context.retrievalAugmentor != null) {
+      throw unsupported("a retriever", "retrieve in a step or in a tool");
+    } else if (context.moderationModel != null) {
+      throw unsupported("a moderation model", "moderate in a step");
+    }
+    isWrapped = true;
+    memory.ifPresent(this::checked);
+    ToolSteps tools = new ToolSteps(steps, context.toolService, isParallel);
+    tools.install(providers);
+    ModelSteps calls = new ModelSteps(steps, tools::expect);
+    StreamingChatModel streaming = context.streamingChatModel;
+    if (context.chatModel != null) {
+      context.chatModel = BlockingModel.of(context.chatModel, calls);
+    } else if (streaming != null) {
+      context.chatModel = BlockingModel.ofStreaming(streaming, calls);
+    }
+    if (streaming != null) {
+      StreamingModel model = new StreamingModel(streaming, calls, steps);
+      tools.shieldErrorsWhile(model::isDelivering);
+      context.streamingChatModel = model;
+    }
+    return AiServices.<T>builder(context).build();
+  }
+
+  /** Refuses a memory that outlives the run, because each replay would add its messages again. */
+  private ChatMemory checked(ChatMemory given) {
+    List<ChatMessage> messages =
+        given.messages().stream().filter(it -> !(it instanceof SystemMessage)).toList();
+    String print = "\"%d messages, %08x\"".formatted(messages.size(), hashOf(messages));
+    Pending<byte[]> first = steps.start(StepWork.step("memory", () -> print.getBytes(UTF_8)));
+    if (!new String(StepWork.await(first), UTF_8).equals(print)) {
+      throw new PermanentFailure(
+          "the chat memory '%s' begins with other messages than in the first run; create it inside the handler, without a shared store, and load earlier messages in a step"
+              .formatted(given.id()));
+    }
+    return given;
+  }
+
+  /** Hashes the texts of users, which no other release of LangChain4j writes differently. */
+  private static int hashOf(List<ChatMessage> messages) {
+    return messages.stream()
+        .map(it -> it instanceof UserMessage user && user.hasSingleText() ? user.singleText() : "")
+        .toList()
+        .hashCode();
+  }
+
+  static PermanentFailure unsupported(String what, String remedy) {
+    return new PermanentFailure("a durable agent cannot have %s; %s".formatted(what, remedy));
+  }
+}

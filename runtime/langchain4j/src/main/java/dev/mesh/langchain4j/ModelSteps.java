@@ -1,0 +1,153 @@
+package dev.mesh.langchain4j;
+
+import dev.langchain4j.exception.UnsupportedFeatureException;
+import dev.langchain4j.model.chat.ChatModel;
+import dev.langchain4j.model.chat.ChatRequestOptions;
+import dev.langchain4j.model.chat.StreamingChatModel;
+import dev.langchain4j.model.chat.request.ChatRequest;
+import dev.langchain4j.model.chat.response.ChatResponse;
+import dev.langchain4j.model.chat.response.PartialResponse;
+import dev.langchain4j.model.chat.response.PartialResponseContext;
+import dev.langchain4j.model.chat.response.StreamingChatResponseHandler;
+import dev.langchain4j.model.chat.response.StreamingHandle;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Steps;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** Makes each call of a model a step, which emits the text and stores the response. */
+final class ModelSteps {
+  private static final int RETRIES = 10;
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(500);
+  private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+
+  /** A chunk has at most 64 KiB, and a char takes at most three bytes. */
+  private static final int MAX_CHUNK_CHARS = 16_000;
+
+  private interface Call {
+    ChatResponse make(Consumer<String> readers) throws InterruptedException, ExecutionException;
+  }
+
+  private final Steps steps;
+  private final BiConsumer<ChatRequest, ChatResponse> observer;
+
+  ModelSteps(Steps steps, BiConsumer<ChatRequest, ChatResponse> observer) {
+    this.steps = steps;
+    this.observer = observer;
+  }
+
+  ChatResponse ask(ChatModel model, ChatRequest request, ChatRequestOptions options) {
+    return step(
+        request,
+        readers -> {
+          ChatResponse response = model.chat(request, options);
+          readers.accept(Objects.requireNonNullElse(response.aiMessage().text(), ""));
+          return response;
+        });
+  }
+
+  ChatResponse stream(StreamingChatModel model, ChatRequest request, ChatRequestOptions options) {
+    return step(
+        request,
+        readers -> {
+          Collector collector = new Collector(readers);
+          try {
+            model.chat(request, options, collector);
+            return collector.end.get();
+          } finally {
+            collector.close();
+          }
+        });
+  }
+
+  private ChatResponse step(ChatRequest request, Call call) {
+    Step<byte[]> step =
+        StepWork.step("model", () -> tryOnce(call))
+            .retries(RETRIES)
+            .backoff(FIRST_PAUSE, LONGEST_PAUSE)
+            .finalFailure(); // a retry of the task would not wait as the provider asks
+    ChatResponse response = StoredForms.readResponse(StepWork.await(steps.start(step)));
+    observer.accept(request, response);
+    return response;
+  }
+
+  private byte[] tryOnce(Call call) throws InterruptedException {
+    Consumer<String> emitter = steps.emitter();
+    ProviderClient.IS_IN_STEP.set(true);
+    ChatResponse response;
+    try {
+      response = call.make(text -> emitInParts(text, emitter));
+    } catch (RuntimeException | ExecutionException e) {
+      ControlFlow.passOn(e, steps);
+      throw ProviderFailure.forStep(e instanceof ExecutionException ? e.getCause() : e);
+    } finally {
+      ProviderClient.IS_IN_STEP.remove();
+    }
+    return StoredForms.writeResponse(response);
+  }
+
+  private static void emitInParts(String text, Consumer<String> emitter) {
+    for (int from = 0; from < text.length(); from += MAX_CHUNK_CHARS) {
+      emitter.accept(text.substring(from, Math.min(text.length(), from + MAX_CHUNK_CHARS)));
+    }
+  }
+
+  /** Receives one try of a streaming call, on any thread. */
+  private static final class Collector implements StreamingChatResponseHandler {
+    final CompletableFuture<ChatResponse> end = new CompletableFuture<>();
+    private final Consumer<String> readers;
+    private volatile Optional<StreamingHandle> handle = Optional.empty();
+
+    Collector(Consumer<String> readers) {
+      this.readers = readers;
+    }
+
+    @Override
+    public void onPartialResponse(PartialResponse part, PartialResponseContext context) {
+      handle = Optional.of(context.streamingHandle());
+      onPartialResponse(part.text());
+    }
+
+    @Override
+    public void onPartialResponse(String text) {
+      try {
+        if (!end.isDone()) {
+          readers.accept(text);
+        }
+      } catch (RuntimeException | Error e) {
+        onError(e);
+      }
+    }
+
+    @Override
+    public void onCompleteResponse(ChatResponse response) {
+      if (response.finishReason() == null) {
+        onError(new IOException("the stream has ended without a finish reason"));
+      } else {
+        end.complete(response);
+      }
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      end.completeExceptionally(error);
+    }
+
+    /** Aborts a stream that still runs, as far as its provider can. */
+    void close() {
+      try {
+        if (end.cancel(false)) {
+          handle.ifPresent(StreamingHandle::cancel);
+        }
+      } catch (UnsupportedFeatureException cannotAbort) {
+        // The stream runs to its end, and nobody reads it.
+      }
+    }
+  }
+}

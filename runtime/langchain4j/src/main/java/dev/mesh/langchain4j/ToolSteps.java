@@ -1,0 +1,242 @@
+package dev.mesh.langchain4j;
+
+import dev.langchain4j.agent.tool.ReturnBehavior;
+import dev.langchain4j.agent.tool.ToolExecutionRequest;
+import dev.langchain4j.agent.tool.ToolSpecification;
+import dev.langchain4j.invocation.InvocationContext;
+import dev.langchain4j.model.chat.request.ChatRequest;
+import dev.langchain4j.model.chat.response.ChatResponse;
+import dev.langchain4j.service.tool.AiServiceTool;
+import dev.langchain4j.service.tool.BeforeToolExecution;
+import dev.langchain4j.service.tool.DefaultToolExecutor;
+import dev.langchain4j.service.tool.ToolArgumentsErrorHandler;
+import dev.langchain4j.service.tool.ToolErrorContext;
+import dev.langchain4j.service.tool.ToolErrorHandlerResult;
+import dev.langchain4j.service.tool.ToolExecutionErrorHandler;
+import dev.langchain4j.service.tool.ToolExecutionResult;
+import dev.langchain4j.service.tool.ToolExecutor;
+import dev.langchain4j.service.tool.ToolProvider;
+import dev.langchain4j.service.tool.ToolProviderRequest;
+import dev.langchain4j.service.tool.ToolProviderResult;
+import dev.langchain4j.service.tool.ToolService;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.workflow.Steps;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Runs the tools of one service as steps or as handler code. The framework asks for one tool after
+ * the other. For parallel tools, its first request starts the steps of the whole turn.
+ *
+ * <p>The application's error handlers run before the outcome is stored. So the history has the very
+ * text that the model sees, also of a failure.
+ */
+final class ToolSteps {
+  private static final int MAX_NAME_CHARS = 80;
+
+  private final Steps steps;
+  private final ToolService service;
+  private final boolean isParallel;
+  private final ToolArgumentsErrorHandler onBadArguments;
+  private final ToolExecutionErrorHandler onFailure;
+  private final Consumer<BeforeToolExecution> beforeTool;
+  private final Map<String, DurableTool> fixed = new HashMap<>();
+
+  /** The tools of each invocation that has asked a provider. The first tool of a name counts. */
+  private final Map<UUID, Map<String, DurableTool>> provided = new HashMap<>();
+
+  /** The steps that the framework has yet to ask for. A turn may have two equal requests. */
+  private final IdentityHashMap<ToolExecutionRequest, Pending<byte[]>> started =
+      new IdentityHashMap<>();
+
+  /** The requests of the latest response, until their steps start. */
+  private List<ToolExecutionRequest> turn = List.of();
+
+  private BooleanSupplier mustShield = () -> false;
+
+  ToolSteps(Steps steps, ToolService service, boolean isParallel) {
+    this.steps = steps;
+    this.service = service;
+    this.isParallel = isParallel;
+    this.onBadArguments = service.argumentsErrorHandler();
+    this.onFailure = service.executionErrorHandler();
+    this.beforeTool = Objects.requireNonNullElse(service.beforeToolExecution(), it -> {});
+  }
+
+  /** Replaces the service's tools, and lets the exceptions of their steps pass the framework. */
+  void install(Collection<ToolProvider> providers) {
+    service
+        .toolExecutors()
+        .forEach(
+            (name, it) -> fixed.put(name, new DurableTool(name, it, service.returnBehavior(name))));
+    service.toolExecutors().putAll(fixed);
+    providers.forEach(it -> service.toolProvider(new DurableProvider(it)));
+    service.argumentsErrorHandler((cause, context) -> rethrow(context));
+    service.executionErrorHandler((cause, context) -> rethrow(context));
+    service.beforeToolExecution(
+        it -> {
+          if (!started.containsKey(it.request())) {
+            beforeTool.accept(it);
+          }
+        });
+  }
+
+  private static ToolErrorHandlerResult rethrow(ToolErrorContext context) {
+    throw (RuntimeException) context.rawError();
+  }
+
+  void shieldErrorsWhile(BooleanSupplier condition) {
+    mustShield = condition;
+  }
+
+  /** Notes the tools that a response asks for, as far as the request has offered them. */
+  void expect(ChatRequest request, ChatResponse response) {
+    if (isParallel) {
+      List<String> offered =
+          request.toolSpecifications().stream().map(ToolSpecification::name).toList();
+      turn =
+          response.aiMessage().toolExecutionRequests().stream()
+              .filter(it -> offered.contains(it.name()))
+              .toList();
+    }
+  }
+
+  private void startTurn(ToolExecutionRequest first, InvocationContext context) {
+    Map<String, DurableTool> tools = provided.getOrDefault(context.invocationId(), fixed);
+    List<ToolExecutionRequest> requests =
+        turn.stream()
+            .filter(it -> tools.containsKey(it.name()) && !tools.get(it.name()).isHandlerCode)
+            .toList();
+    turn = List.of();
+    // The hook may forbid a tool by throwing, so it comes before all starts.
+    for (ToolExecutionRequest request : requests) {
+      if (!isSame(request, first)) {
+        beforeTool.accept(
+            BeforeToolExecution.builder().request(request).invocationContext(context).build());
+      }
+    }
+    requests.forEach(it -> started.put(it, tools.get(it.name()).start(it, context)));
+  }
+
+  @SuppressWarnings("ReferenceEquality") // equal requests of one turn are two calls
+  private static boolean isSame(ToolExecutionRequest one, ToolExecutionRequest other) {
+    return one == other;
+  }
+
+  private final class DurableTool implements ToolExecutor {
+    private final String stepName;
+    private final ToolExecutor executor;
+    private final boolean isHandlerCode;
+
+    /** The type of the result's object, if the framework may return that to its caller. */
+    private final Optional<Type> resultType;
+
+    DurableTool(String name, ToolExecutor executor, ReturnBehavior behavior) {
+      String plain = name.replaceAll("[^A-Za-z0-9_-]", "_");
+      this.stepName = "tool." + plain.substring(0, Math.min(plain.length(), MAX_NAME_CHARS));
+      this.executor = executor;
+      Optional<Method> method =
+          executor instanceof DefaultToolExecutor it
+              ? Optional.of(it.originalMethod())
+              : Optional.empty();
+      this.isHandlerCode =
+          isMarked(executor.getClass())
+              || method.filter(it -> isMarked(it) || isMarked(it.getDeclaringClass())).isPresent();
+      this.resultType =
+          method
+              .map(Method::getGenericReturnType)
+              .filter(it -> it != void.class)
+              .filter(it -> it == String.class || behavior != ReturnBehavior.TO_LLM);
+    }
+
+    @Override
+    public String execute(ToolExecutionRequest request, Object memoryId) {
+      InvocationContext context = InvocationContext.builder().chatMemoryId(memoryId).build();
+      return executeWithContext(request, context).resultText();
+    }
+
+    @Override
+    public ToolExecutionResult executeWithContext(
+        ToolExecutionRequest request, InvocationContext context) {
+      try {
+        startTurn(request, context);
+        Pending<byte[]> step = started.remove(request);
+        byte[] stored = StepWork.await(step == null ? start(request, context) : step);
+        return StoredForms.readResult(stored, resultType);
+      } catch (Error e) {
+        if (mustShield.getAsBoolean()) {
+          throw new ControlFlow.Shielded(e);
+        }
+        throw e;
+      }
+    }
+
+    Pending<byte[]> start(ToolExecutionRequest request, InvocationContext context) {
+      if (isHandlerCode) {
+        byte[] outcome = run(request, context);
+        return steps.start(StepWork.step(stepName, () -> outcome));
+      }
+      return steps.start(StepWork.step(stepName, () -> run(request, context)));
+    }
+
+    private byte[] run(ToolExecutionRequest request, InvocationContext context) {
+      ToolExecutionErrorHandler guarded =
+          (cause, details) -> {
+            ControlFlow.passOn(cause, steps);
+            return onFailure.handle(cause, details);
+          };
+      ToolExecutionResult result =
+          ToolService.executeWithErrorHandling(request, executor, context, onBadArguments, guarded);
+      ControlFlow.checkRunGoesOn(steps); // an executor may have turned an interrupt into a text
+      return StoredForms.writeResult(request, result);
+    }
+  }
+
+  private static boolean isMarked(AnnotatedElement element) {
+    return element.isAnnotationPresent(HandlerCode.class);
+  }
+
+  private final class DurableProvider implements ToolProvider {
+    private final ToolProvider provider;
+
+    DurableProvider(ToolProvider provider) {
+      this.provider = provider;
+    }
+
+    @Override
+    public ToolProviderResult provideTools(ToolProviderRequest request) {
+      ToolProviderResult result = provider.provideTools(request);
+      if (result == null) {
+        return null;
+      }
+      Map<String, DurableTool> tools =
+          provided.computeIfAbsent(
+              request.invocationContext().invocationId(), it -> new HashMap<>(fixed));
+      return new ToolProviderResult(
+          result.aiServiceTools().stream().map(it -> durable(it, tools)).toList());
+    }
+
+    private AiServiceTool durable(AiServiceTool tool, Map<String, DurableTool> tools) {
+      DurableTool executor =
+          new DurableTool(tool.name(), tool.toolExecutor(), tool.returnBehavior());
+      tools.putIfAbsent(tool.name(), executor);
+      return tool.toBuilder().toolExecutor(executor).build();
+    }
+
+    @Override
+    public boolean isDynamic() {
+      return provider.isDynamic();
+    }
+  }
+}
