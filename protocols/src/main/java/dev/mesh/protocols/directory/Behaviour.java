@@ -176,6 +176,8 @@ public enum Behaviour {
   LANES(LEVEL_3),
   /** A keyed child whose answer is owed does not start again. Before, a restore may start it. */
   OWED_CHILD_STARTS_ONCE(LEVEL_3),
+  /** A list by several tags reads only the tasks that have two of them. Before, it joins them. */
+  TAG_PAIRS(LEVEL_3),
   /** A task shows who has cancelled or retried it. Before, it shows no name. */
   NAMED_CALLERS(LEVEL_3),
   /** Tokens can have scopes, and callers can make passes. Before, both are refused. */

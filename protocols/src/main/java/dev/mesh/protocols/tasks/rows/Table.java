@@ -132,6 +132,8 @@ public enum Table {
   BLOCKED_VALUES(83),
   /** By kind: the space of such heads. */
   BLOCKED_BYTES(84),
+  /** Like {@link #TAGGED}, by one tag or by two: the tasks that have no rows there. */
+  TAG_PAIRS(85),
   /** By id and number: the segments of a long history. */
   SEGMENTS(90);
 

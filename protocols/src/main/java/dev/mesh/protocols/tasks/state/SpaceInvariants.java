@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The part of the {@link Invariants} for {@link Attachments} and {@link KeptTasks}: nothing is
@@ -50,8 +51,9 @@ final class SpaceInvariants {
         "tasks on shelves", (long) keys(Table.SHELVES).size(), failed + keys(Table.ARCHIVE).size());
     Invariants.checkEqual(
         "rows of tags",
-        keys(Table.TAGGED),
-        tasks.stream().flatMap(it -> Attachments.tagKeys(it).stream()).collect(Collectors.toSet()));
+        Stream.concat(keys(Table.TAGGED).stream(), keys(Table.TAG_PAIRS).stream())
+            .collect(Collectors.toSet()),
+        tasks.stream().flatMap(it -> attachments.tagKeys(it).stream()).collect(Collectors.toSet()));
     checkValues();
     checkStreams();
     Invariants.checkEqual("kept bytes", attachments.space().kept(), kept);

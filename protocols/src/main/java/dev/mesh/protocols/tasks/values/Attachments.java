@@ -94,7 +94,7 @@ public final class Attachments {
   public void added(TaskRow task) {
     if (entry.ledgerHas(Behaviour.LARGE_VALUES)) {
       use(task, 1);
-      tagKeys(task).forEach(it -> rows.add(it, Bytes.EMPTY));
+      addTagRows(task);
       shelve(task);
     }
   }
@@ -117,7 +117,7 @@ public final class Attachments {
     }
     if (!before.spec().tags().equals(after.spec().tags())) {
       tagKeys(before).forEach(rows::delete);
-      tagKeys(after).forEach(it -> rows.add(it, Bytes.EMPTY));
+      addTagRows(after);
     }
     if (entry.ledgerHas(Behaviour.LARGE_VALUES)
         && before.record().largeBytes() + after.record().largeBytes() > 0) {
@@ -138,8 +138,20 @@ public final class Attachments {
     }
   }
 
-  public static List<Key> tagKeys(TaskRow task) {
-    return TagIndex.keysOf(task.record(), task.spec(), task.kind());
+  private void addTagRows(TaskRow task) {
+    tagKeys(task, entry.ledgerHas(Behaviour.TAG_PAIRS)).forEach(it -> rows.add(it, Bytes.EMPTY));
+  }
+
+  /** Returns the rows that a task has in the {@link TagIndex}. An older task has no pairs. */
+  public List<Key> tagKeys(TaskRow task) {
+    boolean withPairs = entry.ledgerHas(Behaviour.TAG_PAIRS);
+    List<Key> keys = tagKeys(task, withPairs);
+    boolean isOlder = withPairs && !keys.isEmpty() && rows.get(keys.get(0)).isEmpty();
+    return isOlder ? tagKeys(task, false) : keys;
+  }
+
+  private static List<Key> tagKeys(TaskRow task, boolean withPairs) {
+    return TagIndex.keysOf(task.record(), task.spec(), task.kind(), withPairs);
   }
 
   /** A failed task gives its space back last, and never while it blocks a key. */
