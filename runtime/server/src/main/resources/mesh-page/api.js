@@ -64,6 +64,15 @@ export async function call(method, path, body, ...aborts) {
   return response.status === 204 ? undefined : parse(await response.text());
 }
 
+/** Returns the cursor in the header `Link` of a list; undefined at the end of the list. */
+export const cursorIn = link => link ? new URLSearchParams(/\?([^>]*)>/.exec(link)[1]).get('after') : undefined;
+
+/** Reads one page of a list, with the cursor of the next page. */
+export async function readPage(path) {
+  const response = await request(path, { headers: { Accept: 'application/json' }, signal: AbortSignal.timeout(ANSWER_MILLIS) });
+  return { page: parse(await response.text()), next: cursorIn(response.headers.get('Link')) };
+}
+
 export const readBlob = async path => (await request(path, { signal: AbortSignal.timeout(DOWNLOAD_MILLIS) })).blob();
 
 /** Reads server-sent events until the stream ends. The browser's EventSource could not send a token. */

@@ -1,8 +1,9 @@
 // Cancels many tasks, or runs them again: the selected rows of a list, or all tasks of its filter.
 
+import { readPage } from './api.js';
 import { byKey, cancelOrder } from './cancels.js';
 import { form, number } from './dom.js';
-import { OPEN, cancel, cursorOf, describe, isOrderedById, list, parentOf, retry } from './taskapi.js';
+import { OPEN, cancel, describe, isOrderedById, listPath, parentOf, retry } from './taskapi.js';
 
 const ACTIONS = [
   { words: what => `Cancel ${what}`, states: OPEN, change: cancel, order: cancelOrder, complete: withRestOfKeys },
@@ -42,13 +43,13 @@ export const forFilter = (filter, max = MAX_TASKS) => ACTIONS.map(action => {
 const nameOf = states => states.length > 1 ? 'open' : states[0];
 const count = (tasks, states) => `${number(tasks.length)} ${nameOf(states)} ${tasks.length === 1 ? 'task' : 'tasks'}`;
 
-const scopeOf = ({ kind, group, tag, idPrefix, since, until }) => [
+const scopeOf = ({ kind, group, tag, idPrefix, since, until, withoutChildren }) => ([
   kind && `of the kind ${kind}`,
   group && `of the group ${group}`,
   tag?.length > 0 && `with ${tag.join(' and ')}`,
   idPrefix && `whose ids start with ${idPrefix}`,
   (since || until) && 'of the chosen time',
-].filter(Boolean).join(' ') || 'of the whole mesh';
+].filter(Boolean).join(' ') || 'of the whole mesh') + (withoutChildren ? ', not counting children' : '');
 
 /** Reads the first tasks of a filter, and stops when it has more than one click may change. */
 async function find(filter, states, max) {
@@ -56,10 +57,10 @@ async function find(filter, states, max) {
   const since = isOrderedById(filter) ? null : filter.since ?? new Date(0).toISOString(); // orders the list by time
   for (const status of states) {
     for (let after, hasMore = true; hasMore && found.size <= max;) {
-      const page = await list({ ...filter, status, since, after, withState: null, limit: PAGE });
+      const { page, next } = await readPage(listPath({ ...filter, status, since, after, withState: null, limit: PAGE }));
       page.forEach(it => found.set(it.id, it));
-      hasMore = page.length > 0; // a short page may have been cut by its size
-      after = hasMore && cursorOf(page.at(-1), filter);
+      hasMore = Boolean(next); // even an empty page may have a successor
+      after = next;
     }
   }
   return [...found.values()];

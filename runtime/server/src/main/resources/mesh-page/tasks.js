@@ -1,21 +1,24 @@
 // The list of tasks. Its filter and its page are in the address.
 
-import { call, exactJson } from './api.js';
+import { call, cursorIn, exactJson } from './api.js';
 import { forFilter, forSelection } from './bulk.js';
 import { ago, badge, el, field, fill, form, number, preview, table, time } from './dom.js';
 import { headline } from './output.js';
 import {
-  ID_PATTERN, OPEN, between, cursorOf, isOrderedById, listAddress, listPath, tagLinks, taskAddress, taskLink, withTag,
+  ID_PATTERN, OPEN, between, isOrderedById, listAddress, listPath, tagLinks, taskAddress, taskLink, withTag,
 } from './taskapi.js';
 
 export { task } from './task.js';
 
 const ENDS = ['completed', 'failed', 'cancelled', 'expired'];
-const FILTERS = ['status', 'kind', 'group', 'idPrefix', 'since', 'until', 'withState'];
+const FILTERS = ['status', 'kind', 'group', 'idPrefix', 'since', 'until', 'withState', 'withoutChildren'];
+const SWITCHES = ['withState', 'withoutChildren'];
 const PAGE = 50;
+const CUT_SHORT = 'The search has stopped after many hidden children. It goes on with the next page.';
 
 export function tasks({ query, live }) {
   const filter = Object.fromEntries(FILTERS.map(name => [name, query.get(name) || null]));
+  SWITCHES.forEach(name => filter[name] = filter[name] === 'false' ? null : filter[name]);
   filter.tag = query.getAll('tag');
   const after = query.get('after');
   const rows = selectableRows(filter, after);
@@ -23,7 +26,7 @@ export function tasks({ query, live }) {
     el('h1', 'Tasks'),
     tabs(filter, live),
     filters(filter),
-    tagsAndState(filter),
+    tagsAndSwitches(filter),
     el('div.row.actions', rows.actions, forFilter(filter)),
     rows.element,
     live(listPath({ ...filter, newestFirst: !isOrderedById(filter), after, limit: PAGE }), rows.update),
@@ -36,7 +39,7 @@ export function tasks({ query, live }) {
 
 /** Makes a tab for each state. The mesh has counts for a kind or for a group, and for no other filter. */
 function tabs(filter, live) {
-  const { kind, group, tag, idPrefix, since, until } = filter;
+  const { kind, group, tag, idPrefix, since, until, withoutChildren } = filter;
   const element = el('nav.tabs', { 'aria-label': 'States' });
   function show(counts = {}) {
     fill(element, [null, ...OPEN, ...ENDS].map(status => el('span',
@@ -51,7 +54,7 @@ function tabs(filter, live) {
     all: ['open', 'queued', 'running', ...ENDS].reduce((sum, state) => sum + (counts[state] ?? 0), 0),
   });
   show();
-  if (tag.length > 0 || idPrefix || since || until || kind && group) return element;
+  if (tag.length > 0 || idPrefix || since || until || withoutChildren || kind && group) return element;
   return [element, el('div', { hidden: true }, group
     ? live(`/v1/groups/${encodeURIComponent(group)}`, showWithSum, () => show())
     : live('/v1/counts', it => showWithSum(kind ? it.kinds.find(one => one.kind === kind) ?? {} : it.all), () => show()))];
@@ -72,10 +75,12 @@ function filters(filter) {
       moment('and before', 'until')));
 }
 
-const tagsAndState = filter => el('p.row',
+const tagsAndSwitches = filter => el('p.row',
   filter.tag.map(tag => el('a.tag',
     { href: listAddress({ ...filter, tag: filter.tag.filter(it => it !== tag) }), 'aria-label': `Remove the filter ${tag}` },
     `${tag} ✕`)),
+  el('a.small', { href: listAddress({ ...filter, withoutChildren: !filter.withoutChildren }) },
+    `${filter.withoutChildren ? 'Show' : 'Hide'} children`),
   el('a.small', { href: listAddress({ ...filter, withState: !filter.withState }) },
     `${filter.withState ? 'Hide' : 'Show'} the published states`));
 
@@ -100,11 +105,11 @@ function selectableRows(filter, after) {
   function show() {
     const fresh = new Map(latest.page.map(it => [it.id, it]));
     shown = selected.size === 0 ? latest : { ...shown, page: shown.page.map(it => fresh.get(it.id) ?? it) };
-    const { page, more } = shown;
+    const { page, next } = shown;
     const box = (label, ids) => el('input', { type: 'checkbox', name: label, 'aria-label': label, onchange: select(ids) });
     const pages = () => el('span.pages',
       after && el('a', { href: listAddress(filter) }, 'First page'),
-      more && el('a', { href: listAddress({ ...filter, after: cursorOf(page.at(-1), filter) }) }, 'Next page'));
+      next && el('a', { href: listAddress({ ...filter, after: next }) }, 'Next page'));
     fill(element,
       page.length > 0 && el('p.row.quiet',
         el('label.inline', box('Select all rows', page.map(it => it.id)), 'Select all rows'),
@@ -112,7 +117,8 @@ function selectableRows(filter, after) {
           ? `${selected.size} selected. The rows stay in place meanwhile.`
           : isOrderedById(filter) ? 'In the order of ids' : 'Newest first'),
         pages()),
-      table(page, 'No task matches.', {
+      next && page.length > 0 && page.length < PAGE && el('p.quiet', CUT_SHORT),
+      table(page, next ? CUT_SHORT : 'No task matches.', {
         Task: it => el('div.pick', box(`Select ${it.id}`, [it.id]), taskLink(it.id)),
         ...COLUMNS,
         ...page.some(it => tagLinks(it)) && { Tags: it => tagLinks(it, filter) },
@@ -131,18 +137,24 @@ function selectableRows(filter, after) {
     selected.clear();
     show();
   }
-  function update(page, more) {
-    latest = { page, more };
+  function update(page, more, link) {
+    latest = { page, next: more && cursorIn(link) };
     show();
   }
   return { element, update, actions: forSelection(() => shown.page.filter(it => selected.has(it.id)), clear) };
+}
+
+/** A list has only the start of the latest run. So a task with several runs shows the time from its submission. */
+function runTime({ attempt, submitted, started, ended }) {
+  if (attempt > 1) return ended && [between(submitted, ended), ' ', el('span.quiet', 'from submission')];
+  return started && (ended ? between(started, ended) : ['since ', time(started)]);
 }
 
 const COLUMNS = {
   Status: it => badge(it.status),
   Kind: it => it.kind,
   Submitted: it => ago(it.submitted),
-  'Run time': it => it.started && (it.ended ? between(it.started, it.ended) : ['since ', time(it.started)]),
+  'Run time': runTime,
   Note: it => headline(it.why ?? it.progress ?? (it.status === 'completed' ? '' : it.error))
     || it.peer && el('span.quiet', `at ${it.peer}`),
 };

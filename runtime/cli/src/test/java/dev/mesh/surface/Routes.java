@@ -102,6 +102,7 @@ final class Routes {
     both("GET /v1/tasks?status=completed&group=g&limit=10&after=a");
     peer.ok("GET /v1/tasks?idPrefix=t");
     peer.ok("GET /v1/tasks?kind=echo&since=1h&until=2100-01-01T00:00:00Z&newestFirst=true&limit=1");
+    peer.ok("GET /v1/tasks?withoutChildren=true&limit=1");
     both("GET /v1/tasks/{id=t1}");
     both("GET /v1/counts");
     peer.ok("GET /v1/activity?prefix=traced");

@@ -217,8 +217,14 @@ public record TaskCalls(MeshClient client, boolean resolvesValues) {
    * @param since a time, or a duration before the peer's present time; so is {@code until}
    */
   public Page list(TaskSearch search, Optional<String> since, Optional<String> until) {
-    return Page.read(
-        client, Urls.tasks(search) + parameter("&since=", since) + parameter("&until=", until));
+    return list(search, since, until, false);
+  }
+
+  /** Does the same, and can leave out children. A page with a cursor may then be short or empty. */
+  public Page list(
+      TaskSearch search, Optional<String> since, Optional<String> until, boolean withoutChildren) {
+    String times = parameter("&since=", since) + parameter("&until=", until);
+    return Page.read(client, Urls.tasks(search) + times + Urls.withoutChildren(withoutChildren));
   }
 
   static String parameter(String start, Optional<String> value) {

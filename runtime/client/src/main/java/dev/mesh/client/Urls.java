@@ -58,6 +58,11 @@ public final class Urls {
     return text;
   }
 
+  /** Returns the text that follows {@link #tasks} in a list that may leave out children. */
+  public static String withoutChildren(boolean isWanted) {
+    return isWanted ? "&withoutChildren=true" : "";
+  }
+
   /** Returns the path and the query that ask a peer for a page of tasks. */
   public static String tasks(TaskSearch search) {
     StringBuilder path = new StringBuilder("/v1/tasks?limit=").append(search.limit());

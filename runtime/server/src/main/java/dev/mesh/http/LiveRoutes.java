@@ -162,7 +162,7 @@ final class LiveRoutes {
             .put("status", answer.status())
             .putRawValue("body", new RawValue(json));
     if (answer.headers().containsKey("Link")) {
-      data.put("more", true);
+      data.put("more", true).put("link", answer.headers().get("Link"));
     }
     return ServerSentEvents.event(name, Optional.empty(), data);
   }

@@ -19,10 +19,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** The list of {@code GET /v1/tasks}: reads the search from the query, and writes a page. */
 final class TaskListRoute {
+  private static final String WITHOUT_CHILDREN = "withoutChildren";
   private static final Set<String> PARAMETERS =
       Set.of(
           "status",
@@ -31,6 +34,7 @@ final class TaskListRoute {
           "idPrefix",
           "tag",
           "withState",
+          WITHOUT_CHILDREN,
           "since",
           "until",
           "newestFirst",
@@ -45,7 +49,18 @@ final class TaskListRoute {
     return Stream.concat(PARAMETERS.stream(), Stream.of(other)).toArray(String[]::new);
   }
 
-  static TaskSearch read(Call call, Instant now) {
+  /** Answers a request for a list. */
+  static CompletionStage<Response> list(
+      Call call, Tasks tasks, Instant now, BooleanSupplier isReadOnly) {
+    TaskSearch search = read(call, now);
+    boolean hidesChildren = call.flag(WITHOUT_CHILDREN).orElse(false);
+    return (hidesChildren
+            ? ChildFilter.search(tasks, search, ChildFilter.MAX_HIDDEN)
+            : tasks.search(search))
+        .thenApply(page -> write(page, search, hidesChildren, isReadOnly.getAsBoolean()));
+  }
+
+  private static TaskSearch read(Call call, Instant now) {
     Json.refuseUnknownParameters(call.query(), PARAMETERS);
     TaskSearch search =
         new TaskSearch(
@@ -84,13 +99,15 @@ final class TaskListRoute {
     }
   }
 
-  static Response write(TaskPage page, TaskSearch search, boolean isReadOnly) {
+  private static Response write(
+      TaskPage page, TaskSearch search, boolean hidesChildren, boolean isReadOnly) {
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
     page.tasks().forEach(task -> json.add(TaskJson.writeListed(task)));
     boolean isStale = isReadOnly || page.tasks().stream().anyMatch(task -> task.view().stale());
     Response response = JsonResponses.markStale(isStale, JsonResponses.ok(json));
     return page.next()
-        .map(cursor -> JsonResponses.withNextPage(response, Urls.tasks(search.after(cursor))))
+        .map(cursor -> Urls.tasks(search.after(cursor)) + Urls.withoutChildren(hidesChildren))
+        .map(path -> JsonResponses.withNextPage(response, path))
         .orElse(response);
   }
 }

@@ -23,7 +23,6 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.Task;
-import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
@@ -320,10 +319,7 @@ final class TaskRoutes {
   }
 
   private CompletionStage<Response> list(Call call) {
-    TaskSearch search = TaskListRoute.read(call, mesh.now());
-    return tasks()
-        .search(search)
-        .thenApply(page -> TaskListRoute.write(page, search, isReadOnly()));
+    return TaskListRoute.list(call, tasks(), mesh.now(), this::isReadOnly);
   }
 
   private CompletionStage<Response> answer(Call call, CompletionStage<TaskView> task) {

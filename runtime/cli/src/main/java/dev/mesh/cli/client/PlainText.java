@@ -7,11 +7,15 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Keeps a terminal from obeying text. Control characters and lone surrogates become escapes as in
- * JSON, so a line of JSON keeps its meaning. Tabs and line ends stay.
+ * Keeps a terminal from obeying text. Control characters, direction characters and lone surrogates
+ * become escapes as in JSON, so a line of JSON keeps its meaning. Tabs and line ends stay.
  */
 public final class PlainText {
-  private static final String UNSAFE = "[\\p{Cc}\\p{Cs}&&[^\\t\\n\\r]]|\\r(?!\\n)";
+  /** Unicode's Bidi_Control characters, and its separators of lines and paragraphs. */
+  private static final String DIRECTION =
+      "\\x{61c}\\x{200e}\\x{200f}\\x{2028}-\\x{202e}\\x{2066}-\\x{2069}";
+
+  private static final String UNSAFE = "[\\p{Cc}\\p{Cs}" + DIRECTION + "&&[^\\t\\n\\r]]|\\r(?!\\n)";
   private static final String COLOUR = "\\e\\[[0-9;:]{0,64}m";
   private static final String DEFAULT_COLOUR = "\u001b[0m";
 

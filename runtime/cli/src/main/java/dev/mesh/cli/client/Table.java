@@ -13,11 +13,13 @@ public final class Table {
     rows.add(List.of(head));
   }
 
-  /** Adds a row with a cell for each column. */
+  /**
+   * Adds a row with a cell for each column. Control characters are escaped before the alignment.
+   */
   public void row(Object... cells) {
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
-      row.add(String.valueOf(cell).replaceAll("\\p{Cntrl}", " "));
+      row.add(PlainText.of(String.valueOf(cell)).replaceAll("[\\t\\n\\r]", " "));
     }
     rows.add(row);
   }

@@ -5,13 +5,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.Reply;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
-import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.TaskMetadata;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -28,7 +26,7 @@ public final class TaskText {
                   "id",
                   "kind",
                   "status",
-                  "peer",
+                  "worker",
                   "attempt",
                   "token",
                   "why",
@@ -41,7 +39,9 @@ public final class TaskText {
                   "notBefore",
                   "deadline",
                   "started",
+                  RunTimes.LAST_RUN,
                   "ended",
+                  RunTimes.RUN_TIME,
                   "after",
                   "awaitedBy"),
               Wire.fields(TaskMetadata.class).stream().sorted())
@@ -65,10 +65,20 @@ public final class TaskText {
     return task.error().or(task::why).orElse(task.status().text());
   }
 
+  /** Returns the status for people. A queued task that has run before is "waiting". */
+  public static String status(TaskView task) {
+    return task.status() == TaskStatus.QUEUED && task.attempt() > 0
+        ? "waiting"
+        : task.status().text();
+  }
+
   /** Returns the status of a task with its reason, in one line. */
   public static String explain(ClientOptions mesh, TaskView task) {
-    return task.status().text()
-        + task.peer().map(it -> " at " + it).orElse("")
+    return status(task)
+        + task.peer()
+            .filter(any -> task.status() != TaskStatus.QUEUED)
+            .map(it -> " at " + it)
+            .orElse("")
         + task.why()
             .map(mesh::withAddress)
             .or(task::error)
@@ -91,6 +101,9 @@ public final class TaskText {
     }
     TaskView task = answer.value();
     ObjectNode fields = answer.json().deepCopy();
+    fields.put("status", status(task));
+    task.peer().ifPresent(it -> fields.put("worker", it.toString()));
+    RunTimes.addTo(fields, task);
     fields.put("attempt", task.attempt() - task.latest().wakeUps());
     task.why().ifPresent(why -> fields.put("why", mesh.withAddress(why)));
     LINES.stream().filter(fields::has).forEach(it -> console.print(line(it, fields.get(it))));
@@ -98,7 +111,7 @@ public final class TaskText {
     if (fields.has("state")) {
       console.printData("state     " + fields.get("state"));
     }
-    printSteps(console, task.output().steps());
+    StepsText.lines(task.output().steps()).forEach(console::print);
     printHistory(console, task.history());
     task.stack().ifPresent(it -> ("\n" + it).lines().forEach(console::print));
     String output = fields.path("output").asText();
@@ -116,6 +129,7 @@ public final class TaskText {
     }
   }
 
+  /** Indents the further lines of a value, so that none of them looks like a field. */
   private static String line(String field, JsonNode value) {
     Stream<JsonNode> parts = value.isArray() ? value.valueStream() : Stream.of(value);
     return "%-9s %s"
@@ -123,7 +137,8 @@ public final class TaskText {
             field,
             parts
                 .map(it -> it.isObject() ? it.toString() : it.asText())
-                .collect(Collectors.joining(", ")));
+                .collect(Collectors.joining(", ")))
+        .replace("\n", "\n" + " ".repeat(10));
   }
 
   private static void printPayload(Console console, JsonNode task) {
@@ -143,7 +158,7 @@ public final class TaskText {
   /** The wake-up of a workflow begins no new attempt. */
   private static void printHistory(Console console, List<TaskView.Entry> history) {
     if (!history.isEmpty()) {
-      Table table = new Table("time", "status", "peer", "attempt", "note");
+      Table table = new Table("time", "status", "worker", "attempt", "note");
       for (TaskView.Entry it : history) {
         table.row(
             it.time(),
@@ -154,28 +169,6 @@ public final class TaskText {
       }
       console.print("");
       table.lines().forEach(console::print);
-    }
-  }
-
-  private static void printSteps(Console console, List<TaskView.Step> entries) {
-    List<String> steps = new ArrayList<>();
-    List<String> untaken = new ArrayList<>();
-    for (TaskView.Step it : entries) {
-      if (EntryKind.UNTAKEN.matches(it.name())) {
-        String name = EntryKind.UNTAKEN.subjectOf(it.name());
-        untaken.add(
-            "%s (%s)".formatted(name.isEmpty() ? "other signals" : name, it.preview().asUtf8()));
-      } else if (EntryKind.WARNINGS.matches(it.name())) {
-        it.preview().asUtf8().lines().forEach(line -> console.print("warning   " + line));
-      } else if (!EntryKind.STACK.matches(it.name())) {
-        steps.add(it.name());
-      }
-    }
-    if (!steps.isEmpty()) {
-      console.print("steps     " + String.join(", ", steps));
-    }
-    if (!untaken.isEmpty()) {
-      console.print("untaken   " + String.join(", ", untaken));
     }
   }
 }

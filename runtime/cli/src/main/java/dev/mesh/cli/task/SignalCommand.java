@@ -74,7 +74,7 @@ public final class SignalCommand implements Runnable {
         mesh.tasks().signal(id, name, Optional.ofNullable(signalId), content().toArray());
     mesh.print(
         task.json(),
-        "task %s has the signal; it is %s".formatted(id, task.value().status().text()));
+        "task %s has the signal; it is %s".formatted(id, TaskText.status(task.value())));
   }
 
   private void request(String requestId) {

@@ -42,7 +42,7 @@ public final class TasksCommand implements Callable<Integer> {
       names = "--status",
       description =
           "List only tasks with this status: queued, awarded, running, completed, failed, cancelled"
-              + " or expired.")
+              + " or expired. A queued task that has run before is shown as waiting.")
   private String status;
 
   @Option(names = "--limit", defaultValue = "100", description = "Maximum number of tasks (100).")
@@ -72,6 +72,11 @@ public final class TasksCommand implements Callable<Integer> {
       description =
           "List only tasks whose ids start with this text. 'ID:' finds the children of a task.")
   private String idPrefix;
+
+  @Option(
+      names = "--without-children",
+      description = "Leave out each task PARENT:NAME while the mesh has the task PARENT.")
+  private boolean withoutChildren;
 
   @Option(
       names = "--since",
@@ -114,7 +119,7 @@ public final class TasksCommand implements Callable<Integer> {
     Table table =
         new Table(
             shown(
-                    Stream.of("submitted", "id", "kind", "status", "peer", "attempt", "note"),
+                    Stream.of("submitted", "id", "kind", "status", "worker", "attempt", "note"),
                     Stream.of("tags", "state"))
                 .toArray(String[]::new));
     int left = limit;
@@ -123,7 +128,8 @@ public final class TasksCommand implements Callable<Integer> {
           tasks.list(
               search(Math.min(left, Tasks.MAX_LIST)),
               Optional.ofNullable(since),
-              Optional.ofNullable(until));
+              Optional.ofNullable(until),
+              withoutChildren);
       List<JsonNode> found =
           page.items().valueStream().filter(it -> versions.accepts(tasks, it)).toList();
       for (JsonNode task : found) {
@@ -143,7 +149,8 @@ public final class TasksCommand implements Callable<Integer> {
       console.report(
           "mesh: there %s more tasks; go on with %s, or raise --limit"
               .formatted(
-                  versions.isGiven() ? "may be" : "are", ShellWords.option("--after", after)));
+                  versions.isGiven() || withoutChildren ? "may be" : "are",
+                  ShellWords.option("--after", after)));
     }
     return ExitCode.DONE;
   }
@@ -165,11 +172,19 @@ public final class TasksCommand implements Callable<Integer> {
             TaskCalls.details(json).map(it -> it.times().submitted().toString()).orElse(""),
             task.id(),
             task.kind(),
-            task.status().text(),
+            TaskText.status(task),
             TaskText.orDash(task.peer()),
             task.attempt() - task.latest().wakeUps(),
-            task.status() == TaskStatus.COMPLETED ? "" : task.error().or(task::why).orElse("")),
+            task.status() == TaskStatus.COMPLETED ? "" : note(task)),
         Stream.of(json.path("tags"), json.path("state")));
+  }
+
+  /** Returns why a task waits, and the error of its latest failed attempt. */
+  private static String note(TaskView task) {
+    return task.why()
+        .map(why -> why + task.error().map("; last error: "::concat).orElse(""))
+        .or(task::error)
+        .orElse("");
   }
 
   private TaskSearch search(int page) {

@@ -1,0 +1,61 @@
+package dev.mesh.cli.client;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.task.TaskStatus;
+import dev.mesh.task.TaskView;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Finds when a task has first started, and how long it has taken from then to its end. The JSON
+ * field {@code started} belongs to the latest run, which may follow many attempts and waits.
+ */
+final class RunTimes {
+  static final String RUN_TIME = "run time";
+  static final String LAST_RUN = "last run";
+
+  private RunTimes() {}
+
+  /** Sets {@code started} to the first start, and adds the other two fields where they apply. */
+  static void addTo(ObjectNode fields, TaskView task) {
+    Optional<Instant> latest = time(fields, "started");
+    Optional<Instant> first = latest;
+    if (task.attempt() > 1 || latest.isEmpty()) {
+      first = time(fields, "submitted").flatMap(it -> firstAward(task, it));
+      latest.ifPresent(it -> fields.put(LAST_RUN, it.toString()));
+    }
+    fields.remove("started");
+    first.ifPresent(it -> fields.put("started", it.toString()));
+    first
+        .flatMap(start -> time(fields, "ended").map(end -> Duration.between(start, end)))
+        .ifPresent(it -> fields.put(RUN_TIME, text(it)));
+  }
+
+  /** Skips the attempts before a retry by hand, which submits the task again. */
+  private static Optional<Instant> firstAward(TaskView task, Instant submitted) {
+    boolean hasYetToStart = task.status() == TaskStatus.AWARDED && task.attempt() == 1;
+    return task.history().stream()
+        .filter(it -> it.status() == TaskStatus.AWARDED && !hasYetToStart)
+        .map(TaskView.Entry::time)
+        .filter(it -> !it.isBefore(submitted))
+        .findFirst();
+  }
+
+  private static Optional<Instant> time(ObjectNode fields, String name) {
+    return Optional.ofNullable(fields.get(name)).map(it -> Instant.parse(it.asText()));
+  }
+
+  /** Two peers' clocks may have measured the two ends, so a negative time counts as zero. */
+  private static String text(Duration time) {
+    long millis = Math.max(0, time.toMillis());
+    if (millis < 1_000) {
+      return millis + " ms";
+    } else if (time.toMinutes() == 0) {
+      return PlainText.format("%.1f s", millis / 1_000.0);
+    } else if (time.toHours() == 0) {
+      return "%s min %s s".formatted(time.toMinutes(), time.toSecondsPart());
+    }
+    return "%s h %s min".formatted(time.toHours(), time.toMinutesPart());
+  }
+}

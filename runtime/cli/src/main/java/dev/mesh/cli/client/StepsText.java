@@ -1,0 +1,75 @@
+package dev.mesh.cli.client;
+
+import dev.mesh.protocols.Plural;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.TaskView;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Sorts the entries of a task's history into lines for people, so that only a step is a step. */
+final class StepsText {
+  private final List<String> lines = new ArrayList<>();
+  private final List<String> steps = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
+  private final List<String> untaken = new ArrayList<>();
+
+  /** The pauses before the retries, by step. A pause has an entry for its start and for its end. */
+  private final Map<String, Set<String>> pauses = new LinkedHashMap<>();
+
+  private StepsText() {}
+
+  static List<String> lines(List<TaskView.Step> entries) {
+    StepsText text = new StepsText();
+    entries.forEach(text::add);
+    text.addLine("steps", text.steps);
+    text.addLine("retries", text.retries());
+    text.addLine("events", text.events);
+    text.addLine("untaken", text.untaken);
+    return text.lines;
+  }
+
+  private void add(TaskView.Step entry) {
+    String name = entry.name();
+    EntryKind kind = EntryKind.of(name);
+    if (kind == EntryKind.STEP) {
+      steps.add(name);
+    } else if (kind == EntryKind.RETRY) {
+      addPause(name);
+    } else if (EntryKind.START.kindOfSubject(name) == EntryKind.RETRY) {
+      addPause(EntryKind.START.subjectOf(name));
+    } else if (kind == EntryKind.UNTAKEN) {
+      String signal = kind.subjectOf(name);
+      untaken.add(
+          "%s (%s)"
+              .formatted(signal.isEmpty() ? "other signals" : signal, entry.preview().asUtf8()));
+    } else if (kind == EntryKind.WARNINGS) {
+      entry.preview().asUtf8().lines().forEach(line -> addLine("warning", List.of(line)));
+    } else if (kind != EntryKind.STACK && kind != EntryKind.STATE) {
+      events.add(name);
+    }
+  }
+
+  private void addPause(String name) {
+    String step = EntryKind.RETRY.subjectOf(name).replaceFirst(":[^:]*$", "");
+    pauses.computeIfAbsent(step, any -> new LinkedHashSet<>()).add(name);
+  }
+
+  private List<String> retries() {
+    return pauses.entrySet().stream()
+        .map(
+            it ->
+                "%s (%s)"
+                    .formatted(it.getKey(), Plural.of(it.getValue().size(), "retry", "retries")))
+        .toList();
+  }
+
+  private void addLine(String label, List<String> items) {
+    if (!items.isEmpty()) {
+      lines.add("%-9s %s".formatted(label, String.join(", ", items)));
+    }
+  }
+}
