@@ -65,7 +65,7 @@ export async function call(method, path, body, ...aborts) {
 }
 
 /** Returns the cursor in the header `Link` of a list; undefined at the end of the list. */
-export const cursorIn = link => link ? new URLSearchParams(/\?([^>]*)>/.exec(link)[1]).get('after') : undefined;
+const cursorIn = link => link ? new URLSearchParams(/\?([^>]*)>/.exec(link)[1]).get('after') : undefined;
 
 /** Reads one page of a list, with the cursor of the next page. */
 export async function readPage(path) {

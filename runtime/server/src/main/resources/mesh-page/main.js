@@ -120,9 +120,9 @@ async function connect() {
   }
 }
 
-function update(part, { status, body, more, link }) {
+function update(part, { status, body, more, after }) {
   try {
-    fill(part.element, status === 200 ? part.render(body, more, link) : part.renderProblem(body.message));
+    fill(part.element, status === 200 ? part.render(body, more, after) : part.renderProblem(body.message));
   } catch (failure) {
     reportError(failure); // the other parts go on
     fill(part.element, problem(`This part cannot be shown (${failure.message}). Reload the page.`));

@@ -1,6 +1,6 @@
 // The list of tasks. Its filter and its page are in the address.
 
-import { call, cursorIn, exactJson } from './api.js';
+import { call, exactJson } from './api.js';
 import { forFilter, forSelection } from './bulk.js';
 import { ago, badge, el, field, fill, form, number, preview, table, time } from './dom.js';
 import { headline } from './output.js';
@@ -137,8 +137,8 @@ function selectableRows(filter, after) {
     selected.clear();
     show();
   }
-  function update(page, more, link) {
-    latest = { page, next: more && cursorIn(link) };
+  function update(page, more, next) {
+    latest = { page, next };
     show();
   }
   return { element, update, actions: forSelection(() => shown.page.filter(it => selected.has(it.id)), clear) };

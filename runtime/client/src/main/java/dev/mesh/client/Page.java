@@ -1,12 +1,9 @@
 package dev.mesh.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.net.URLDecoder;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * One page of a list of tasks or schedules.
@@ -15,18 +12,11 @@ import java.util.regex.Pattern;
  * @param next the value of the parameter {@code after} for the next page; empty at the list's end
  */
 public record Page(JsonNode items, Optional<String> next) {
-  private static final Pattern NEXT = Pattern.compile("[?&]after=([^&>]+)[^>]*>; rel=\"next\"");
-
   /** Reads a page. {@code path} is a route that answers with a {@code Link} header. */
   public static Page read(MeshClient client, String path) {
     HttpResponse<byte[]> answer = client.read(path);
     return new Page(
         MeshClient.json(new String(answer.body(), StandardCharsets.UTF_8)),
-        answer
-            .headers()
-            .firstValue("Link")
-            .map(NEXT::matcher)
-            .filter(Matcher::find)
-            .map(link -> URLDecoder.decode(link.group(1), StandardCharsets.UTF_8)));
+        answer.headers().firstValue("Link").flatMap(Urls::cursorIn));
   }
 }

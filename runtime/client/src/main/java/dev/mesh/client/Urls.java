@@ -2,15 +2,28 @@ package dev.mesh.client;
 
 import dev.mesh.task.TaskSearch;
 import java.net.URI;
+import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apiguardian.api.API;
 
 /** Encodes text for URLs. */
 @API(status = API.Status.INTERNAL)
 public final class Urls {
+  private static final Pattern NEXT = Pattern.compile("[?&]after=([^&>]+)[^>]*>; rel=\"next\"");
+
   private Urls() {}
+
+  /** Returns the parameter {@code after} of the next page in a header {@code Link}. */
+  public static Optional<String> cursorIn(String link) {
+    return Optional.of(NEXT.matcher(link))
+        .filter(Matcher::find)
+        .map(it -> URLDecoder.decode(it.group(1), StandardCharsets.UTF_8));
+  }
 
   /**
    * Encodes {@code text} as one segment of a path, or one value of a query.

@@ -2,6 +2,7 @@ package dev.mesh.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import dev.mesh.client.Urls;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.audit.Audit;
 import dev.mesh.http.body.JsonResponses;
@@ -162,7 +163,8 @@ final class LiveRoutes {
             .put("status", answer.status())
             .putRawValue("body", new RawValue(json));
     if (answer.headers().containsKey("Link")) {
-      data.put("more", true).put("link", answer.headers().get("Link"));
+      data.put("more", true);
+      Urls.cursorIn(answer.headers().get("Link")).ifPresent(it -> data.put("after", it));
     }
     return ServerSentEvents.event(name, Optional.empty(), data);
   }

@@ -98,7 +98,7 @@ class TaskWordsTest {
     }
     String list = peer.run(0, "tasks --id-prefix trip --without-children");
     assertEquals(
-        List.of("id", "trip", "trips:1"), list.lines().map(it -> it.split(" ")[0]).toList());
+        List.of("id", "trip", "trips:1"), list.lines().map(it -> it.split(" ", 2)[0]).toList());
     assertHas(" queued ", list);
   }
 }
