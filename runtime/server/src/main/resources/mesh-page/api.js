@@ -25,7 +25,10 @@ export const hasRole = role => !caller || ROLES.indexOf(caller.role) >= ROLES.in
 export const mayActAs = name => hasRole('work') && (caller?.name ?? name) === name;
 export const pause = millis => new Promise(resolve => setTimeout(resolve, millis));
 
-const parse = text => JSON.parse(text, /[\d.]{16}|\d[eE][+-]?\d{3}/.test(text) ? noteDigits : undefined);
+/** Matches a number that JavaScript may write differently: a long one, or one with an exponent, a final zero or many leading zeros. */
+const INEXACT = /[\d.]{16}|[:,[]-?[\d.]+[eE]|\.\d*0[,\]}]|\.0{6}/;
+
+const parse = text => JSON.parse(text, INEXACT.test(text) ? noteDigits : undefined);
 
 function noteDigits(key, value, { source } = {}) {
   if (typeof value === 'number' && source && source !== String(value)) {

@@ -2,7 +2,7 @@
 
 import { readPage } from './api.js';
 import { byKey, cancelOrder } from './cancels.js';
-import { form, number } from './dom.js';
+import { confirmed, form, number } from './dom.js';
 import { OPEN, cancel, describe, isOrderedById, listPath, parentOf, retry } from './taskapi.js';
 
 const ACTIONS = [
@@ -22,7 +22,7 @@ export const forSelection = (selected, onDone) => ACTIONS.map(action =>
   form(action.words('selected'), async (values, report) => {
     const tasks = selected().filter(it => action.states.includes(it.status));
     if (tasks.length === 0) return `No selected task is ${nameOf(action.states)}.`;
-    if (!confirm(`${action.words(count(tasks, action.states))}?`)) return '';
+    if (!confirmed(`${action.words(count(tasks, action.states))}?`)) return '';
     return changeAll(tasks, action, report).finally(onDone);
   }));
 
@@ -35,7 +35,7 @@ export const forFilter = (filter, max = MAX_TASKS) => ACTIONS.map(action => {
     const tasks = isCut && action.complete ? await action.complete(found.slice(0, max), filter) : found.slice(0, max);
     const rest = isCut ? ' More tasks match; press the button again for them.' : '';
     if (tasks.length === 0) return `No task of this filter is ${nameOf(states)}.`;
-    if (!confirm(`${action.words(`${count(tasks, states)} ${scopeOf(filter)}`)}?${rest}`)) return '';
+    if (!confirmed(`${action.words(`${count(tasks, states)} ${scopeOf(filter)}`)}?${rest}`)) return '';
     return await changeAll(tasks, action, report) + rest;
   });
 });

@@ -1,4 +1,5 @@
 // Builds elements. Data of the mesh only ever becomes text nodes, so it cannot inject markup.
+// Control and direction characters are shown by their codes, so they cannot hide or reorder text.
 
 const SVG_TAGS = new Set(['svg', 'g', 'line', 'circle', 'rect', 'path', 'polyline', 'text', 'title']);
 const SHORT_TEXT = 22;
@@ -12,6 +13,22 @@ const STATES = {
   busy: ['running', 'awarded', 'open'],
 };
 const HANDLERS = ['onclick', 'onsubmit', 'onchange', 'oninput', 'onkeydown', 'ontoggle'];
+const LABELS = ['title', 'aria-label'];
+
+/**
+ * Matches a control or invisible character. Tabs and line breaks stay, and so do the joiners that emoji and some scripts
+ * need, unless they follow an ASCII character.
+ */
+const UNSEEN = /([[\p{Cc}\p{Zl}\p{Zp}[\p{Cf}&&\p{DI}]]--[\t\n\r\p{Join_Control}]]|\r(?!\n)|(?<!\P{ASCII})\p{Join_Control})/gv;
+
+const codeOf = character => `⟨U+${character.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}⟩`;
+const visible = text => text.replace(UNSEEN, codeOf);
+
+/** Marks each code in a text, so that it differs from the same letters typed by a user. */
+const marked = text => text.split(UNSEEN).map((part, i) => i % 2 === 0 ? part : el('span.control', codeOf(part)));
+
+/** Asks the user a question in the browser's dialog. */
+export const confirmed = question => confirm(visible(question));
 
 const isShown = value => value !== undefined && value !== null && value !== false && value !== '';
 
@@ -25,9 +42,10 @@ export function el(selector, ...children) {
   const attributes = children[0]?.constructor === Object ? children.shift() : {};
   for (const [name, value] of Object.entries(attributes)) {
     if (name.startsWith('on')) element[name] = value;
-    else if (isShown(value)) element.setAttribute(name, value);
+    else if (isShown(value)) element.setAttribute(name, LABELS.includes(name) ? visible(`${value}`) : value);
   }
-  element.append(...children.flat(Infinity).filter(isShown));
+  const nodesOf = child => typeof child !== 'string' ? child : SVG_TAGS.has(tag) ? visible(child) : marked(child);
+  children.flat(Infinity).flatMap(nodesOf).filter(isShown).forEach(child => element.append(child));
   return element;
 }
 
@@ -47,6 +65,7 @@ function patch(shown, wanted) {
     else if (!isSame(old, child)) old.replaceWith(child);
     else if (old instanceof Element && old.localName !== 'output') {
       HANDLERS.filter(name => old[name] !== child[name]).forEach(name => old[name] = child[name]);
+      if (old.open) unfold(child);
       patch(old, child);
     }
   });
@@ -54,8 +73,25 @@ function patch(shown, wanted) {
 }
 
 function isSame(old, wanted) {
-  if (old.localName === 'details' && wanted.localName === 'details') wanted.open = old.open;
+  if (old.localName === 'details' && wanted.localName === 'details' && old.dataset.key === wanted.dataset.key) wanted.open = old.open;
   return old.cloneNode().isEqualNode(wanted.cloneNode());
+}
+
+/** For each fold, the function that makes its content. */
+const folded = new WeakMap();
+
+/** Makes a fold whose content is made only when it is open. The `key` names its subject, see {@link fill}. */
+export function fold({ key, isOpen = false }, summary, content) {
+  const ontoggle = ({ target }) => target.open && unfold(target, content);
+  const element = el('details', { 'data-key': key, ontoggle }, el('summary', summary));
+  folded.set(element, content);
+  element.open = isOpen;
+  if (isOpen) unfold(element);
+  return element;
+}
+
+function unfold(element, content = folded.get(element)) {
+  if (content && element.childNodes.length === 1) element.append(el('div', content()));
 }
 
 export const toneOf = state => Object.keys(STATES).find(tone => STATES[tone].includes(state)) ?? 'quiet';
@@ -106,6 +142,15 @@ export function duration(millis) {
   return `${number(count < 10 && unit !== 'min' ? Math.floor(10 * count) / 10 : Math.floor(count))} ${unit}`;
 }
 
+/** Writes a duration in its two largest units, like "3 min 20 s". */
+export function fineDuration(millis) {
+  const index = UNITS.findIndex(([, size]) => millis >= size);
+  if (index < 0 || millis < 60_000) return duration(millis);
+  const [[unit, size], [smallUnit, smallSize]] = UNITS.slice(index);
+  const rest = Math.floor(millis % size / smallSize);
+  return `${number(Math.floor(millis / size))} ${unit}${rest > 0 ? ` ${rest} ${smallUnit}` : ''}`;
+}
+
 function distance(iso) {
   const seconds = Math.trunc((Date.now() - Date.parse(iso)) / 1000);
   if (seconds === 0) return 'now';
@@ -115,7 +160,15 @@ function distance(iso) {
 /** Shows a time as "3 min ago" or "in 3 min". The text follows the browser's clock. */
 export const ago = iso => iso && el('time.ago', { datetime: iso, title: new Date(iso).toLocaleString() }, distance(iso));
 
-setInterval(() => document.querySelectorAll('time.ago').forEach(it => fill(it, distance(it.dateTime))), 1000);
+const since = iso => fineDuration(Math.max(0, Date.now() - Date.parse(iso)));
+
+/** Shows the time that has passed since a moment, by the browser's clock. */
+export const elapsed = iso => el('time.elapsed', { datetime: iso }, since(iso));
+
+setInterval(() => {
+  document.querySelectorAll('time.ago').forEach(it => fill(it, distance(it.dateTime)));
+  document.querySelectorAll('time.elapsed').forEach(it => fill(it, since(it.dateTime)));
+}, 1000);
 
 /** Makes a table. `columns` maps each heading to a function that makes a row's cell. A row's key is its id or name. */
 export function table(rows, whenEmpty, columns) {

@@ -2,7 +2,7 @@
 
 import { pause } from './api.js';
 import { badge, el, symbolOf, toneOf } from './dom.js';
-import { describe, isOpen, list, listAddress, parentOf, taskAddress, taskLink } from './taskapi.js';
+import { describe, isOpen, list, listAddress, parentOf, stateWord, taskAddress, taskLink } from './taskapi.js';
 
 const MAX_IN_COLUMN = 10;
 const MAX_CHILDREN = 100;
@@ -122,7 +122,9 @@ function edge(from, to) {
   return el(`path.${linkOf(from, to)}`, { d: `M${x} ${y}C${bend} ${y} ${bend} ${endY} ${to.x} ${endY}` });
 }
 
-function node({ id, status, kind, x, y, isGone }, task) {
+function node(relative, task) {
+  const { id, kind, x, y, isGone } = relative;
+  const status = stateWord(relative);
   const short = text => text.length > BOX.chars ? `${text.slice(0, 8)}…${text.slice(9 - BOX.chars)}` : text;
   const state = [`${symbolOf(status)} ${status}`, kind].filter(Boolean).join(' · ');
   const shape = el(`g.${toneOf(status)}${id === task.id ? '.self' : ''}`,

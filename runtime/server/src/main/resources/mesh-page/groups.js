@@ -1,7 +1,7 @@
 // The task groups, with their progress.
 
 import { call } from './api.js';
-import { badge, el, figure, form, number, table } from './dom.js';
+import { badge, confirmed, el, figure, form, number, table } from './dom.js';
 import { pageLinks, prefixFilter, withQuery } from './paging.js';
 
 const ADDRESS = '#/task-groups';
@@ -62,7 +62,7 @@ export const group = ({ id, live }) => [
 ];
 
 async function cancel(name) {
-  if (confirm(`Cancel all open tasks of the group ${name}?`)) await call('DELETE', groupPath(name));
+  if (confirmed(`Cancel all open tasks of the group ${name}?`)) await call('DELETE', groupPath(name));
 }
 
 /** Says that a group is open, or else how it has ended at worst. */

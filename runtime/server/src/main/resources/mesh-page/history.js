@@ -1,10 +1,11 @@
 // The whole history of a task, with the repairs that begin at its entries.
 
-import { call, exactJson, hasRole } from './api.js';
+import { hasRole } from './api.js';
 import { badge, el, fill, form, number, preview, table, time } from './dom.js';
+import { foldedValue } from './json.js';
 import { pageLinks } from './paging.js';
 import { repairButton } from './repairs.js';
-import { describe, isOpen, taskAddress, taskLink, taskPath } from './taskapi.js';
+import { describe, entriesOf, isOpen, stateWord, taskAddress, taskLink, textOf } from './taskapi.js';
 import { download } from './values.js';
 
 const PAGE = 200;
@@ -31,14 +32,6 @@ export function history(id, query) {
     element);
 }
 
-async function entriesOf(id) {
-  const pages = [];
-  for (let from = 0; from !== undefined; from = pages.at(-1).next) {
-    pages.push(await call('GET', `${taskPath(id)}/history?from=${from}`));
-  }
-  return pages.flatMap(it => it.entries);
-}
-
 function rows(task, entries, after) {
   const names = new Set(entries.map(it => it.name));
   const takesSignals = isOpen(task) || task.status === 'failed';
@@ -51,7 +44,7 @@ function rows(task, entries, after) {
       repairButton('Copy from here…', task.id, 'copy', from));
   }
   return [
-    el('p', badge(task.status), ` · ${number(entries.length)} ${entries.length === 1 ? 'entry' : 'entries'}`),
+    el('p', badge(stateWord(task)), ` · ${number(entries.length)} ${entries.length === 1 ? 'entry' : 'entries'}`),
     table(entries.slice(after, after + PAGE), 'There are no entries.', {
       Entry: it => it.name,
       Written: it => [time(it.at), el('div.quiet.small', it.peer)],
@@ -64,6 +57,6 @@ function rows(task, entries, after) {
 
 function valueOf(id, entry) {
   if (entry.base64) return [el('div.quiet.small', 'in Base64'), preview('pre', entry.base64)];
-  const text = entry.text ?? exactJson(entry, 'value');
-  return entry.largeBytes ? download(id, entry.name, text) : text && preview('pre', text);
+  const text = textOf(entry);
+  return entry.largeBytes ? download(id, entry.name, text) : text && foldedValue(text);
 }

@@ -1,7 +1,8 @@
 // The keys and their space, the blocked ones, and the state, the head and the queue of one key.
 
 import { call, hasRole } from './api.js';
-import { badge, el, field, figure, form, number, table, time } from './dom.js';
+import { badge, confirmed, el, field, figure, form, number, table, time } from './dom.js';
+import { formatted } from './json.js';
 import { pageLinks, prefixFilter, withQuery } from './paging.js';
 import { keyAddress, keyLink, listAddress, retry, skip, taskLink } from './taskapi.js';
 
@@ -79,7 +80,7 @@ const summary = it => el('div.grid',
   figure('State expires', time(it.expires)));
 
 function unblocking({ blocked, head }) {
-  const confirmSkip = async () => confirm(`Skip ${head}? It cannot run again afterwards.`) ? await skip(head) && '' : '';
+  const confirmSkip = async () => confirmed(`Skip ${head}? It cannot run again afterwards.`) ? await skip(head) && '' : '';
   return el('section', { 'data-key': head }, blocked && el('div.card.alert.is-bad',
     el('p', 'The head has failed, so no later task runs. Fix the cause and run it again, or go on without it.'),
     el('div.row', form('Run again', async () => await retry(head) && ''), form('Skip', confirmSkip))));
@@ -87,7 +88,7 @@ function unblocking({ blocked, head }) {
 
 function deleting({ key: name, stateVersion }) {
   async function remove() {
-    if (confirm(`Delete the state of ${name}? It cannot be brought back.`)) await call('DELETE', `${keyPath(name)}/state?version=${stateVersion}`);
+    if (confirmed(`Delete the state of ${name}? It cannot be brought back.`)) await call('DELETE', `${keyPath(name)}/state?version=${stateVersion}`);
     return '';
   }
   return stateVersion > 0 && hasRole('admin') && el('section', { 'data-key': stateVersion }, form('Delete the state', remove));
@@ -97,7 +98,7 @@ function state({ state: text, stateBase64 }) {
   const shown = text ?? stateBase64;
   return el('section',
     el('h2', stateBase64 ? 'State, in Base64' : 'State'),
-    shown ? el('div.card.text', { tabindex: 0 }, el('pre', shown)) : el('p.card.quiet', 'The key has no state.'));
+    shown ? el('div.card.text', { tabindex: 0 }, stateBase64 ? el('pre', shown) : formatted(shown)) : el('p.card.quiet', 'The key has no state.'));
 }
 
 const queue = ({ next, waiting }) => el('section',

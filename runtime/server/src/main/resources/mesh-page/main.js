@@ -15,10 +15,13 @@ const SECTIONS = {
     { name: '', label: 'Overview', file: 'overview', uses: ['failures', 'kinds', 'peers', 'replication'] },
     {
       name: 'tasks', label: 'Tasks', file: 'tasks', one: 'task',
-      uses: ['bulk', 'cancels', 'graph', 'history', 'output', 'paging', 'repairs', 'stream', 'task', 'taskapi', 'timeline', 'values', 'votes'],
+      uses: [
+        'attempts', 'bars', 'bulk', 'cancels', 'graph', 'history', 'json', 'loops', 'output', 'paging', 'repairs', 'spans', 'stream',
+        'task', 'taskapi', 'timeline', 'values', 'votes',
+      ],
     },
     { name: 'task-groups', label: 'Groups', file: 'groups', one: 'group', uses: ['paging'] },
-    { name: 'keys', label: 'Keys', file: 'keys', one: 'key', uses: ['paging', 'taskapi'] },
+    { name: 'keys', label: 'Keys', file: 'keys', one: 'key', uses: ['json', 'paging', 'taskapi'] },
     { name: 'schedules', label: 'Schedules', file: 'schedules', one: 'schedule', uses: ['paging'] },
   ],
   Coordination: [

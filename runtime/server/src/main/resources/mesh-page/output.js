@@ -1,6 +1,7 @@
-// Shows what programs have written. Terminal colours become classes, and all other control sequences are left out.
+// Shows what programs have written. Terminal colours become classes. Only the output of a command loses its other sequences.
 
 import { el } from './dom.js';
+import { formatted } from './json.js';
 
 /** Matches the sequences of ECMA-48: CSI with its parameters and last letter, OSC, and the short ones. */
 // eslint-disable-next-line no-control-regex
@@ -8,31 +9,35 @@ const SEQUENCE = /\x1b(?:\[([0-?]*)[ -/]*([@-~]|$)|\][^\x07\x1b\n]*(?:\x07|\x1b\
 const COLOURS = ['grey', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', 'grey'];
 const HEADLINE_CHARS = 200;
 
-/** Returns the first line of a text, without control sequences. */
+/** Returns the first line of a text, without its colours. */
 export function headline(text = '') {
-  const [line] = text.replace(SEQUENCE, '').trim().split(/[\r\n]/, 1);
+  const [line] = text.replace(SEQUENCE, (all, codes, letter) => letter === 'm' ? '' : all).trim().split(/\r?\n/, 1);
   return line.length > HEADLINE_CHARS ? `${line.slice(0, HEADLINE_CHARS)}…` : line;
 }
 
-/** Makes the nodes of a text that a terminal would show. */
+/** Makes the nodes of a text with colours. Other sequences stay in the text. */
 export function output(text) {
   const nodes = [];
   let style = {};
   let from = 0;
   function addUpTo(end) {
-    const part = shown.slice(from, end);
+    const part = text.slice(from, end);
     const classes = [style.colour && `.ansi-${style.colour}`, style.isBold && '.ansi-bold'].filter(Boolean).join('');
     if (part) nodes.push(classes ? el(`span${classes}`, part) : part);
   }
-  const shown = text.split('\n').map(withoutOverwritten).join('\n');
-  for (const match of shown.matchAll(SEQUENCE)) {
+  for (const match of text.matchAll(SEQUENCE)) {
+    if (match[2] !== 'm') continue;
     addUpTo(match.index);
     from = match.index + match[0].length;
-    if (match[2] === 'm') style = restyled(style, match[1].split(';'));
+    style = restyled(style, match[1].split(';'));
   }
-  addUpTo(shown.length);
+  addUpTo(text.length);
   return nodes;
 }
+
+/** Makes the nodes of a text that a terminal would show. */
+export const terminal = text => output(text.split('\n').map(withoutOverwritten).join('\n')
+  .replace(SEQUENCE, (all, codes, letter) => letter === 'm' ? all : ''));
 
 /** Keeps the last state of a line that a progress bar has written again and again, and the colours set before. */
 function withoutOverwritten(line) {
@@ -69,8 +74,8 @@ function commandResult(text) {
 }
 
 const streams = ({ stdout, stderr, truncated, stored, cwdMissing }) => [
-  stdout && [el('p.quiet.small', 'Standard output'), el('pre', output(stdout))],
-  stderr && [el('p.quiet.small', 'Standard error'), el('pre', output(stderr))],
+  stdout && [el('p.quiet.small', 'Standard output'), el('pre', terminal(stdout))],
+  stderr && [el('p.quiet.small', 'Standard error'), el('pre', terminal(stderr))],
   !stdout && !stderr && !truncated && el('p.quiet.small', 'The command has printed nothing.'),
   (truncated || stored) && el('p.quiet.small', 'This is only a part of the output.'),
   cwdMissing && el('p.quiet.small', 'The command ran in an empty folder, because the peer lacks its folder.'),
@@ -79,7 +84,7 @@ const streams = ({ stdout, stderr, truncated, stored, cwdMissing }) => [
 /** Shows the result of a task of this kind. */
 export function result(text, kind) {
   const command = kind === 'exec' && commandResult(text);
-  return command ? [el('p', `Exit code ${command.exitCode}`), streams(command)] : el('pre', output(text));
+  return command ? [el('p', `Exit code ${command.exitCode}`), streams(command)] : formatted(text);
 }
 
 /** Shows an error. The error of a command may have the command's output as JSON in its second line. */

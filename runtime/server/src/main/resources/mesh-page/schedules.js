@@ -3,7 +3,7 @@
 import { call } from './api.js';
 import { ago, badge, el, figure, fill, form, table, time } from './dom.js';
 import { pageLinks, withQuery } from './paging.js';
-import { taskLink } from './taskapi.js';
+import { stateWord, taskLink } from './taskapi.js';
 
 const ADDRESS = '#/schedules';
 const PAGE_SIZE = 50;
@@ -84,8 +84,8 @@ function actions({ name, paused }) {
 function withOutcomes(build) {
   const states = new Map();
   let timer;
-  const state = id => badge(states.get(id) ?? 'submitted');
-  const isOpen = id => !states.has(id) || OPEN.includes(states.get(id));
+  const state = id => badge(states.has(id) ? stateWord(states.get(id)) : 'submitted');
+  const isOpen = id => !states.has(id) || OPEN.includes(states.get(id).status);
 
   function outcome(run) {
     if (run.outcome !== 'submitted') return badge(run.outcome, OUTCOMES[run.outcome].tone);
@@ -107,7 +107,7 @@ function withOutcomes(build) {
     while (ids.length > 0) {
       // After a failure, the run stays "submitted" until the next poll.
       const tasks = await call('GET', withQuery('/v1/tasks', { ids: ids.splice(0, IDS_AT_ONCE).join() })).catch(() => []);
-      tasks.forEach(task => states.set(task.id, task.status ?? 'no longer kept'));
+      tasks.forEach(({ id, status = 'no longer kept', attempt }) => states.set(id, { status, attempt }));
     }
     cells().forEach(it => fill(it, state(it.dataset.task)));
     pollAfter(POLL_MILLIS);

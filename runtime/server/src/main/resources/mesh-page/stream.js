@@ -2,7 +2,7 @@
 
 import { call, pause } from './api.js';
 import { badge, el, fill } from './dom.js';
-import { output } from './output.js';
+import { output, terminal } from './output.js';
 import { taskPath } from './taskapi.js';
 
 const MAX_CHARS = 500_000;
@@ -19,7 +19,7 @@ export async function followStream(element, latest, signal) {
     const task = latest();
     const run = task && [task.status, task.token].join();
     if (task && stream.submitted !== task.submitted) { // another task may have got the id
-      stream = { submitted: task.submitted, chunks: [], last: 0 };
+      stream = { submitted: task.submitted, isCommand: task.kind === 'exec', chunks: [], last: 0 };
       show(element, stream);
     }
     if (!task || document.hidden || stream.endedWith === run) {
@@ -74,7 +74,7 @@ function passagesOf(chunks) {
 
 /** Draws the stream. Its box stays at the end, unless the reader has scrolled up. */
 function show(element, stream) {
-  const { chunks, only, problem, last, isCut } = stream;
+  const { chunks, only, problem, last, isCut, isCommand } = stream;
   const passages = passagesOf(chunks.filter(it => !only || it.step === only));
   const choose = (label, step) =>
     el('button.small', { onclick: () => show(element, Object.assign(stream, { only: step })) }, label);
@@ -83,7 +83,7 @@ function show(element, stream) {
   fill(element, last > 0 && [
     el('h2', 'Stream'),
     el('div.card.text', { tabindex: 0 }, passages.slice(-MAX_PASSAGES).map(({ step, text }) =>
-      el('div', step && choose(step, step), el('pre', output(text))))),
+      el('div', step && choose(step, step), el('pre', isCommand ? terminal(text) : output(text))))),
     only && el('p', choose('Show all steps')),
     (isCut || passages.length > MAX_PASSAGES) &&
       el('p.quiet.small', 'The beginning is left out. “mesh stream” prints all that the task still has.'),

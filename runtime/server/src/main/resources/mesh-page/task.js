@@ -1,16 +1,17 @@
 // The page of one task.
 
-import { exactJson, hasRole } from './api.js';
-import { badge, el, field, fill, form, time } from './dom.js';
+import { call, exactJson, hasRole } from './api.js';
+import { badge, confirmed, el, elapsed, field, fill, fineDuration, form, time } from './dom.js';
 import { followRelatives, graph } from './graph.js';
 import { history } from './history.js';
-import { error, output, result } from './output.js';
+import { formatted } from './json.js';
+import { error, output, result, terminal } from './output.js';
 import { repairButton } from './repairs.js';
 import { followStream } from './stream.js';
 import {
-  attemptOf, between, cancel, isOpen, keyLink, listAddress, retry, signal, tagLinks, taskAddress, taskLink, taskPath,
+  attemptOf, cancel, holderOf, isOpen, keyLink, listAddress, retry, signal, stateWord, tagLinks, taskLink, taskPath,
 } from './taskapi.js';
-import { timeline } from './timeline.js';
+import { followTimeline } from './timeline.js';
 import { download } from './values.js';
 import { VOTE_KIND, followVotes } from './votes.js';
 
@@ -20,19 +21,24 @@ export function task({ id, query, live, closed }) {
   const stream = el('section.stream');
   const values = el('div');
   const links = el('div');
-  const events = el('div');
+  const events = el('section');
+  const facts = el('div');
+  let peers = [];
   let latest;
   let relatives;
   let followers;
 
   function showRelated() {
     fill(links, latest && relatives && graph(latest, relatives));
-    fill(events, latest && [
-      el('h2', 'Timeline'),
-      el('p.quiet', el('a', { href: `${taskAddress(id)}?view=history` }, 'Full history and repairs')),
-      timeline(latest, relatives?.children ?? []),
-    ]);
+    fill(facts, latest && summary(latest, peers));
+    showTimeline({ task: latest, children: relatives?.children ?? [], peers });
   }
+  const showTimeline = followTimeline(events, closed);
+  // Without the list of peers, every holder is called a worker, which a peer also is.
+  call('GET', '/v1/peers', undefined, closed).catch(() => []).then(all => {
+    peers = all.map(it => it.id);
+    showRelated();
+  });
   const onChange = followRelatives(links, found => {
     relatives = found;
     showRelated();
@@ -43,7 +49,7 @@ export function task({ id, query, live, closed }) {
     showRelated();
     fill(values, contents(it));
     followers ??= [followVotes(votes, () => latest, closed), followStream(stream, () => latest, closed)];
-    return [summary(it), hasRole('work') && actions(it)];
+    return hasRole('work') && actions(it);
   }
   function showProblem(message) {
     latest = undefined;
@@ -53,20 +59,22 @@ export function task({ id, query, live, closed }) {
   }
   return el('div.task',
     el('h1', `Task ${id}`),
+    facts,
     live(taskPath(id), show, showProblem),
     votes,
     stream,
+    events,
     values,
     live(`${taskPath(id)}/handler`, handler, () => ''),
-    links,
-    events);
+    links);
 }
 
-function summary(it) {
-  const fact = (label, value) => value && el('div', el('dt.quiet.small', label), el('dd', value));
+const fact = (label, value) => value && el('div', el('dt.quiet.small', label), el('dd', value));
+
+function summary(it, peers) {
   const realTask = it.steps?.find(step => step.name === 'call:')?.preview;
   return el('div.card',
-    el('p.large', badge(it.status)),
+    el('p.large', badge(stateWord(it))),
     it.why && el('p', el('strong', 'Why it waits: '), output(it.why)),
     it.permanent && el('p', 'Its handler has said that a retry cannot help.'),
     it.progress && el('p', el('strong', 'Progress: '), output(it.progress)),
@@ -79,25 +87,36 @@ function summary(it) {
       fact('Replaces', it.replaces && taskLink(it.replaces)),
       fact('Superseded by', it.supersededBy && taskLink(it.supersededBy)),
       fact('Stands in for', realTask && taskLink(realTask)),
-      fact('Submitted', time(it.submitted)),
-      fact('Not before', time(it.notBefore)),
-      fact('Deadline', time(it.deadline)),
-      fact('Started', time(it.started)),
-      fact('Ended', time(it.ended)),
-      fact('Run time', it.started && it.ended && between(it.started, it.ended)),
-      fact('Attempt', it.peer && `${attemptOf(it)} at ${it.peer}`),
+      times(it),
+      fact('Attempt', it.peer && `${attemptOf(it)} at ${holderOf(it.peer, peers)}`),
       fact('Wake-ups', it.wakeUps && `${it.wakeUps}`),
       fact('Fencing token', it.peer && `${it.token}`)));
+}
+
+/** The fields `submitted` and `started` describe only the latest retry by hand and the latest run. The events have the first ones. */
+function times({ history: events, started, ended, notBefore, deadline, attempt }) {
+  const submitted = events[0].time;
+  const upToEnd = from => fineDuration(Math.max(0, Date.parse(ended) - Date.parse(from)));
+  const first = attempt > 1 || !started ? events.find(it => it.status === 'awarded')?.time : started;
+  return [
+    fact('Submitted', time(submitted)),
+    fact('Not before', time(notBefore)),
+    fact('Deadline', time(deadline)),
+    fact('Started', time(first)),
+    fact('Ended', time(ended)),
+    fact('Duration', ended ? upToEnd(submitted) : [elapsed(submitted), ' so far']),
+    fact(attempt > 1 ? 'Last run' : 'Run time', started && ended && upToEnd(started)),
+  ];
 }
 
 function actions(it) {
   const send = async ({ name, value }) => await signal(it.id, name, value) && `The signal ${name} was sent.`;
   const undo = async () => {
-    if (!confirm(`Cancel ${it.id}? It cannot run again afterwards.`)) return '';
+    if (!confirmed(`Cancel ${it.id}? It cannot run again afterwards.`)) return '';
     return await cancel(it.id) ? '' : 'The task has nothing to clean up.';
   };
   return el('div.row.spread',
-    isOpen(it) && form('Cancel', async () => confirm(`Cancel ${it.id}?`) && await cancel(it.id) && ''),
+    isOpen(it) && form('Cancel', async () => confirmed(`Cancel ${it.id}?`) && await cancel(it.id) && ''),
     isOpen(it) && it.kind !== VOTE_KIND && form('Send signal', send,
       field('Signal', { name: 'name', value: it.awaitedSignals?.[0], required: true }),
       field('Value', { name: 'value', placeholder: 'text or JSON' })),
@@ -117,14 +136,14 @@ const contents = it => [
   block('Warnings', verbatim(it.warnings?.join('\n'))),
   block('Payload', it.payloadDropped
     ? el('p.quiet', 'It is no longer kept.')
-    : download(it.id, 'payload', it.payload) ?? verbatim(it.payload)),
+    : download(it.id, 'payload', it.payload) ?? formatted(it.payload)),
   block('Payload, in Base64', verbatim(it.payloadBase64)),
   block('Result', it.result && (download(it.id, 'result', it.result) ?? result(it.result, it.kind))),
   block('Result, in Base64', verbatim(it.resultBase64)),
-  block('Published state', verbatim(exactJson(it, 'state') ?? it.steps?.find(step => step.name === 'state:')?.preview)),
+  block('Published state', formatted(exactJson(it, 'state') ?? it.steps?.find(step => step.name === 'state:')?.preview)),
 ];
 
 const handler = ({ output: text, stack }) => [
-  block('Output so far', text && el('pre', output(text))),
+  block('Output so far', text && el('pre', terminal(text))),
   block('Stack of the running handler', verbatim(stack.join('\n'))),
 ];

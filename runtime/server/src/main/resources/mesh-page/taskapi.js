@@ -1,6 +1,6 @@
 // The routes and addresses of tasks, which their views share.
 
-import { call } from './api.js';
+import { call, exactJson } from './api.js';
 import { duration, el } from './dom.js';
 
 export const OPEN = ['queued', 'awarded', 'running'];
@@ -37,12 +37,30 @@ export const attemptOf = ({ attempt, wakeUps = 0 }) => attempt - wakeUps;
 /** Returns the id from which the mesh may have derived this one, as it does for children. */
 export const parentOf = id => /^(.+):[^:]+$/.exec(id)?.[1];
 
+/** Returns the word for the state of a task. The API calls a task "queued" also between two of its runs; here it is "waiting". */
+export const stateWord = ({ status, attempt }) => status === 'queued' && attempt > 0 ? 'waiting' : status;
+
+/** Calls the holder of a task a peer if it is among these ids, and otherwise a worker. */
+export const holderOf = (name, peers) => `${peers.includes(name) ? 'peer' : 'worker'} ${name}`;
+
 export const isOpen = task => OPEN.includes(task.status);
 export const list = filter => call('GET', listPath(filter));
 export const describe = id => call('GET', taskPath(id));
 export const cancel = async id => (await call('DELETE', taskPath(id))).status === 'cancelled';
 export const retry = async id => Boolean(await call('POST', `${taskPath(id)}/retry`));
 export const skip = async id => Boolean(await call('POST', `${taskPath(id)}/skip`));
+
+/** Reads the whole history of a task. */
+export async function entriesOf(id) {
+  const pages = [];
+  for (let from = 0; from !== undefined; from = pages.at(-1).next) {
+    pages.push(await call('GET', `${taskPath(id)}/history?from=${from}`));
+  }
+  return pages.flatMap(it => it.entries);
+}
+
+/** Returns the value of an entry as text; empty for other bytes. */
+export const textOf = entry => entry.text ?? exactJson(entry, 'value') ?? '';
 
 /** Sends a signal under a new id, so that it queues behind earlier signals of its name. */
 export function signal(id, name, value) {

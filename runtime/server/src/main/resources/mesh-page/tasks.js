@@ -5,7 +5,7 @@ import { forFilter, forSelection } from './bulk.js';
 import { ago, badge, el, field, fill, form, number, preview, table, time } from './dom.js';
 import { headline } from './output.js';
 import {
-  ID_PATTERN, OPEN, between, isOrderedById, listAddress, listPath, tagLinks, taskAddress, taskLink, withTag,
+  ID_PATTERN, OPEN, between, isOrderedById, listAddress, listPath, stateWord, tagLinks, taskAddress, taskLink, withTag,
 } from './taskapi.js';
 
 export { task } from './task.js';
@@ -151,7 +151,7 @@ function runTime({ attempt, submitted, started, ended }) {
 }
 
 const COLUMNS = {
-  Status: it => badge(it.status),
+  Status: it => badge(stateWord(it)),
   Kind: it => it.kind,
   Submitted: it => ago(it.submitted),
   'Run time': runTime,

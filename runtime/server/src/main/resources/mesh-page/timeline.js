@@ -1,121 +1,96 @@
-// The life of a task in the order of time: its attempts, steps, children and signals.
+// Keeps the timeline of a task up to date. spans.js finds its spans, loops.js folds them, and bars.js draws them.
 
-import { badge, el, time } from './dom.js';
-import { error, headline, output } from './output.js';
-import { attemptOf, between, taskLink } from './taskapi.js';
-import { download } from './values.js';
+import { call, pause } from './api.js';
+import { chart } from './bars.js';
+import { badge, el, fill } from './dom.js';
+import { foldLoops } from './loops.js';
+import { spansOf } from './spans.js';
+import { entriesOf, isOpen, taskAddress, taskPath } from './taskapi.js';
+import { largeBytesOf } from './values.js';
 
-export function timeline(task, children) {
-  const { history, steps = [] } = task;
-  const starts = startsOf(steps);
-  const named = new Set(starts.values());
-  const childOf = entry => taskLink(starts.get(entry) ?? task.id + entry.slice(entry.indexOf(':')));
-  const events = merge(history.map(ofHistory), [
-    ...children.filter(it => !named.has(it.id)).map(it =>
-      ({ time: it.submitted, title: [badge('started', 'busy'), ' ', taskLink(it.id)] })),
-    ...steps.map(it => ({ time: it.time, ...ofStep(task.id, it, childOf) })).filter(it => it.title),
-  ]);
-  return el('ol.timeline', events.map((it, i) => el('li',
-    it.title,
-    el('span.quiet.small.when', time(it.time), i > 0 && ` · +${between(events[0].time, it.time)}`),
-    it.detail)));
-}
+const PAUSE_MILLIS = 1000;
 
-/** Puts steps into the history, which keeps its order. At equal times, a step is after a start and before an end. */
-function merge(history, steps) {
-  const at = it => Date.parse(it.time);
-  const left = steps.sort((a, b) => at(a) - at(b));
-  const events = [];
-  for (const event of history) {
-    while (left.length > 0 && at(left[0]) < at(event) + (event.isEnd ? 1 : 0)) events.push(left.shift());
-    events.push(event);
+/** The pause after reading a long history is so many times as long as that read. */
+const PAUSE_FACTOR = 5;
+
+/**
+ * Draws the timeline until `signal` aborts. Returns the function that takes the `task` (if there is one), its `children`
+ * and the ids of the `peers`, whenever one of them changes.
+ */
+export function followTimeline(element, signal) {
+  let latest = {};
+  let read;
+  let isFollowing = false;
+  const replyTo = replyReader(() => read.task, draw, signal);
+
+  function draw() {
+    fill(element, latest.task && read && timeline(read, latest, replyTo));
   }
-  return [...events, ...left];
-}
-
-/** Maps the entry of each named child to the child's id, unless the preview has cut the id. */
-const startsOf = steps => new Map(steps
-  .filter(it => it.name.startsWith('start:child:') && it.preview?.includes(' '))
-  .map(it => [it.name.slice('start:'.length), it.preview.split(' ')[0]]));
-
-function ofHistory(event, index, history) {
-  const { time, status, peer, note } = event;
-  const attempt = attemptOf(event);
-  const where = peer && ` at ${peer}`;
-  if (status !== 'queued') {
-    // The page has the error of the last event in a box of its own.
-    const detail = note && (index < history.length - 1 ? error(note) : el('pre', headline(note)));
-    const isEnd = !['awarded', 'running'].includes(status);
-    return { time, isEnd, detail, title: [badge(status), attempt > 0 && `, attempt ${attempt}`, where] };
+  async function follow() {
+    isFollowing = true;
+    while (!signal.aborted && latest.task && (read?.task !== latest.task || isOpen(latest.task) || read.mayMend)) {
+      const began = performance.now();
+      if (!document.hidden) {
+        // The start of a step does not change the task, so the history of a running task is read again in any case.
+        if (read?.task !== latest.task || read.mayMend || latest.task.status === 'running') read = await historyOf(latest.task);
+        draw();
+      }
+      await pause(Math.max(PAUSE_MILLIS, PAUSE_FACTOR * (performance.now() - began)));
+    }
+    isFollowing = false;
   }
-  return attempt > 0
-    ? { time, isEnd: true, title: [badge(`attempt ${attempt} ended`, 'warn'), where], detail: note && error(note) }
-    : { time, title: badge(note ?? status) };
+  return next => {
+    latest = next;
+    draw();
+    if (!isFollowing) follow();
+  };
 }
 
-/** Puts an entry of the history into words. EntryKind.java lists the entries. */
-function ofStep(id, { name, peer, preview = '' }, childOf) {
-  const [, prefix = '', rest] = /^(?:([^:]*):)?(.*)$/.exec(name);
-  const where = peer && ` at ${peer}`;
-  const detail = preview && (download(id, name, preview) ?? el('pre', output(preview)));
-  const subject = entry => /^(run|child):/.test(entry) ? childOf(entry) : entry.replace(/^after:/, '');
-  switch (prefix) {
-    case '':
-      return { title: [badge(`step ${name}`, 'good'), where], detail };
-    case 'failed':
-      return { title: [badge('failure of', 'bad'), ' ', subject(rest), where], detail: el('pre', messageOf(preview)) };
-    case 'signal':
-      return { title: badge(`signal ${rest.split(':')[0]}`, 'busy'), detail };
-    case 'reply':
-      return { title: badge(`replied to ${rest.split(':')[1]}`, 'good') };
-    case 'start':
-      return rest.startsWith('child:')
-        ? { title: [badge('started', 'busy'), ' ', childOf(rest)] }
-        : { title: badge(`step ${rest.split(':')[1]} will be retried`, 'warn'), detail: el('pre', preview.replace(/^\d* ?/, '')) };
-    case 'run':
-    case 'child':
-      return { title: [badge('result of', 'good'), ' ', childOf(name)], detail };
-    case 'ended':
-      return { title: [preview ? badge('no result of', 'bad') : badge('new run of', 'busy'), ' ', subject(rest)], detail };
-    case 'note':
-      return { title: badge('warning', 'warn'), detail };
-    case 'sleep':
-      return { title: badge('woke from a sleep') };
-    case 'timer':
-      return { title: badge(`timer ${rest} is over`) };
-    case 'retry':
-      return { title: badge(`retry of step ${rest.split(':')[0]}`, 'busy') };
-    case 'cleanup':
-      return { title: [badge('is cleaned up by', 'warn'), ' ', taskLink(preview)] };
-    case 'cancel':
-      return { title: [badge('cleans up after', 'warn'), ' ', taskLink(preview)] };
-    case 'cancelled':
-      return { title: badge('the handler saw the cancel', 'warn') };
-    case 'outran':
-      return { title: badge('the handler has ended before the cancel; its state is stored', 'warn') };
-    case 'untaken':
-      return { title: badge(`${rest ? `signal ${rest}` : 'other signals'}: ${preview} not taken`, 'warn') };
-    case 'handled':
-      return { title: [badge('failure handled by', 'warn'), ' ', taskLink(preview)] };
-    case 'omitted':
-      return { title: badge(`${preview} earlier steps are not listed`) };
-    case 'call':
-      return { title: [badge('started', 'busy'), ' ', taskLink(preview)] };
-    case 'replaces':
-    case 'superseded':
-    case 'state':
-      return {};
-    default:
-      return { title: badge(`${prefix} ${rest}`), detail };
-  }
-}
-
-/** Reads the message from the JSON of a failure, of which a preview may have only the beginning. */
-function messageOf(preview) {
-  const message = /^\{"message":"((?:[^"\\]|\\[^u]|\\u\w{4})*)/.exec(preview)?.[1];
+/** Falls back on the previews in the task, which have the latest entries and the beginnings of their values. */
+async function historyOf(task) {
   try {
-    return output(message ? JSON.parse(`"${message}"`) : preview);
-  } catch {
-    return preview;
+    return { task, entries: task.attempt > 0 || task.steps?.length > 0 ? await entriesOf(task.id) : [] };
+  } catch (failure) {
+    const entries = (task.steps ?? []).map(({ name, time, peer, preview = '' }) =>
+      ({ name, at: time, peer, text: preview, largeBytes: largeBytesOf(preview) }));
+    return { task, entries, problem: failure.message, mayMend: !(failure.status < 500) };
   }
+}
+
+/** Returns the function that gives the reply to a request. It reads each reply once, one at a time, and then calls `onRead`. */
+function replyReader(taskOf, onRead, signal) {
+  const replies = new Map();
+  let queue = Promise.resolve();
+  let waiting = 0;
+  return ({ name, id }) => {
+    if (id === undefined) return { problem: 'not kept, because the signal had no id' };
+    const path = `${taskPath(taskOf().id)}/signals/${encodeURIComponent(name)}/reply?id=${encodeURIComponent(id)}`;
+    if (!replies.has(path)) {
+      replies.set(path, { problem: '…' });
+      waiting++;
+      queue = queue.then(() => call('GET', path, undefined, signal)).then(
+        ({ reply, replyBase64 }) => ({ entry: { text: reply, base64: replyBase64 } }),
+        ({ status, message }) => ({ problem: status === 409 || status === 410 ? 'no longer kept' : `cannot be read: ${message}` }),
+      ).then(found => {
+        replies.set(path, found);
+        if (--waiting === 0) onRead();
+      });
+    }
+    return replies.get(path);
+  };
+}
+
+function timeline({ task, entries, problem }, { children, peers }, replyTo) {
+  const spans = spansOf(task, entries, children);
+  const end = Math.max(spans.at(-1)?.from ?? 0, task.ended ? Date.parse(task.ended) : Date.now());
+  return [
+    el('h2', 'Timeline'),
+    el('p.quiet', el('a', { href: `${taskAddress(task.id)}?view=history` }, 'Full history and repairs')),
+    el('div.card.timeline',
+      spans.length > 0 && chart(foldLoops(spans), { id: task.id, isOpen: isOpen(task), end, peers, replyTo }),
+      spans.some(it => it.isDerived) && el('p.quiet.small.legend',
+        '≈ and a pale bar mark a derived start. The mesh stores when a step or a wait for a signal ends, so its bar begins at the ',
+        'event before it. That includes any wait for a worker, and work that ran beside other work may have begun earlier.'),
+      problem && el('p.small', badge(`Entries may be missing, and values may be cut: ${problem}`, 'warn'))),
+  ];
 }

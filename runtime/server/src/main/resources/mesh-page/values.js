@@ -20,3 +20,6 @@ export function download(id, what, text = '') {
   }
   return name && form(`Download ${number(Number(length))} bytes`, save);
 }
+
+/** Returns the size of the value behind a reference; 0 for any other text. */
+export const largeBytesOf = text => Number(REFERENCE.exec(text)?.[2] ?? 0);

@@ -1,7 +1,7 @@
 // The votes on a decision with their buttons, and the open decisions that a workflow waits for.
 
 import { call, mayActAs, pause } from './api.js';
-import { ago, badge, el, fill, firstLines, form, preview } from './dom.js';
+import { ago, badge, confirmed, el, fill, firstLines, form, preview } from './dom.js';
 import { isOpen, list, taskLink } from './taskapi.js';
 
 export const VOTE_KIND = 'mesh.vote';
@@ -28,7 +28,7 @@ function tally({ voters, votes }) {
 function voteOf({ id, status, body, votes }, voter) {
   if (Object.hasOwn(votes, voter)) return [badge(votes[voter] ? 'yes' : 'no'), ` ${voter}`];
   const button = (label, approve) => form(label, async () =>
-    confirm(`${label} as ${voter}? A vote cannot be changed.\n\n${body}`) &&
+    confirmed(`${label} as ${voter}? A vote cannot be changed.\n\n${body}`) &&
     await call('POST', `${decisionPath(id)}/votes`, { voter, approve }) && 'Counted.');
   return el('div.voter', { role: 'group', 'aria-label': voter },
     el('span', badge('not voted'), ` ${voter}`),

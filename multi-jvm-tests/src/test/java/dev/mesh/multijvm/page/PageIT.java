@@ -104,6 +104,21 @@ class PageIT {
     check(new WorkflowViews(browser, shared.mesh().orElseThrow(), shared.url()));
   }
 
+  @Test
+  void timeline() throws Exception {
+    check(new TimelineViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
+  @Test
+  void barsMatchWhatHandlersHaveRecorded() throws Exception {
+    check(new DrawnRunViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
+  @Test
+  void values() throws Exception {
+    check(new ValueViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
   private static void check(Views views) throws Exception {
     views.check();
     assertEquals(List.of(), browser.errors());

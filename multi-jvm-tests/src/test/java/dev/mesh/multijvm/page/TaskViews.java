@@ -52,7 +52,8 @@ final class TaskViews extends Views {
     look(
         "tasks/order:1",
         "running",
-        "step charge at " + worker.self(),
+        "step charge",
+"2 at peer " + worker.self(),
         "paid 42",
         "the warehouse is closed",
         "packed 3 boxes",
@@ -82,12 +83,12 @@ final class TaskViews extends Views {
         "workflow",
         "waits for the signal 'approval'",
         "to <i>Oslo</i>",
-        "result of trip:hotel",
+        "child trip:hotel",
         "visa",
         "postcard");
     browser.enter("value", "<b>yes</b>");
     browser.awaitText(
-        "Result\n", "signal approval", "<b>yes</b>", "Attempt\n1 at", "completed, attempt 1");
+        "Result\n", "signal approval", "<b>yes</b>", "Attempt\n1 at", "attempt 1 ✓ completed");
     assertEquals("<b>yes</b>", join(mesh.tasks().get("trip")).result().orElseThrow().asUtf8());
   }
 
@@ -125,17 +126,17 @@ final class TaskViews extends Views {
     Duration pause = Duration.ofMillis(1);
     join(mesh.tasks().enqueue(Task.of("ping").id("ping").retries(16).backoff(pause, pause)));
     browser.open(page + "tasks/ping");
-    browser.awaitText("failed, attempt 17");
+    browser.awaitText("attempt 17 ✕ failed");
     browser.press("Run again");
     look(
         "tasks/ping",
         "attempts",
-        "awarded, attempt 1 ",
+        "loop of attempt 5 attempts",
         "no answer 5\n",
         "3 attempts are no longer listed",
-        "failed, attempt 17",
+        "no answer 17\n",
         "run again by hand",
-        "failed, attempt 34");
+        "attempt 34 ✕ failed");
   }
 
   private void findsWaitingSuccessorsBehindManyTasks() throws IOException {

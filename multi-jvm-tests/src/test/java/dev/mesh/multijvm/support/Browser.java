@@ -10,8 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.openqa.selenium.Alert;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
@@ -113,6 +115,24 @@ public final class Browser implements AutoCloseable {
   /** Runs a script in the page, and waits for the promise that it returns. */
   public void run(String script) {
     driver.executeScript(script);
+  }
+
+  /** Works like {@link #run}, and returns the script's result as text. */
+  public String evaluate(String script) {
+    return String.valueOf(driver.executeScript(script));
+  }
+
+  /** Closes the browser's dialog without agreeing, and returns its question. */
+  public String dismiss() {
+    Alert dialog =
+        await()
+            .atMost(TestPeer.TIMEOUT)
+            .pollInSameThread()
+            .ignoreExceptions()
+            .until(() -> driver.switchTo().alert(), Objects::nonNull);
+    String question = dialog.getText();
+    dialog.dismiss();
+    return question;
   }
 
   public void confirm() {

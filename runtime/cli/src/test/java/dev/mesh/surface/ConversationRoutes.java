@@ -80,6 +80,10 @@ final class ConversationRoutes {
   private void replies() {
     peer.call(ASK + "?wait=1s").expect(400);
     peer.call(ASK + "?id=one&wait=1ms").body("text/plain", "1").expect(202);
+    String reply = "GET " + TASK + "/signals/{name=ask}/reply";
+    peer.call(reply).expect(400);
+    peer.call(reply + "?id=one").expect(202);
+    peer.call(reply + "?id=unsent").expect(410);
     store(
         """
         {'name':'taken:signal:ask'},{'name':'reply:signal:ask','value':'yes'},
@@ -91,6 +95,7 @@ final class ConversationRoutes {
             .expect(200)
             .path("reply")
             .asText());
+    assertEquals("yes", peer.ok(reply + "?id=one").path("reply").asText());
 
     String list = "GET /v1/tasks?tag=customer=a=b+c&withState=true&tag=";
     assertEquals(7, peer.ok(list + "stage=late").at("/0/state").asInt());

@@ -58,7 +58,7 @@ import java.util.function.Supplier;
  * large values.
  */
 public final class MeshTasks
-    implements ActivityReads, BriefReads, RunCalls, Tasks, WatchedSubmissions {
+    implements ActivityReads, BriefReads, ReplyReads, RunCalls, Tasks, WatchedSubmissions {
   private final LedgerClient ledgers;
   private final Handlers handlers;
   private final TaskReads reads;
@@ -291,6 +291,11 @@ public final class MeshTasks
         id,
         signals.request(
             id, name, Task.checkSignalId(requestId), value, LedgerClient.bounded(wait)));
+  }
+
+  @Override
+  public CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
+    return signals.readReply(Task.checkId(id), name, Task.checkSignalId(requestId));
   }
 
   @Override

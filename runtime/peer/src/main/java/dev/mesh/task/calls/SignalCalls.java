@@ -61,12 +61,23 @@ public final class SignalCalls {
             Behaviour.REQUESTS,
             "replies",
             () -> deliver(id, name, Optional.of(requestId), value, mayBeBrief()))
-        .thenCompose(
-            sent ->
-                ledgers.call(
-                    ledgers.ledgerOf(id),
-                    number -> new Call.GetReply(number, id, name, requestId, wait.toMillis()),
-                    wait))
+        .thenCompose(sent -> awaitReply(id, name, requestId, wait));
+  }
+
+  /** Reads the reply to an earlier request, and sends no signal. */
+  CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
+    Task.checkStep(name);
+    return ledgers.needing(
+        Behaviour.REQUESTS, "replies", () -> awaitReply(id, name, requestId, Duration.ZERO));
+  }
+
+  private CompletionStage<Optional<Bytes>> awaitReply(
+      String id, String name, String requestId, Duration wait) {
+    return ledgers
+        .call(
+            ledgers.ledgerOf(id),
+            number -> new Call.GetReply(number, id, name, requestId, wait.toMillis()),
+            wait)
         .thenApply(answer -> replyIn(answer, requestId));
   }
 

@@ -18,6 +18,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.calls.BriefReads;
+import dev.mesh.task.calls.ReplyReads;
 import dev.mesh.task.json.Answers;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Requests;
@@ -40,6 +41,9 @@ public record SignalRoutes(
                 call -> checkValue(call, Bytes.wrap(call.body())).thenCompose(any -> signal(call)))
             .taking("id", "wait")
             .scoped(changes),
+        Route.get("/v1/tasks/{id}/signals/{name}/reply", this::readReply)
+            .taking("id")
+            .scoped(new Reach(mesh).reads()),
         Route.post("/v1/tasks/{id}/signals/{name}/start", this::signalOrStart)
             .taking("id", NewTask.WITH_HEADERS)
             .scoped(ScopeRule.IN_HANDLER));
@@ -67,6 +71,13 @@ public record SignalRoutes(
         .map(signalId -> mesh.tasks().queueSignal(id, name, signalId, call.body()))
         .orElseGet(() -> mesh.tasks().signal(id, name, call.body()))
         .thenCompose(task -> inliner.answer(call, 200, TaskJson.write(task)));
+  }
+
+  private CompletionStage<Response> readReply(Call call) {
+    String id = call.path("id");
+    return ((ReplyReads) mesh.tasks())
+        .readReply(id, call.path("name"), signalId(call))
+        .thenCompose(reply -> replied(call, id, reply));
   }
 
   private static ObjectNode minimal(String id) {

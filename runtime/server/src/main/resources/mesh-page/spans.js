@@ -1,0 +1,278 @@
+// Turns the history of a task into spans of time. EntryKind.java lists the entries.
+//
+// An entry has one time: when the mesh stored it. So timers and children, which have an entry for their start, have two
+// stored times. A step and a wait for a signal have only their end. Their start is derived: it is the latest stored time
+// at which the handler could go on.
+//
+// A span has a `key`, a `type` (attempt, step, wait, child or mark), a `label`, and `from` in milliseconds. It may have:
+//   to         its end; missing while it lasts, or if no end is stored
+//   isDerived  whether its start is derived
+//   shape      equal for the spans of one place in a loop; a span without it is never folded
+//   outcome, failure, remark, peer, task (an id to link to), entry (with its value), and request (whose reply it shows)
+
+import { attemptSpans, runStartsOf } from './attempts.js';
+import { isOpen, textOf } from './taskapi.js';
+
+/** The entries that only the code of a handler causes. Each shows that the handler has come so far. */
+const OF_HANDLER = new Set(['', 'failed', 'unseen', 'taken', 'first', 'version', 'reply', 'start', 'cancelled']);
+
+/** The words for entries that have no length. Each function gets the subject and the text of its entry. */
+const MARKS = new Map(Object.entries({
+  after: id => ({ label: 'result of', task: id, hasValue: true }),
+  version: name => ({ label: `version ${name}` }),
+  cancel: (none, id) => ({ label: 'cleans up after', task: id }),
+  cleanup: (none, id) => ({ label: 'is cleaned up by', task: id }),
+  cancelled: sticky => !sticky && { label: 'the handler saw the cancel' },
+  outran: () => ({ label: 'the handler has ended before the cancel; its state is stored' }),
+  untaken: (name, count) => ({ label: `${name ? `signal ${name}` : 'other signals'}: ${count} not taken` }),
+  handled: (none, id) => ({ label: 'failure handled by', task: id }),
+  omitted: (none, count) => ({ label: `${count} earlier entries are not listed` }),
+  call: (none, id) => ({ label: 'stands in for', task: id }),
+  original: (none, id) => ({ label: 'all before this is copied from', task: id }),
+  was: (none, id) => ({ label: `had the id ${id}` }),
+}));
+
+const shapeOf = name => name.replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d+/g, '#').replace(/\.#$/, '');
+const nameIn = entry => entry.split(':')[1];
+
+/** Returns the spans of a task by their start. `children` adds the tasks under its id that the history does not name. */
+export function spansOf(task, entries, children) {
+  const reader = new Reader(task);
+  entries.forEach((entry, i) => reader.read(entry, entries[i - 1]));
+  reader.finish(entries.findLast(it => it.name === 'note:'));
+  const named = new Set(reader.spans.map(it => it.task));
+  const others = children.filter(it => !named.has(it.id)).map(({ id, submitted, ended, status }) => ({
+    key: id, type: 'child', label: 'task', task: id, shape: shapeOf(id),
+    from: Date.parse(submitted), to: ended && Date.parse(ended), outcome: ended && status,
+  }));
+  return [...attemptSpans(task), ...reader.spans, ...others].sort((a, b) => a.from - b.from);
+}
+
+class Reader {
+  spans = [];
+
+  /** The latest time at which the handler could go on. */
+  reached = -Infinity;
+
+  /** Counts the steps, timers and children, to tell whether the handler has done anything since a signal came. */
+  calls = 0;
+
+  /** The spans of the timers and children without an end, by their entries. */
+  started = new Map();
+  signals = new Map();
+
+  /** For each step with failed tries: their `count`, the time `dueAt` of the next one, and the span of an `unseen` failure. */
+  tries = new Map();
+  endedSteps = new Set();
+
+  constructor(task) {
+    this.task = task;
+    this.runStarts = runStartsOf(task);
+  }
+
+  add(span) {
+    this.spans.push(span);
+    span.key = `${this.spans.length}`;
+    return span;
+  }
+
+  /** Derives the start of something that lasted until `end`. Without any earlier time, it has no length. */
+  startBefore(end, reached = this.reached) {
+    const start = Math.max(reached, this.runStarts.findLast(it => it < end) ?? -Infinity);
+    return start === -Infinity ? end : Math.min(start, end);
+  }
+
+  read(entry, previous) {
+    const at = Date.parse(entry.at);
+    const colon = entry.name.indexOf(':');
+    const prefix = entry.name.slice(0, Math.max(0, colon));
+    const subject = entry.name.slice(colon + 1);
+    switch (prefix) {
+      case '':
+        this.endStep(subject, at, { entry, peer: entry.peer });
+        break;
+      case 'failed':
+        if (!subject.includes(':')) this.endStep(subject, at, { failure: messageOf(entry), peer: entry.peer });
+        break;
+      case 'unseen':
+        this.readUnseen(nameIn(entry.name), at, entry);
+        break;
+      case 'start':
+        this.start(subject, at, entry);
+        break;
+      case 'sleep': case 'timer': case 'retry':
+        this.endTimer(entry.name, at);
+        break;
+      case 'child': case 'run':
+        this.endChild(entry.name, at, { entry });
+        break;
+      case 'ended':
+        this.readEnded(subject, at, textOf(entry));
+        break;
+      case 'signal':
+        this.readSignal(entry, at, previous);
+        break;
+      case 'first':
+        this.endTimeout(`timer:${subject}`, textOf(entry));
+        break;
+      case 'taken':
+        this.take(subject);
+        break;
+      case 'reply':
+        this.add({
+          type: 'mark', label: `reply to ${nameIn(subject)}`, shape: `reply to ${shapeOf(nameIn(subject))}`, from: at, to: at,
+          request: { name: nameIn(subject), id: this.signals.get(subject)?.id },
+        });
+        break;
+      case 'retried':
+        this.tries.forEach(it => it.unseen = undefined);
+        break;
+      default: {
+        const mark = MARKS.get(prefix)?.(subject, textOf(entry));
+        if (mark) this.add({ type: 'mark', from: at, to: at, entry: mark.hasValue && entry, ...mark });
+      }
+    }
+    if (OF_HANDLER.has(prefix)) this.reached = Math.max(this.reached, at);
+  }
+
+  /** Adds a try of a step. A try after a pause begins at the end of that pause, whatever has happened beside it. */
+  addTry(name, to, fields) {
+    const { count = 0, dueAt, unseen } = this.tries.get(name) ?? {};
+    this.calls++;
+    if (unseen) {
+      // A step that starts at most once stores a failure before it starts, and its real outcome replaces that.
+      if (fields.failure === unseen.failure) return unseen;
+      return Object.assign(unseen, { from: unseen.to, to, failure: undefined }, fields);
+    }
+    const label = count > 0 || fields.isRetried ? `step ${name}, try ${count + 1}` : `step ${name}`;
+    const from = this.startBefore(to ?? Infinity, dueAt);
+    return this.add({ type: 'step', label, shape: shapeOf(name), from, to, isDerived: true, ...fields });
+  }
+
+  endStep(name, at, fields) {
+    this.addTry(name, at, fields);
+    this.endedSteps.add(name);
+  }
+
+  readUnseen(name, at, entry) {
+    const before = this.tries.get(name) ?? { count: 0 };
+    if (textOf(entry)) {
+      this.tries.set(name, { ...before, unseen: this.addTry(name, at, { failure: messageOf(entry), peer: entry.peer }) });
+    } else {
+      this.tries.set(name, { count: before.count + (before.unseen ? 1 : 0) });
+    }
+  }
+
+  start(name, at, entry) {
+    const [prefix, subject, nth] = name.split(':');
+    const [first, ...words] = textOf(entry).split(' ');
+    let span;
+    if (prefix === 'retry') {
+      this.addTry(subject, at, { failure: words.join(' '), isRetried: true });
+      const count = (this.tries.get(subject)?.count ?? 0) + 1;
+      this.tries.set(subject, { count });
+      span = { type: 'wait', label: `wait before try ${count + 1} of ${subject}`, shape: shapeOf(subject) };
+    } else if (prefix === 'child' || prefix === 'run') {
+      const label = words[0] === 'mesh.vote' ? 'vote' : 'child';
+      span = { type: 'child', label, task: words.length > 0 ? first : undefined, shape: `${label} ${shapeOf(subject)}` };
+    } else {
+      const signal = nth && subject !== 'mesh.timeout' ? subject : undefined;
+      const label = prefix === 'sleep' ? 'sleep' : signal ? `wait for signal ${signal}` : `timer ${subject}`;
+      span = { type: 'wait', label, signal, shape: shapeOf(signal ? `signal ${signal}` : label) };
+    }
+    this.calls++;
+    this.started.set(name, this.add({ ...span, from: at }));
+  }
+
+  /** Ends a timer or a child. Previews lack some starts; such a span is only a mark. */
+  end(name, at, orElse) {
+    const span = this.started.get(name) ?? this.add({ type: 'mark', from: at, shape: shapeOf(name), ...orElse });
+    this.started.delete(name);
+    if (span.to === undefined) {
+      span.to = at;
+      this.reached = Math.max(this.reached, at);
+    }
+    return span;
+  }
+
+  endTimer(name, at) {
+    const isTimeout = this.started.get(name)?.signal && this.started.get(name).to === undefined;
+    const span = this.end(name, at, { label: `${name.replace(':', ' ')} is over` });
+    if (isTimeout) span.outcome = 'timed out';
+    if (name.startsWith('retry:')) this.tries.set(nameIn(name), { count: 0, ...this.tries.get(nameIn(name)), dueAt: at });
+  }
+
+  endChild(name, at, fields) {
+    const id = name.startsWith('after:') ? name.slice('after:'.length) : this.task.id + name.slice(name.indexOf(':'));
+    const span = Object.assign(this.end(name, at, { label: 'end of', task: id }), fields);
+    span.task ??= id;
+    return span;
+  }
+
+  /** An empty reason says that the failed task has been retried. */
+  readEnded(name, at, reason) {
+    if (reason) {
+      this.endChild(name, at, { failure: reason }).name = name;
+      return;
+    }
+    const failed = this.spans.findLast(it => it.name === name);
+    if (failed) this.started.set(name, this.add({ type: 'child', label: 'new run of', task: failed.task, shape: failed.shape, from: at }));
+  }
+
+  readSignal(entry, at, previous) {
+    const name = nameIn(entry.name);
+    const sent = `sent:${name}:`;
+    const span = this.add({ type: 'mark', label: `signal ${name}`, shape: `signal ${shapeOf(name)}`, from: at, to: at, entry });
+    const id = previous?.name.startsWith(sent) ? previous.name.slice(sent.length) : undefined;
+    this.signals.set(entry.name, { span, id, calls: this.calls, reached: this.reached });
+  }
+
+  /** Ends the wait for a signal that has won against its time-out. */
+  endTimeout(timer, winner) {
+    const wait = this.started.get(timer);
+    const signal = this.signals.get(winner);
+    if (!wait?.signal || !signal) return;
+    wait.to = Math.max(wait.from, signal.span.to);
+    signal.hasWait = true;
+  }
+
+  /** Makes a signal the end of a wait, unless the handler had other work between its arrival and its use. */
+  take(name) {
+    const { span, calls, reached, hasWait } = this.signals.get(name) ?? {};
+    if (!span || hasWait || calls !== this.calls) return;
+    const from = this.startBefore(span.to, reached);
+    if (from < span.to) Object.assign(span, { type: 'wait', label: `wait for ${span.label}`, from, isDerived: true });
+  }
+
+  /** Adds the calls without an outcome, which the note of the last run names. */
+  finish(note) {
+    const { task } = this;
+    const words = note ? textOf(note).split(' ').filter(Boolean) : [];
+    const isPaused = new Set([...this.started.keys()].filter(it => it.startsWith('retry:')).map(nameIn));
+    const steps = new Set(words.map(it => it.replace(/^start:/, '')).filter(it => !it.includes(':')));
+    for (const name of [...steps].filter(it => !this.endedSteps.has(it) && !isPaused.has(it))) {
+      const isWorking = words.includes(`start:${name}`);
+      if (task.status === 'failed' && !this.tries.get(name)?.unseen) {
+        this.addTry(name, Date.parse(task.ended), { failure: task.error, shape: undefined });
+      } else if (isWorking && ['running', 'awarded', 'cancelled', 'expired'].includes(task.status)) {
+        this.addTry(name, undefined, { shape: undefined });
+      }
+    }
+    const timed = new Set([...this.started.values()].filter(it => it.to === undefined).map(it => it.signal));
+    for (const name of (isOpen(task) && task.awaitedSignals || []).filter(it => !timed.has(it))) {
+      const from = this.startBefore(Infinity);
+      if (from < Infinity) this.add({ type: 'wait', label: `wait for signal ${name}`, from, isDerived: true });
+    }
+  }
+}
+
+/** Reads the message from the JSON of a failure, of which a preview may have only the beginning. */
+function messageOf(entry) {
+  const text = textOf(entry);
+  const message = /^\{\s*"message":\s*"((?:[^"\\]|\\[^u]|\\u\w{4})*)/.exec(text)?.[1];
+  try {
+    return message ? JSON.parse(`"${message}"`) : text;
+  } catch {
+    return text;
+  }
+}
