@@ -11,13 +11,13 @@ export function attemptSpans(task) {
   const spans = [];
   let queuedAt;
   let attempt;
-  const add = span => spans[spans.push({ shape: 'attempt', key: `event ${spans.length}`, ...span }) - 1];
+  const add = span => spans[spans.push({ shape: 'attempts', key: `event ${spans.length}`, ...span }) - 1];
   task.history.forEach((event, index) => {
     const { status, note, peer } = event;
     const at = Date.parse(event.time);
     const label = `attempt ${attemptOf(event)}`;
     if (isStart(event)) {
-      if (!attempt && queuedAt !== undefined) add({ type: 'wait', label: `wait before ${label}`, from: queuedAt, to: at });
+      if (!attempt && at > queuedAt) add({ type: 'wait', label: `wait before ${label}`, from: queuedAt, to: at });
       attempt ??= add({ type: 'attempt', label, from: at });
       attempt.peer = peer ?? attempt.peer;
       queuedAt = undefined;
@@ -27,7 +27,7 @@ export function attemptSpans(task) {
       queuedAt = index === 0 || task.history[index - 1].status === 'failed' && at > Date.parse(task.history[index - 1].time) ? at : undefined;
     } else {
       const isFailure = status === 'queued' || status === 'failed';
-      if (!attempt && status !== 'queued' && queuedAt !== undefined && at > queuedAt) {
+      if (!attempt && status !== 'queued' && at > queuedAt) {
         add({ type: 'wait', label: 'wait for a start', from: queuedAt, to: at });
       }
       const ended = attempt ?? add({ type: 'mark', label: status === 'queued' ? label : 'end', from: at });

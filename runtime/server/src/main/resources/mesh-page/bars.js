@@ -17,7 +17,7 @@ export function chart(rows, view) {
   const from = rows[0].from;
   const to = rows.reduce((latest, it) => Math.max(latest, it.to ?? view.end), from);
   const share = time => 100 * (time - from) / Math.max(1, to - from);
-  return el('div.bars',
+  return el('div.spans',
     el('div.line.axis.quiet.small', el('span'),
       el('span.ticks', { 'data-from': from, 'data-to': to },
         el('span', moment(from)), el('span', `+${fineDuration(Math.round((to - from) / 2))}`), el('span', `+${fineDuration(to - from)}`))),
@@ -47,7 +47,7 @@ function line(row, share, view) {
       ' ', el('span.glimpse.quiet', problem ?? row.remark ?? glimpse(entry))),
     bar(row, failures, share, view),
     el('span.length', lengthOf(row, view)),
-    failures.at(-1)?.failure && el('span.failure.bad', row.spans && 'Last failure: ', headline(failures.at(-1).failure)));
+    failures.at(-1)?.failure && el('span.reason.bad', row.spans && 'Last failure: ', headline(failures.at(-1).failure)));
 }
 
 function glimpse(entry) {

@@ -168,7 +168,7 @@ class Reader {
     const [first, ...words] = textOf(entry).split(' ');
     let span;
     if (prefix === 'retry') {
-      this.addTry(subject, at, { failure: words.join(' '), isRetried: true });
+      this.addTry(subject, at, { failure: words.join(' ').replace(`'${subject}': `, ''), isRetried: true });
       const count = (this.tries.get(subject)?.count ?? 0) + 1;
       this.tries.set(subject, { count });
       span = { type: 'wait', label: `wait before try ${count + 1} of ${subject}`, shape: shapeOf(subject) };

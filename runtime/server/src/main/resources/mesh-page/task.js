@@ -31,7 +31,7 @@ export function task({ id, query, live, closed }) {
   function showRelated() {
     fill(links, latest && relatives && graph(latest, relatives));
     fill(facts, latest && summary(latest, peers));
-    showTimeline({ task: latest, children: relatives?.children ?? [], peers });
+    showTimeline({ task: latest, children: relatives?.children, peers });
   }
   const showTimeline = followTimeline(events, closed);
   // Without the list of peers, every holder is called a worker, which a peer also is.

@@ -24,7 +24,11 @@ export function followTimeline(element, signal) {
   const replyTo = replyReader(() => read.task, draw, signal);
 
   function draw() {
-    fill(element, latest.task && read && timeline(read, latest, replyTo));
+    if (latest.task && read && (!read.rows || read.children !== latest.children)) {
+      const spans = spansOf(read.task, read.entries, latest.children ?? []);
+      Object.assign(read, { children: latest.children, spans, rows: foldLoops(spans) });
+    }
+    fill(element, latest.task && read && timeline(read, latest.peers, replyTo));
   }
   async function follow() {
     isFollowing = true;
@@ -80,14 +84,13 @@ function replyReader(taskOf, onRead, signal) {
   };
 }
 
-function timeline({ task, entries, problem }, { children, peers }, replyTo) {
-  const spans = spansOf(task, entries, children);
+function timeline({ task, spans, rows, problem }, peers, replyTo) {
   const end = Math.max(spans.at(-1)?.from ?? 0, task.ended ? Date.parse(task.ended) : Date.now());
   return [
     el('h2', 'Timeline'),
     el('p.quiet', el('a', { href: `${taskAddress(task.id)}?view=history` }, 'Full history and repairs')),
     el('div.card.timeline',
-      spans.length > 0 && chart(foldLoops(spans), { id: task.id, isOpen: isOpen(task), end, peers, replyTo }),
+      spans.length > 0 && chart(rows, { id: task.id, isOpen: isOpen(task), end, peers, replyTo }),
       spans.some(it => it.isDerived) && el('p.quiet.small.legend',
         '≈ and a pale bar mark a derived start. The mesh stores when a step or a wait for a signal ends, so its bar begins at the ',
         'event before it. That includes any wait for a worker, and work that ran beside other work may have begun earlier.'),

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.Mesh;
 import dev.mesh.multijvm.support.Browser;
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.task.steps.Step;
 import dev.mesh.task.Task;
+import dev.mesh.task.steps.Step;
 import dev.mesh.testkit.TestPeer;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
@@ -45,7 +45,7 @@ final class DrawnRunViews extends Views {
       const timeAt = x => Math.round(+ticks.dataset.from + (x - axis.left) / axis.width * (ticks.dataset.to - ticks.dataset.from));
       return [...document.querySelectorAll('summary .line')].filter(it => !/attempt/.test(it.innerText)).map(it => {
         const { left, right } = it.querySelector('rect').getBoundingClientRect();
-        const words = [it.querySelector('.label'), it.querySelector('.failure')].filter(Boolean).map(it => it.textContent);
+        const words = [it.querySelector('.label'), it.querySelector('.reason')].filter(Boolean).map(it => it.textContent);
         return [words.join(': '), timeAt(left), timeAt(right), it.querySelector('.length').textContent.includes('≈')].join('|');
       }).join('\\n')""";
 

@@ -53,7 +53,7 @@ final class TaskViews extends Views {
         "tasks/order:1",
         "running",
         "step charge",
-"2 at peer " + worker.self(),
+        "2 at peer " + worker.self(),
         "paid 42",
         "the warehouse is closed",
         "packed 3 boxes",
@@ -131,7 +131,7 @@ final class TaskViews extends Views {
     look(
         "tasks/ping",
         "attempts",
-        "loop of attempt 5 attempts",
+        "loop of attempts",
         "no answer 5\n",
         "3 attempts are no longer listed",
         "no answer 17\n",

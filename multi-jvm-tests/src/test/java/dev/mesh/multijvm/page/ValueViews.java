@@ -50,8 +50,9 @@ final class ValueViews extends Views {
     browser.press("\"parts\": [ 150 items ]");
     browser.awaitText("1099,");
     browser.press("50 more");
+    join(mesh.tasks().signal("invoice", "nudge", new byte[0]));
+    browser.awaitText("signal nudge", "1149\n"); // the folds stay open when the task changes
     join(mesh.tasks().cancel("invoice"));
-    browser.awaitText("cancelled", "1149\n");
   }
 
   private void showsControlCharacters() throws IOException {
