@@ -47,7 +47,7 @@ function rows(task, entries, after) {
     el('p', badge(stateWord(task)), ` · ${number(entries.length)} ${entries.length === 1 ? 'entry' : 'entries'}`),
     table(entries.slice(after, after + PAGE), 'There are no entries.', {
       Entry: it => it.name,
-      Written: it => [time(it.at), el('div.quiet.small', it.peer)],
+      Written: it => [Date.parse(it.at) > 0 && time(it.at), el('div.quiet.small', it.peer)], // the mesh's own notes have no time
       Value: it => valueOf(task.id, it),
       ...hasRole('admin') && { Repair: repairs },
     }),
