@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { beforeEach, mock, test } from "node:test";
-import { type ContextHandler, kind, NotCompleted, OutcomeUnknown, RetryLater, type TaskHandle } from "../src/index.js";
+import { type ContextHandler, kind, NotCompleted, OutcomeUnknown, RetryAfter, type TaskHandle } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { Ledger } from "./ledger.js";
 
@@ -141,16 +141,16 @@ test("a step that starts at most once has an unknown outcome after its time-out"
   assert.deepEqual(ledger.warnings, []);
 });
 
-test("a step waits as long as its RetryLater asks, and a task warns that it does not", async () => {
+test("a step waits as long as its RetryAfter asks, and a task warns that it does not", async () => {
   const kit = new WorkflowKit();
   const tries: number[] = [];
   const busy = (): never => {
     tries.push(kit.now().getTime());
-    throw new RetryLater("busy", "2h");
+    throw new RetryAfter("busy", "2h");
   };
   kit.worker.handle(pay, (_, task) => task.step("transfer", busy, { retries: 1 }));
   const task = await kit.client.start(pay, null);
   await assert.rejects(task.result(), /busy/);
   assert.deepEqual(tries.slice(1).map((it, at) => Math.round((it - tries[at]!) / 3_600_000)).slice(0, 2), [2, 0]);
-  assert.match(String((await task.describe()).warnings), /^a RetryLater has ended the handler/);
+  assert.match(String((await task.describe()).warnings), /^a RetryAfter has ended the handler/);
 });

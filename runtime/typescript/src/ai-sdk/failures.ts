@@ -1,6 +1,6 @@
 /** Translates between the SDK's errors and the failures of steps. The SDK's own errors hold the whole request, so no step throws them. */
 
-import { PermanentFailure, RetryLater, WrongVersion } from "../index.js";
+import { PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
 import { APICallError } from "./sdk.js";
 
 const PASSING_STATUSES = [408, 409, 429];
@@ -45,7 +45,7 @@ function passingFailure(message: string, error: ProviderError): Error {
   const after = headers["retry-after"];
   const pauses = [Number(headers["retry-after-ms"]), 1000 * Number(after), Date.parse(after ?? "") - Date.now()];
   const pauseMillis = pauses.find((it) => it >= 0);
-  return pauseMillis === undefined ? new Error(message) : new RetryLater(message, Math.min(pauseMillis, MAX_PAUSE_MILLIS));
+  return pauseMillis === undefined ? new Error(message) : new RetryAfter(message, Math.min(pauseMillis, MAX_PAUSE_MILLIS));
 }
 
 /** Returns the error that an agent's code expects of a failed request. Its cause tells the library which step has failed. */
@@ -65,7 +65,7 @@ function textOf(thrown: unknown): string {
 
 /** Returns the failure of a tool's step, with the text for the model and without the error's other fields. */
 export function toolFailure(thrown: unknown): Error {
-  if (thrown instanceof WrongVersion || thrown instanceof RetryLater) return thrown;
+  if (thrown instanceof WrongVersion || thrown instanceof RetryAfter) return thrown;
   const { name, message, stack } = thrown instanceof Error ? thrown : new Error(textOf(thrown));
   const failure = Object.assign(thrown instanceof PermanentFailure ? new PermanentFailure(message) : new Error(message), { name, stack });
   return failure.toString() === textOf(thrown) ? failure : Object.assign(failure, { textForModel: textOf(thrown) });

@@ -1,11 +1,11 @@
 import { InvalidValue } from "../values/errors.js";
-import { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, RetryLater, TimedOut, WrongVersion } from "./errors.js";
+import { Cancelled, MeshError, NoReply, NotCompleted, OutcomeUnknown, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "./errors.js";
 import type { ErrorClass, Kind } from "./kinds.js";
 
 /** By fixed names, which a minifier leaves alone. */
 const BUILT_IN = Object.entries<ErrorClass>({
   ...{ Error, AggregateError, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError, DOMException },
-  ...{ Cancelled, InvalidValue, MeshError, NoReply, NotCompleted, PermanentFailure, RetryLater, TimedOut, WrongVersion },
+  ...{ Cancelled, InvalidValue, MeshError, NoReply, NotCompleted, PermanentFailure, RetryAfter, TimedOut, WrongVersion },
 });
 const MAX_MINIFIED_NAME = 3;
 const MINIFIED_CLASS = /^class( [\w$]+)? extends[ (][^{]*\S\{/;

@@ -48,8 +48,8 @@ export class PermanentFailure extends Error {
 }
 
 /** A failure of a step that says when to try again, as the header Retry-After does. It uses one of the step's retries. */
-export class RetryLater extends Error {
-  override name = "RetryLater";
+export class RetryAfter extends Error {
+  override name = "RetryAfter";
   /** The shortest pause before the next try, also beyond the longest pause of the back-off. */
   readonly afterMillis: number;
 

@@ -11,7 +11,7 @@ import { encode, soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { Calls } from "./calls.js";
 import { PAYLOAD } from "./defaults.js";
-import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, RetryLater, withCauses, WrongVersion } from "./errors.js";
+import { Cancelled, describe, isOutcomeUnknown, PermanentFailure, RetryAfter, withCauses, WrongVersion } from "./errors.js";
 import { freeze } from "./failures.js";
 import { Flow } from "./flow.js";
 import { Host, ignore, LEFT } from "./host.js";
@@ -220,8 +220,8 @@ class HandlerRun implements Keepable {
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
     this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
     if (isRetried) this.warnOfZeroRetries(steps);
-    if (isRetried && this.kind.retries > 0 && chain.some((it) => it instanceof RetryLater)) {
-      this.flow.values.warnings.add("a RetryLater has ended the handler, but the task's retries follow only its back-off; throw that error in a step with enough retries");
+    if (isRetried && this.kind.retries > 0 && chain.some((it) => it instanceof RetryAfter)) {
+      this.flow.values.warnings.add("a RetryAfter has ended the handler, but the task's retries follow only its back-off; throw that error in a step with enough retries");
     }
     // Every later attempt would get the child's failure, too, unless the attempt's number leads to another child.
     const hasDeadChild = sources.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt;

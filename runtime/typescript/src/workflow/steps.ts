@@ -3,7 +3,7 @@ import { soon, type Soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { hasTags } from "../values/tags.js";
 import { Checkpoints } from "./checkpoints.js";
-import { describe, PermanentFailure, RetryLater, TimedOut, WrongVersion } from "./errors.js";
+import { describe, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "./errors.js";
 import { freeze, thaw, unknownOutcome } from "./failures.js";
 import type { HandlerValues } from "./handler-values.js";
 import type { Entry, History } from "./history.js";
@@ -368,7 +368,7 @@ export class Steps {
       if (!history.has(step.name)) history.append(step.name, outcome.result);
     } else if (used < step.plan.retries && !(outcome.error instanceof PermanentFailure || outcome.error instanceof WrongVersion)) {
       const backoffMillis = Math.min(step.plan.firstPauseMillis * 2 ** Math.min(used, 31), step.plan.longestPauseMillis);
-      const timerMillis = Math.max(backoffMillis, outcome.error instanceof RetryLater ? outcome.error.afterMillis : 0);
+      const timerMillis = Math.max(backoffMillis, outcome.error instanceof RetryAfter ? outcome.error.afterMillis : 0);
       const note = `${step.name}: ${describe(outcome.error)}`.slice(0, 200).replace(/[^ -~]/g, "?");
       step.retried++;
       history.noteStack(stackOf(outcome.error));

@@ -28,9 +28,6 @@ export const withTag = (filter, tag) =>
 /** Returns whether a list is ordered by id. No index has both id and time, so that order finds the start of an id fastest. */
 export const isOrderedById = ({ idPrefix, kind, tag, since, until }) => Boolean(idPrefix) && !kind && !tag?.length && !since && !until;
 
-/** Returns the place after a task in the list of a filter. */
-export const cursorOf = (task, filter) => isOrderedById(filter) ? task.id : `${Date.parse(task.submitted)}~${task.id}`;
-
 /** Returns the attempt of a task or of an event. The wake-up of a workflow begins no new one. */
 export const attemptOf = ({ attempt, wakeUps = 0 }) => attempt - wakeUps;
 
