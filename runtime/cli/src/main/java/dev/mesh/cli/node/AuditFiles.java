@@ -58,9 +58,9 @@ public final class AuditFiles {
 
   private static void open(Logger logger, Path name, String totalSize) {
     BufferedFile file = new BufferedFile();
+    file.setContext(logger.getLoggerContext());
     file.setImmediateFlush(false);
     file.setBufferSize(FileSize.valueOf("64KB"));
-    file.setContext(logger.getLoggerContext());
     file.setFile(name + ".log");
     file.setEncoder(new Lines());
     SizeAndTimeBasedRollingPolicy<ILoggingEvent> policy = new SizeAndTimeBasedRollingPolicy<>();
