@@ -94,7 +94,9 @@ final class Routes {
         .header("tracestate", "a=1")
         .json("{'kind':'traced'}")
         .expect(202);
-    JsonNode traced = peer.ok("POST /v1/work", "{'worker':'w','kinds':['traced'],'wait':'60s'}");
+    // The claim must outlast the test, so that the seal names an unfinished task.
+    JsonNode traced =
+        peer.ok("POST /v1/work", "{'worker':'w','kinds':['traced'],'wait':'60s','lease':'10m'}");
     assertEquals("a=1", traced.at("/0/tracestate").asText());
     peer.call("POST /v1/tasks")
         .body("application/x-ndjson", "{'kind':'echo'}\n{'kind':1}\n")
