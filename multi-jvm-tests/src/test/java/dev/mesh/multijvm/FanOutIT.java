@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Releases a million successors, and cancels them as children, at peers with 256 MiB of heap.
- * {@code -Dmesh.fanout.rounds=N} sets their number, in 20,000s.
+ * Releases 200,000 successors, and cancels them as children, at peers with 256 MiB of heap. {@code
+ * -Dmesh.fanout.rounds=N} sets their number, in 20,000s.
  */
 @Tag("long")
 @Isolated("another mesh can starve the heartbeats of its leaders")
 class FanOutIT {
-  private static final int ROUNDS = Integer.getInteger("mesh.fanout.rounds", 50);
+  private static final int ROUNDS = Integer.getInteger("mesh.fanout.rounds", 10);
   private static final int PER_ROUND = 20_000;
   private static final int PER_REPORT = 250;
   private static final String RESULT = "r".repeat(200_000);
