@@ -153,4 +153,5 @@ test("a step waits as long as its RetryAfter asks, and a task warns that it does
   await assert.rejects(task.result(), /busy/);
   assert.deepEqual(tries.slice(1).map((it, at) => Math.round((it - tries[at]!) / 3_600_000)).slice(0, 2), [2, 0]);
   assert.match(String((await task.describe()).warnings), /^a RetryAfter has ended the handler/);
+  assert.throws(() => new RetryAfter("busy", "366d"), /at most 365 days/);
 });

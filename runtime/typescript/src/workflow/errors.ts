@@ -50,12 +50,13 @@ export class PermanentFailure extends Error {
 /** A failure of a step that says when to try again, as the header Retry-After does. It uses one of the step's retries. */
 export class RetryAfter extends Error {
   override name = "RetryAfter";
-  /** The shortest pause before the next try, also beyond the longest pause of the back-off. */
+  /** The pause before the next try, in place of the back-off. At most 365 days. */
   readonly afterMillis: number;
 
   constructor(message: string, after: Duration, options?: ErrorOptions) {
     super(message, options);
     this.afterMillis = millis(after);
+    if (this.afterMillis > millis("365d")) throw new RangeError(`a retry is asked for after ${this.afterMillis} ms; choose at most 365 days`);
   }
 }
 

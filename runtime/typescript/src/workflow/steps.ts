@@ -368,7 +368,7 @@ export class Steps {
       if (!history.has(step.name)) history.append(step.name, outcome.result);
     } else if (used < step.plan.retries && !(outcome.error instanceof PermanentFailure || outcome.error instanceof WrongVersion)) {
       const backoffMillis = Math.min(step.plan.firstPauseMillis * 2 ** Math.min(used, 31), step.plan.longestPauseMillis);
-      const timerMillis = Math.max(backoffMillis, outcome.error instanceof RetryAfter ? outcome.error.afterMillis : 0);
+      const timerMillis = outcome.error instanceof RetryAfter ? outcome.error.afterMillis : backoffMillis;
       const note = `${step.name}: ${describe(outcome.error)}`.slice(0, 200).replace(/[^ -~]/g, "?");
       step.retried++;
       history.noteStack(stackOf(outcome.error));

@@ -1,6 +1,6 @@
 /**
  * The rules that say whether the work gets done, and that group failed tasks by their errors. Begin
- * with {@link dev.mesh.alerts.AlertRules}. {@code server.NodeAlerts} reads the facts for them.
+ * with {@link dev.mesh.alerts.AlertRules}. {@code served.NodeAlerts} reads the facts for them.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.alerts;
