@@ -12,6 +12,9 @@ let caller;
 /** For each parsed object, the text of the numbers that JavaScript has rounded. */
 const digits = new WeakMap();
 
+/** For each parsed object whose order JavaScript may have changed, its keys in the order of the text. */
+const keyOrders = new WeakMap();
+
 export function useToken(token) {
   sessionStorage.setItem('token', token);
   caller = undefined;
@@ -28,7 +31,26 @@ export const pause = millis => new Promise(resolve => setTimeout(resolve, millis
 /** Matches a number that JavaScript may write differently: a long one, or one with an exponent, a final zero or many leading zeros. */
 const INEXACT = /[\d.]{16}|[:,[]-?[\d.]+[eE]|\.\d*0[,\]}]|\.0{6}/;
 
-const parse = text => JSON.parse(text, INEXACT.test(text) ? noteDigits : undefined);
+/** Matches a key that JavaScript moves to the front of its object. */
+const INDEX_KEY = /"\d+"\s*:/;
+const STRING_OR_KEY = /"[^"\\]*(?:\\.[^"\\]*)*"(\s*:)?/g;
+
+function parse(text) {
+  const value = JSON.parse(text, INEXACT.test(text) ? noteDigits : undefined);
+  if (INDEX_KEY.test(text)) noteOrders(value, JSON.parse(text.replace(STRING_OR_KEY, (it, colon) => colon ? `"_${it.slice(1)}` : it)));
+  return value;
+}
+
+/** Each key of `twin` has one more character at its front, so these keys have kept their order. */
+function noteOrders(value, twin) {
+  if (Array.isArray(value)) {
+    value.forEach((it, i) => noteOrders(it, twin[i]));
+  } else if (value && typeof value === 'object') {
+    const keys = Object.keys(twin).map(it => it.slice(1));
+    keyOrders.set(value, keys);
+    keys.forEach(key => noteOrders(value[key], twin[`_${key}`]));
+  }
+}
 
 function noteDigits(key, value, { source } = {}) {
   if (typeof value === 'number' && source && source !== String(value)) {
@@ -37,10 +59,13 @@ function noteDigits(key, value, { source } = {}) {
   return value;
 }
 
-/** Writes a field of an answer as JSON, with all digits of its numbers. */
-export const exactJson = (object, field) => digits.get(object)?.get(field) ?? JSON.stringify(object[field], function (key, value) {
-  return digits.get(this)?.has(key) ? JSON.rawJSON(digits.get(this).get(key)) : value;
-});
+/** Writes a field of an answer as JSON, with all digits of its numbers and with its keys in their order. */
+export function exactJson(object, field) {
+  const value = object[field];
+  if (!value || typeof value !== 'object') return digits.get(object)?.get(field) ?? JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map((none, i) => exactJson(value, `${i}`)).join()}]`;
+  return `{${(keyOrders.get(value) ?? Object.keys(value)).map(key => `${JSON.stringify(key)}:${exactJson(value, key)}`).join()}}`;
+}
 
 async function request(path, options) {
   const token = sessionStorage.getItem('token');

@@ -1,5 +1,6 @@
 package dev.mesh.multijvm.page;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,6 +23,9 @@ final class ValueViews extends Views {
   private static final String ACCOUNT = "account " + Character.toString(0x202e) + "0001";
 
   private static final String SHOWN = "account ⟨U+202E⟩0001";
+
+  /** JavaScript sorts such keys by their numbers. */
+  private static final String RANKS = "{\"10\":1.50,\"b\":[{\"3\":0,\"1\":0}],\"2\":2}";
 
   ValueViews(Browser browser, Mesh mesh, String url) {
     super(browser, mesh, url);
@@ -61,6 +65,7 @@ final class ValueViews extends Views {
             PAY,
             (none, steps) -> {
               steps.step("fee", BigDecimal.class, () -> new BigDecimal("2.50"));
+              steps.step("ranks", () -> RANKS.getBytes(UTF_8));
               steps.step(
                   "read",
                   String.class,
@@ -80,6 +85,7 @@ final class ValueViews extends Views {
         "no⟨U+000D⟩yes " + SHOWN,
         "step read \"" + SHOWN,
         "step fee 2.50\n",
+        "step ranks " + RANKS,
         "vote pay:approval");
     assertFalse(browser.evaluate("return document.body.innerHTML").contains(ACCOUNT));
     browser.press("Approve");
