@@ -88,8 +88,11 @@ const tagsAndSwitches = filter => el('p.row',
 function toUtc(typed) {
   const text = typed.trim();
   if (/^(\d+[a-z]+)*$/.test(text)) return text;
-  const date = new Date(text.length === 'YYYY-MM-DD'.length ? `${text}T00:00` : text);
-  if (!/^\d{4}-/.test(text) || isNaN(date)) {
+  const [, year, month, day, hour, zone] = /^(\d{4})-(\d\d?)-(\d\d?)(?:[T ]+(\d\d?):[\d:.]+\s*(.*))?$/i.exec(text) ?? [];
+  const date = hour ? new Date(text) : new Date(year, month - 1, day);
+  // JavaScript moves a day that its month lacks, and an hour that the change to summer time skips.
+  const exists = new Date(Date.UTC(year, month - 1, day)).getUTCMonth() === month - 1 && (!hour || zone || date.getHours() === hour % 24);
+  if (!exists || isNaN(date)) {
     throw new Error(`"${text}" is no time; write a duration before now like 2h, or a date like 2030-01-31 12:00`);
   }
   return date.toISOString();

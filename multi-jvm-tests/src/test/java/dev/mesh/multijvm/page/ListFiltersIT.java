@@ -112,6 +112,19 @@ class ListFiltersIT {
     assertFalse(browser.text().contains("mail-1:copy"));
   }
 
+  @Test
+  void refusesADayThatItsMonthLacks() {
+    browser.open(node.url() + "/#/tasks?kind=none");
+    browser.awaitText("No task matches");
+    for (String day : List.of("2026-02-30", "2026-04-31 12:00", "2026-02-29T12:00Z")) {
+      browser.enter("until", day);
+      browser.awaitText("\"%s\" is no time".formatted(day));
+      browser.run("document.querySelector('[name=until]').value = ''");
+    }
+    browser.enter("until", "2028-02-29T12:00Z");
+    await().until(() -> browser.url().contains("until=2028-02-29T12"));
+  }
+
   private static void submit(String kind, Stream<String> ids) {
     client.submit(ids.map(id -> TestClient.task(id, kind, "")).toList());
   }
