@@ -8,8 +8,9 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Finds when a task has first started, and how long it has taken from then to its end. The JSON
- * field {@code started} belongs to the latest run, which may follow many attempts and waits.
+ * Finds when a task was first submitted and started, and how long it has taken from that start to
+ * its end. The JSON field {@code submitted} belongs to the latest retry by hand, and {@code
+ * started} to the latest run. The page's task.js has the same rules.
  */
 final class RunTimes {
   static final String RUN_TIME = "run time";
@@ -17,12 +18,15 @@ final class RunTimes {
 
   private RunTimes() {}
 
-  /** Sets {@code started} to the first start, and adds the other two fields where they apply. */
+  /** Sets both fields to their first times, and adds the other two fields where they apply. */
   static void addTo(ObjectNode fields, TaskView task) {
+    task.history().stream()
+        .findFirst()
+        .ifPresent(it -> fields.put("submitted", it.time().toString()));
     Optional<Instant> latest = time(fields, "started");
     Optional<Instant> first = latest;
     if (task.attempt() > 1 || latest.isEmpty()) {
-      first = time(fields, "submitted").flatMap(it -> firstAward(task, it));
+      first = firstAward(task);
       latest.ifPresent(it -> fields.put(LAST_RUN, it.toString()));
     }
     fields.remove("started");
@@ -32,13 +36,11 @@ final class RunTimes {
         .ifPresent(it -> fields.put(RUN_TIME, text(it)));
   }
 
-  /** Skips the attempts before a retry by hand, which submits the task again. */
-  private static Optional<Instant> firstAward(TaskView task, Instant submitted) {
+  private static Optional<Instant> firstAward(TaskView task) {
     boolean hasYetToStart = task.status() == TaskStatus.AWARDED && task.attempt() == 1;
     return task.history().stream()
         .filter(it -> it.status() == TaskStatus.AWARDED && !hasYetToStart)
         .map(TaskView.Entry::time)
-        .filter(it -> !it.isBefore(submitted))
         .findFirst();
   }
 

@@ -22,10 +22,12 @@ final class StepsText {
 
   private StepsText() {}
 
-  static List<String> lines(List<TaskView.Step> entries) {
+  static List<String> lines(List<TaskView.Step> entries, List<String> unfinished) {
     StepsText text = new StepsText();
     entries.forEach(text::add);
     text.addLine("steps", text.steps);
+    text.addLine(
+        "no result", unfinished.stream().map(it -> it + " (may have had its effect)").toList());
     text.addLine("retries", text.retries());
     text.addLine("events", text.events);
     text.addLine("untaken", text.untaken);

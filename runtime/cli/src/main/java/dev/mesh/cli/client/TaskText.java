@@ -92,8 +92,12 @@ public final class TaskText {
     return value.map(Object::toString).orElse("-");
   }
 
-  /** Prints everything that is known about a task, as text or as JSON. */
-  public static void print(ClientOptions mesh, Reply<TaskView> answer) {
+  /**
+   * Prints everything that is known about a task, as text or as JSON.
+   *
+   * @param unfinished the steps that were called and have no outcome
+   */
+  public static void print(ClientOptions mesh, Reply<TaskView> answer, List<String> unfinished) {
     Console console = mesh.console();
     if (mesh.json()) {
       mesh.values().printJson(answer.json());
@@ -111,7 +115,7 @@ public final class TaskText {
     if (fields.has("state")) {
       console.printData("state     " + fields.get("state"));
     }
-    StepsText.lines(task.output().steps()).forEach(console::print);
+    StepsText.lines(task.output().steps(), unfinished).forEach(console::print);
     printHistory(console, task.history());
     task.stack().ifPresent(it -> ("\n" + it).lines().forEach(console::print));
     String output = fields.path("output").asText();

@@ -40,7 +40,7 @@ public record StoredHistory(List<Entry> entries, int pages) {
     return find(name).isPresent();
   }
 
-  private Optional<Bytes> find(String name) {
+  Optional<Bytes> find(String name) {
     return entries.stream()
         .filter(it -> it.name().equals(name))
         .map(Entry::value)
@@ -102,7 +102,7 @@ public record StoredHistory(List<Entry> entries, int pages) {
     return step.startsWith("mesh.");
   }
 
-  private WaitNote note() {
+  WaitNote note() {
     return WaitNote.fromBytes(find(EntryKind.NOTE.entry()).orElse(Bytes.EMPTY));
   }
 

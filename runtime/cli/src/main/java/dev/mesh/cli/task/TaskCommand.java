@@ -77,7 +77,7 @@ public final class TaskCommand implements Callable<Integer> {
         mesh.console().report("mesh: the task's output is not available: " + e.getMessage());
       }
     }
-    TaskText.print(mesh, task);
+    TaskText.print(mesh, task, UnfinishedSteps.of(mesh, task.value()));
     return ExitCode.DONE;
   }
 

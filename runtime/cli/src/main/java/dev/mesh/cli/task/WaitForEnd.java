@@ -11,6 +11,7 @@ import dev.mesh.persistence.Durations;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import java.time.Duration;
+import java.util.List;
 
 /** Waits until tasks have ended. */
 final class WaitForEnd {
@@ -47,7 +48,9 @@ final class WaitForEnd {
   }
 
   private static int printOutcome(ClientOptions mesh, Reply<TaskView> task) {
-    TaskText.print(mesh, task);
+    // A task without entries is spared the request for its history.
+    boolean hasEntries = !task.value().output().steps().isEmpty();
+    TaskText.print(mesh, task, hasEntries ? UnfinishedSteps.of(mesh, task.value()) : List.of());
     TaskStatus status = task.value().status();
     if (!status.terminal()) {
       mesh.console().report("mesh: task %s has not ended yet".formatted(task.value().id()));

@@ -9,12 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.cli.node.TestNode;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
+import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -70,6 +73,55 @@ class TaskWordsTest {
     List.of("\nworker    ", "\nlast run  ", "\nsteps     pay\n", "\nretries   pay (1 retry)\n")
         .forEach(it -> assertHas(it, text));
     assertFalse(text.contains("retry:") || text.contains("\npeer "), text);
+    assertFalse(text.contains("no result"), text);
+  }
+
+  @Test
+  void namesAStepThatWasGivenUp() {
+    CountDownLatch never = new CountDownLatch(1);
+    peer.mesh()
+        .tasks()
+        .handle(
+            "hasty",
+            steps -> {
+              Pending<?> charge =
+                  steps.start(
+                      Step.of("charge", Boolean.class, () -> never.await(1, TimeUnit.MINUTES)));
+              steps.first("race", List.of(charge, steps.timer("limit", Duration.ofMillis(200))));
+              steps.giveUp(charge);
+              return CompletableFuture.completedStage(steps.step("mail", () -> new byte[0]));
+            });
+    String lines = "\nsteps     mail\nno result charge (may have had its effect)\n";
+    assertHas(lines, peer.run(0, "submit --kind hasty --id hasty --wait 1m"));
+    assertHas(lines, peer.run(0, "task hasty"));
+    never.countDown();
+  }
+
+  @Test
+  void keepsTheFirstTimesAfterARetryByHand() {
+    AtomicInteger runs = new AtomicInteger();
+    peer.mesh()
+        .tasks()
+        .handle(
+            "mended",
+            task ->
+                runs.incrementAndGet() == 1
+                    ? CompletableFuture.failedStage(new PermanentFailure("not yet"))
+                    : CompletableFuture.completedStage(new byte[0]));
+    peer.run(1, "submit --kind mended --id mended --wait 1m");
+    peer.mesh().tasks().retry("mended").toCompletableFuture().join();
+    String text = peer.run(0, "task mended --wait 1m");
+    assertHas("\nsubmitted %s\n".formatted(firstTimeOf("queued", text)), text);
+    assertHas("\nstarted   %s\n".formatted(firstTimeOf("awarded", text)), text);
+  }
+
+  /** Reads a time from the table of events. */
+  private static String firstTimeOf(String status, String text) {
+    return text.lines()
+        .filter(it -> it.matches("\\S+Z +%s .*".formatted(status)))
+        .findFirst()
+        .orElseThrow()
+        .split(" ", 2)[0];
   }
 
   private static int failOnce(AtomicInteger tries) throws IOException {
