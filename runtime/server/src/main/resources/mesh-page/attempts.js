@@ -7,6 +7,10 @@ const isStart = event => event.status === 'awarded' || event.status === 'running
 /** Returns the times at which the mesh has given the task to a worker, or has seen its handler start. */
 export const runStartsOf = task => task.history.filter(isStart).map(it => Date.parse(it.time));
 
+/** Returns the times at which an attempt has failed, or has lost its worker. */
+export const failureTimesOf = task => task.history
+  .filter(it => it.status === 'failed' || it.status === 'queued' && it.attempt > 0).map(it => Date.parse(it.time));
+
 export function attemptSpans(task) {
   const spans = [];
   let queuedAt;

@@ -56,15 +56,19 @@ function glimpse(entry) {
   return entry.largeBytes ? `${number(entry.largeBytes)} bytes` : text !== 'null' && headline(text);
 }
 
+/** Counts a step once for all its tries, and a child once for all its runs. */
 function counts(spans) {
   const byType = Object.groupBy(spans, it => it.type);
-  return Object.entries(NOUNS).filter(([type]) => byType[type])
-    .map(([type, [one, many]]) => `${number(byType[type].length)} ${byType[type].length === 1 ? one : many}`).join(', ');
+  return Object.entries(NOUNS).filter(([type]) => byType[type]).map(([type, [one, many]]) => {
+    const { size } = new Set(byType[type].map(it => it.step ?? (type === 'child' && it.task || it)));
+    return `${number(size)} ${size === 1 ? one : many}`;
+  }).join(', ');
 }
 
-function lengthOf({ type, from, to, isDerived }, view) {
-  if (type === 'mark') return '';
-  if (to === undefined && !view.isOpen) return 'no end';
+function lengthOf({ type, from, to, isDerived, unknown, goesOn }, view) {
+  if (type === 'mark' || unknown) return '';
+  if (goesOn) return 'no end yet';
+  if (to === undefined && !view.isOpen) return type === 'child' ? 'end unknown' : 'no end';
   return `${isDerived ? '≈ ' : ''}${fineDuration(Math.max(0, (to ?? view.end) - from))}${to === undefined ? ' so far' : ''}`;
 }
 
@@ -75,8 +79,8 @@ function bar(row, failures, share, view) {
   const classes = [row.type, row.isDerived && !row.spans && 'derived', hasFailed(row) && 'failed', row.to === undefined && 'endless'];
   const marks = new Map(failures.map(it => [Math.round(share(it.to) * MAX_FAILURE_MARKS / 100), percent(share(it.to))]));
   return el(`svg.track.${classes.filter(Boolean).join('.')}`, { 'aria-hidden': 'true' },
-    row.type === 'mark'
-      ? el('circle', { cx: percent(left), cy: 8, r: 3.5 })
+    row.type === 'mark' || row.unknown
+      ? row.unknown !== 'times' && el('circle', { cx: percent(left), cy: 8, r: 3.5 })
       : [
         el('rect', { x: percent(left), width: percent(right - left), y: 3, height: 10, rx: 2 }),
         row.to !== undefined && el('line', { x1: percent(right), x2: percent(right), y1: 3, y2: 13 }),
@@ -84,12 +88,17 @@ function bar(row, failures, share, view) {
     [...marks.values()].map(x => el('line.fault', { x1: x, x2: x, y1: 0, y2: 16 })));
 }
 
+function timesOf({ type, from, to, isDerived, unknown }) {
+  if (unknown) return unknown === 'start' && to !== undefined ? ['From an unknown time to ', moment(to)] : 'Its times are not stored';
+  return type === 'mark' ? ['At ', moment(from)] : ['From ', moment(from), isDerived && ' (derived)', to !== undefined && [' to ', moment(to)]];
+}
+
 function details(span, view) {
-  const { type, from, to, isDerived, peer, failure, request } = span;
+  const { peer, failure, request } = span;
   const { entry } = request ? view.replyTo(request) : span;
   return el('div.about',
     el('p.quiet.small',
-      type === 'mark' ? ['At ', moment(from)] : ['From ', moment(from), isDerived && ' (derived)', to !== undefined && [' to ', moment(to)]],
+      timesOf(span),
       peer && `, at ${holderOf(peer, view.peers)}`),
     failure && error(failure),
     entry && valueOf(view.id, entry));

@@ -42,6 +42,6 @@ function group(label, rows) {
     key: `from ${spans[0].key}`, type: 'group', label, spans, rows: () => parts(rows),
     from: spans[0].from,
     to: spans.some(it => it.to === undefined) ? undefined : spans.reduce((latest, it) => Math.max(latest, it.to), 0),
-    isDerived: spans[0].isDerived,
+    isDerived: spans[0].isDerived || Boolean(spans[0].unknown),
   };
 }

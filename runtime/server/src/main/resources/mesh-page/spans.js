@@ -7,11 +7,14 @@
 // A span has a `key`, a `type` (attempt, step, wait, child or mark), a `label`, and `from` in milliseconds. It may have:
 //   to         its end; missing while it lasts, or if no end is stored
 //   isDerived  whether its start is derived
+//   unknown    'start' or 'times', if these can be neither read nor derived; `from` then only gives the span its place
+//   step       the name of the step, which all its tries share
 //   shape      equal for the spans of one place in a loop; a span without it is never folded
+//   goesOn     whether it is a child that is still open after the task's end
 //   outcome, failure, remark, peer, task (an id to link to), entry (with its value), and request (whose reply it shows)
 
-import { attemptSpans, runStartsOf } from './attempts.js';
-import { isOpen, textOf } from './taskapi.js';
+import { attemptSpans, failureTimesOf, runStartsOf } from './attempts.js';
+import { isOpen, stateWord, textOf } from './taskapi.js';
 
 /** The entries that only the code of a handler causes. Each shows that the handler has come so far. */
 const OF_HANDLER = new Set(['', 'failed', 'unseen', 'taken', 'first', 'version', 'reply', 'start', 'cancelled']);
@@ -32,14 +35,18 @@ const MARKS = new Map(Object.entries({
   was: (none, id) => ({ label: `had the id ${id}` }),
 }));
 
+/** Each line of `note:calls` begins with the name of a call. Other calls than steps have a colon or a sign. */
+const STEP_NAME = /^[\w.~-]+$/;
+
 const shapeOf = name => name.replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d+/g, '#').replace(/\.#$/, '');
 const nameIn = entry => entry.split(':')[1];
 
-/** Returns the spans of a task by their start. `children` adds the tasks under its id that the history does not name. */
+/** Returns the spans of a task by their start. `children` are the tasks under its id, which add what the history lacks. */
 export function spansOf(task, entries, children) {
   const reader = new Reader(task);
   entries.forEach((entry, i) => reader.read(entry, entries[i - 1]));
-  reader.finish(entries.findLast(it => it.name === 'note:'));
+  reader.finish(entries);
+  children.forEach(child => reader.follow(child));
   const named = new Set(reader.spans.map(it => it.task));
   const others = children.filter(it => !named.has(it.id)).map(({ id, submitted, ended, status }) => ({
     key: id, type: 'child', label: 'task', task: id, shape: shapeOf(id),
@@ -65,9 +72,16 @@ class Reader {
   tries = new Map();
   endedSteps = new Set();
 
+  /** The span of the latest try of each step. */
+  lastTries = new Map();
+
+  /** The timers that were running when another call won a `first`, by their entries: the `span`, and the time `firedAt`. */
+  losers = new Map();
+
   constructor(task) {
     this.task = task;
     this.runStarts = runStartsOf(task);
+    this.failureTimes = failureTimesOf(task);
   }
 
   add(span) {
@@ -76,10 +90,10 @@ class Reader {
     return span;
   }
 
-  /** Derives the start of something that lasted until `end`. Without any earlier time, it has no length. */
+  /** Derives the start of something that lasted until `end`. Returns nothing without any earlier time. */
   startBefore(end, reached = this.reached) {
     const start = Math.max(reached, this.runStarts.findLast(it => it < end) ?? -Infinity);
-    return start === -Infinity ? end : Math.min(start, end);
+    return start === -Infinity ? undefined : Math.min(start, end);
   }
 
   read(entry, previous) {
@@ -113,7 +127,8 @@ class Reader {
         this.readSignal(entry, at, previous);
         break;
       case 'first':
-        this.endTimeout(`timer:${subject}`, textOf(entry));
+        if (subject.includes(':')) this.endTimeout(`timer:${subject}`, textOf(entry));
+        else this.endRace(textOf(entry), at);
         break;
       case 'taken':
         this.take(subject);
@@ -132,21 +147,34 @@ class Reader {
         if (mark) this.add({ type: 'mark', from: at, to: at, entry: mark.hasValue && entry, ...mark });
       }
     }
+    if (entry.name === 'cancelled:') this.stopWait(textOf(entry), at, 'cancelled');
     if (OF_HANDLER.has(prefix)) this.reached = Math.max(this.reached, at);
   }
 
   /** Adds a try of a step. A try after a pause begins at the end of that pause, whatever has happened beside it. */
   addTry(name, to, fields) {
+    this.countUnstoredTries(name, to ?? Infinity);
     const { count = 0, dueAt, unseen } = this.tries.get(name) ?? {};
     this.calls++;
     if (unseen) {
       // A step that starts at most once stores a failure before it starts, and its real outcome replaces that.
       if (fields.failure === unseen.failure) return unseen;
-      return Object.assign(unseen, { from: unseen.to, to, failure: undefined }, fields);
+      return Object.assign(unseen, { from: unseen.to, to, failure: undefined, unknown: undefined }, fields);
     }
     const label = count > 0 || fields.isRetried ? `step ${name}, try ${count + 1}` : `step ${name}`;
     const from = this.startBefore(to ?? Infinity, dueAt);
-    return this.add({ type: 'step', label, shape: shapeOf(name), from, to, isDerived: true, ...fields });
+    const start = from === undefined ? { from: to ?? Date.parse(this.task.submitted), unknown: 'start' } : { from, isDerived: true };
+    const span = this.add({ type: 'step', step: name, label, shape: shapeOf(name), ...start, to, ...fields });
+    this.lastTries.set(name, span);
+    return span;
+  }
+
+  /** A try that ends its attempt has no entry. So each attempt that has failed since a try was due counts as a try. */
+  countUnstoredTries(name, before) {
+    const tries = this.tries.get(name);
+    if (!tries || tries.unseen) return;
+    const ends = this.failureTimes.filter(it => it > tries.dueAt && it < before);
+    if (ends.length > 0) this.tries.set(name, { count: tries.count + ends.length, dueAt: ends.at(-1) });
   }
 
   endStep(name, at, fields) {
@@ -155,12 +183,9 @@ class Reader {
   }
 
   readUnseen(name, at, entry) {
+    const unseen = textOf(entry) && this.addTry(name, at, { failure: messageOf(entry), peer: entry.peer });
     const before = this.tries.get(name) ?? { count: 0 };
-    if (textOf(entry)) {
-      this.tries.set(name, { ...before, unseen: this.addTry(name, at, { failure: messageOf(entry), peer: entry.peer }) });
-    } else {
-      this.tries.set(name, { count: before.count + (before.unseen ? 1 : 0) });
-    }
+    this.tries.set(name, unseen ? { ...before, unseen } : { count: before.count + (before.unseen ? 1 : 0) });
   }
 
   start(name, at, entry) {
@@ -196,6 +221,11 @@ class Reader {
   }
 
   endTimer(name, at) {
+    if (this.losers.has(name)) {
+      // The handler may have waited for this timer again, so it can go on from here.
+      this.losers.get(name).firedAt = at;
+      this.started.delete(name);
+    }
     const isTimeout = this.started.get(name)?.signal && this.started.get(name).to === undefined;
     const span = this.end(name, at, { label: `${name.replace(':', ' ')} is over` });
     if (isTimeout) span.outcome = 'timed out';
@@ -236,6 +266,30 @@ class Reader {
     signal.hasWait = true;
   }
 
+  /** Ends a wait that has no end yet, because the handler has gone on without it. Returns its span. */
+  stopWait(name, at, outcome) {
+    const span = this.started.get(name);
+    return span?.type === 'wait' && span.to === undefined && Object.assign(span, { to: Math.max(span.from, at), outcome });
+  }
+
+  /** A `first` stores only its winner, so each running timer counts as a loser, until it wins a later one. */
+  endRace(winner, at) {
+    const { span, firedAt } = this.losers.get(winner) ?? {};
+    if (firedAt) Object.assign(span, { to: firedAt, outcome: undefined });
+    for (const name of [...this.started.keys()].filter(it => /^timer:[^:]+$/.test(it))) {
+      const loser = this.stopWait(name, at, 'another call came first');
+      if (loser) this.losers.set(name, { span: loser });
+    }
+  }
+
+  /** Takes the end of a child from that child. The history lacks the end of a detached one, and any end after its own. */
+  follow(child) {
+    const span = this.spans.findLast(it => it.type === 'child' && it.task === child.id);
+    if (!span || span.to !== undefined) return;
+    if (child.ended) Object.assign(span, { to: Math.max(span.from, Date.parse(child.ended)), outcome: child.status });
+    else if (!isOpen(this.task)) Object.assign(span, { outcome: stateWord(child), goesOn: true });
+  }
+
   /** Makes a signal the end of a wait, unless the handler had other work between its arrival and its use. */
   take(name) {
     const { span, calls, reached, hasWait } = this.signals.get(name) ?? {};
@@ -244,24 +298,47 @@ class Reader {
     if (from < span.to) Object.assign(span, { type: 'wait', label: `wait for ${span.label}`, from, isDerived: true });
   }
 
-  /** Adds the calls without an outcome, which the note of the last run names. */
-  finish(note) {
+  /** Adds the calls without an outcome, which the notes of the last run name. */
+  finish(entries) {
     const { task } = this;
-    const words = note ? textOf(note).split(' ').filter(Boolean) : [];
+    const noted = name => textOf(entries.findLast(it => it.name === name) ?? {});
+    const words = noted('note:').split(' ').filter(Boolean);
     const isPaused = new Set([...this.started.keys()].filter(it => it.startsWith('retry:')).map(nameIn));
+    const hasTimedOut = entries.some(it => it.name.startsWith('timer:') && words.includes(it.name));
     const steps = new Set(words.map(it => it.replace(/^start:/, '')).filter(it => !it.includes(':')));
     for (const name of [...steps].filter(it => !this.endedSteps.has(it) && !isPaused.has(it))) {
       const isWorking = words.includes(`start:${name}`);
-      if (task.status === 'failed' && !this.tries.get(name)?.unseen) {
+      if (task.status === 'failed' && !hasTimedOut && !this.tries.get(name)?.unseen) {
         this.addTry(name, Date.parse(task.ended), { failure: task.error, shape: undefined });
       } else if (isWorking && ['running', 'awarded', 'cancelled', 'expired'].includes(task.status)) {
         this.addTry(name, undefined, { shape: undefined });
       }
     }
+    const isBetweenRuns = task.status === 'queued' && task.history.at(-1).status === 'awarded';
+    if ((isBetweenRuns || !isOpen(task)) && !entries.some(it => it.name === 'omitted:')) {
+      const called = noted('note:calls').split('\n').map(it => it.split(' ')[0]).filter(it => STEP_NAME.test(it));
+      this.addGivenUp(new Set([...called, ...steps]));
+    }
     const timed = new Set([...this.started.values()].filter(it => it.to === undefined).map(it => it.signal));
     for (const name of (isOpen(task) && task.awaitedSignals || []).filter(it => !timed.has(it))) {
       const from = this.startBefore(Infinity);
-      if (from < Infinity) this.add({ type: 'wait', label: `wait for signal ${name}`, from, isDerived: true });
+      if (from !== undefined) this.add({ type: 'wait', label: `wait for signal ${name}`, from, isDerived: true });
+    }
+  }
+
+  /** Adds the steps that have no try yet, each after the step that was called before it. UnfinishedSteps.java finds the same. */
+  addGivenUp(called) {
+    let from = this.runStarts[0] ?? Date.parse(this.task.submitted);
+    for (const name of called) {
+      const known = this.lastTries.get(name);
+      if (known) {
+        from = known.to ?? known.from;
+      } else {
+        this.add({
+          type: 'step', step: name, label: `step ${name}`, from, to: from, unknown: 'times',
+          outcome: 'no result', remark: 'may have had its effect',
+        });
+      }
     }
   }
 }

@@ -93,11 +93,15 @@ function summary(it, peers) {
       fact('Fencing token', it.peer && `${it.token}`)));
 }
 
-/** The fields `submitted` and `started` describe only the latest retry by hand and the latest run. The events have the first ones. */
-function times({ history: events, started, ended, notBefore, deadline, attempt }) {
+/**
+ * The fields `submitted` and `started` describe only the latest retry by hand and the latest run. The events have the first ones.
+ * RunTimes.java has the same rules for `mesh task`.
+ */
+function times({ history: events, started, ended, notBefore, deadline, attempt, status }) {
   const submitted = events[0].time;
   const upToEnd = from => fineDuration(Math.max(0, Date.parse(ended) - Date.parse(from)));
-  const first = attempt > 1 || !started ? events.find(it => it.status === 'awarded')?.time : started;
+  const hasYetToStart = status === 'awarded' && attempt === 1;
+  const first = attempt > 1 || !started ? events.find(it => it.status === 'awarded' && !hasYetToStart)?.time : started;
   return [
     fact('Submitted', time(submitted)),
     fact('Not before', time(notBefore)),
@@ -105,7 +109,8 @@ function times({ history: events, started, ended, notBefore, deadline, attempt }
     fact('Started', time(first)),
     fact('Ended', time(ended)),
     fact('Duration', ended ? upToEnd(submitted) : [elapsed(submitted), ' so far']),
-    fact(attempt > 1 ? 'Last run' : 'Run time', started && ended && upToEnd(started)),
+    fact('Run time', first && ended && upToEnd(first)),
+    fact('Last run', attempt > 1 && started && ended && upToEnd(started)),
   ];
 }
 

@@ -110,6 +110,11 @@ class PageIT {
   }
 
   @Test
+  void unevenRuns() throws Exception {
+    check(new UnevenRunViews(browser, shared.mesh().orElseThrow(), shared.url()));
+  }
+
+  @Test
   void barsMatchWhatHandlersHaveRecorded() throws Exception {
     check(new DrawnRunViews(browser, shared.mesh().orElseThrow(), shared.url()));
   }
