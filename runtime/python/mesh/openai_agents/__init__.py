@@ -5,9 +5,9 @@
         with durable(task):
             return str((await Runner.run(agent, question)).final_output)
 
-The SDK's loop is handler code, so a replay builds the conversation again from the results of the steps. _runner gives
-that loop copies of the agents, whose models (_models), tools and guardrails (_tools) make steps. _places names these
-steps, _provider makes one try at the provider, and _contexts guards the run's context.
+The SDK's loop is handler code, so a replay builds the conversation again from the results of the steps. _runner begins
+a run, and _seams leads its calls of models (_models), tools (_tools) and checks (_guardrails) into steps. _places names
+these steps, _provider makes one try at the provider, _outputs stores a tool's result, and _contexts guards the context.
 """
 
 from __future__ import annotations

@@ -17,21 +17,16 @@ _CHUNK_CHARACTERS = 10_000  # fit the 64 KiB of a chunk, also if each needs an e
 _KEPT_FIELDS = {"id", "created_at", "model", "object", "status", "incomplete_details", "output", "usage"}
 
 
-class DurableProvider(agents.ModelProvider):
-    """Finds the models that agents give by name."""
-
-    def __init__(self, provider: agents.ModelProvider) -> None:
-        self._provider = provider
-
-    def get_model(self, model_name: str | None) -> agents.Model:
-        return DurableModel(self._provider.get_model(model_name))
+def get_model(find: Callable[..., agents.Model], *args: Any, **keywords: Any) -> agents.Model:
+    model = find(*args, **keywords)
+    return DurableModel(model) if handler_place() else model
 
 
 class DurableModel(agents.Model):
     """A model whose calls are steps. The first run reads the stored response, too, so it sees what a replay sees."""
 
     def __init__(self, model: agents.Model) -> None:
-        self._model: agents.Model = model._model if isinstance(model, DurableModel) else model
+        self._model = model
 
     async def get_response(self, *args: Any, **keywords: Any) -> agents.ModelResponse:
         place = handler_place()

@@ -8,6 +8,7 @@ import contextvars
 import dataclasses
 import hashlib
 import re
+import uuid
 from typing import Any, Awaitable, Callable, Iterator
 
 import mesh
@@ -26,6 +27,8 @@ class Names:
 
     def __init__(self) -> None:
         self.inputs: set[str] = set()  # the digests of the inputs of its agents' runs
+        self.cache_scope = uuid.uuid4().hex
+        self.packages: set[str] = set()  # the top-level packages that have called durable()
         self._uses: collections.Counter[str] = collections.Counter()
 
     def new(self, parent: str, part: str) -> str:
@@ -105,6 +108,20 @@ def handler_place() -> Place | None:
     """Returns None outside durable() and inside a step, where the SDK works as it does without the mesh."""
     place = _current.get()
     return None if place is None or place.is_step else place
+
+
+def is_in_block() -> bool:
+    """Returns whether the code runs inside durable(), as handler code or in a step."""
+    return _current.get() is not None
+
+
+def set_cache_scope(set_scope: Callable[[Any, str | None], None], context: Any, scope_id: str | None) -> None:
+    """Gives each run of a handler its own part of the SDK's process-wide cache of interrupted nested runs.
+
+    The cache finds a run by the ids of its tool call, which a replay repeats.
+    """
+    place = _current.get()
+    set_scope(context, scope_id or (place.names.cache_scope if place else None))
 
 
 class Call:

@@ -26,8 +26,8 @@ class PackagesIT {
   @Tag("lane2")
   void agentsOfOpenAisSdkAreDurable(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
-    for (String module : List.of("openai_agents_cases", "openai_agents_kills")) {
-      String tests = "MESH_URL=$1 PYTHONPATH=tests python3 -Bm unittest $2";
+    for (String module : List.of("cases", "parity", "kills")) {
+      String tests = "MESH_URL=$1 PYTHONPATH=tests python3 -Bm unittest openai_agents_$2";
       assertHas("\nOK", shell(Languages.PYTHON, tests, cluster.urls(), module));
     }
   }

@@ -1,0 +1,199 @@
+"""Tests that a durable run and its replay show a program what the plain SDK shows it, at the peer of MESH_URL."""
+
+from __future__ import annotations
+
+import asyncio
+import decimal
+import threading
+from typing import Any
+from unittest import mock
+
+import agents
+import pydantic
+from agents import Runner, function_tool
+
+import mesh
+from mesh.openai_agents import _seams, current_call, in_handler
+from openai_agents_cases import Case, calling, outputs_in, plain, streamed
+from scripted_openai import Answer
+
+
+class Quote(pydantic.BaseModel):
+    price: decimal.Decimal
+
+
+class Basket:
+    def __init__(self, inner: Any = None) -> None:
+        self.items: list[str] = []
+        self.inner, self.lock = inner, threading.Lock()
+
+
+class SlottedBasket:
+    __slots__ = ("items",)
+
+    def __init__(self) -> None:
+        self.items: list[str] = []
+
+
+class Service(Basket):
+    def __deepcopy__(self, memo: Any) -> Service:
+        return self
+
+
+class Approvals(Case):
+    async def approving(self, task: mesh.AsyncTask, run: Any, agent: Any) -> Any:
+        result = await run(agent)
+        while result.interruptions:
+            self.addCleanup(id, result)  # stays in the SDK's cache, as it does until a garbage collection
+            await task.sleep(0.01)
+            (state := result.to_state()).approve(result.interruptions[0])
+            result = await run(agent, state)
+        return result
+
+    def test_approvals_inside_an_agent_as_a_tool(self) -> None:
+        for run in (plain, streamed):
+            self.ran.clear()
+            inner = self.agent("bob", calling("look"), Answer(calls=[("call_pay", "pay", {})]),
+                               tools=[self.tool("look"), self.tool("pay", needs_approval=True)])
+            agent = self.agent("ann", calling("ask", input="Hi"), tools=[inner.as_tool("ask", None)])
+            self.assertEqual("look pay", self.run_handler(lambda task, r=run, a=agent: self.approving(task, r, a)))
+            self.assertEqual(["look", "pay"], self.ran)
+
+    def test_the_need_for_an_approval_is_a_step(self) -> None:
+        async def is_over_limit(*_: Any) -> bool:
+            return bool(self.ran)
+
+        agent = self.agent("ann", calling("pay"), Answer(calls=[("call_2", "pay", {})]),
+                           tools=[self.tool("pay", needs_approval=is_over_limit)])
+        self.assertEqual("pay pay", self.run_handler(lambda task: self.approving(task, plain, agent)))
+        self.assertEqual((2, 3), (len(self.ran), len(self.requests)))
+
+    def test_a_state_from_json_makes_steps(self) -> None:
+        async def body(task: mesh.AsyncTask) -> Any:
+            state = await agents.RunState.from_string(agent, (await plain(agent)).to_state().to_string())
+            state.approve(state.get_interruptions()[0])
+            return await Runner.run(agent, state)
+
+        agent = self.agent("ann", calling("pay"), tools=[self.tool("pay", needs_approval=True)])
+        self.assertEqual(("pay", ["pay"], 2), (self.run_handler(body), self.ran, len(self.requests)))
+
+
+class Objects(Case):
+    def test_hooks_and_results_have_the_objects_of_the_program(self) -> None:
+        class Notes(agents.RunHooks[Any]):
+            async def on_tool_start(self, context: Any, agent: Any, tool: Any) -> None:
+                seen.append(agent is bob and context.agent is bob and tool is pay)
+
+        async def body(task: mesh.AsyncTask) -> Any:
+            result = await plain(ann, hooks=Notes())
+            return [result.last_agent is bob, result.input_guardrail_results[0].guardrail is guard]
+
+        seen: list[bool] = []
+        guard = agents.InputGuardrail(lambda *_: agents.GuardrailFunctionOutput(None, False), "guard")
+        bob = self.agent("bob", Answer(calls=[("call_pay", "pay", {})]), tools=[pay := self.tool("pay")])
+        ann = self.agent("ann", calling("transfer_to_bob"), handoffs=[bob], input_guardrails=[guard])
+        self.assertEqual(([True, True], [True, True]), (self.run_handler(body), seen))
+
+    def test_a_hook_changes_the_agent(self) -> None:
+        async def body(task: mesh.AsyncTask) -> Any:
+            class Revokes(agents.RunHooks[Any]):
+                async def on_tool_end(self, *_: Any) -> None:
+                    agent.instructions, agent.tools, agent.model = "Stop.", [], cheap
+
+            return await plain(agent := template.clone(), hooks=Revokes())
+
+        template, cheap = self.agent("ann", calling("pay"), tools=[self.tool("pay")]), self.agent("cheap").model
+        self.assertEqual("pay", self.run_handler(body))
+        self.assertEqual([("cheap", "Stop.", [])],
+                         [(who, it.get("instructions"), it["tools"]) for who, it in self.requests[1:]])
+
+    def extract(self, output: Any) -> Any:
+        async def price(result: Any) -> str:
+            return repr(result.new_items[1].output.price)
+
+        inner = self.agent("bob", calling("quote"), tools=[self.tool("quote", lambda: asyncio.sleep(0, output))])
+        agent = self.agent("ann", calling("ask", input="Hi"),
+                           tools=[inner.as_tool("ask", None, custom_output_extractor=price)])
+        return self.run_handler(lambda _: plain(agent))
+
+    def test_an_extractor_gets_the_object_of_a_tool(self) -> None:
+        self.assertEqual("Decimal('1.50')", self.extract(Quote(price=decimal.Decimal("1.50"))))
+
+    def test_a_field_of_an_object_that_cannot_be_stored_fails_the_task(self) -> None:
+        local = pydantic.create_model("Local", price=(int, 1))
+        self.assertRaisesRegex(mesh.NotCompleted, "has no 'price'.*top of a module", self.extract, local())
+
+    def test_an_sdk_that_lacks_a_seam_is_refused(self) -> None:
+        with mock.patch.object(_seams, "_is_installed", False), mock.patch.dict(vars(agents.tool)):
+            del agents.tool.invoke_function_tool
+            self.assertRaisesRegex(RuntimeError, "invoke_function_tool", _seams.install)
+
+
+class Contexts(Case):
+    def test_usage_that_a_step_adds_is_replayed(self) -> None:
+        @function_tool
+        async def spend(context: agents.RunContextWrapper[Any]) -> int:
+            context.usage.add(agents.Usage(requests=1, input_tokens=900, output_tokens=100, total_tokens=1000))
+            return context.usage.total_tokens
+
+        async def body(task: mesh.AsyncTask) -> Any:
+            usages.append((await plain(agent)).context_wrapper.usage)
+
+        usages: list[agents.Usage] = []
+        agent = self.agent("ann", calling("spend", "spend"), tools=[spend])
+        self.run_handler(body)
+        self.assertEqual(["1007", "1007"], outputs_in(self.requests[1][1]))
+        self.assertEqual([(4, 2014, 4)] * 2,
+                         [(it.requests, it.total_tokens, len(it.request_usage_entries)) for it in usages])
+
+    def test_a_step_cannot_change_an_object_of_the_program(self) -> None:
+        @function_tool
+        def add(context: agents.RunContextWrapper[Any]) -> str:
+            (getattr(context.context, "inner", None) or context.context).items.append("book")
+            return "added"
+
+        def run_with(context: Any) -> Any:
+            agent = self.agent("ann", calling("add"), tools=[add])
+            return self.run_handler(lambda _: plain(agent, context=context))
+
+        for context in (Basket(), SlottedBasket(), Basket(Basket())):
+            self.assertRaisesRegex(mesh.NotCompleted, "has changed the context", run_with, context)
+        self.assertEqual(("added", ["book"]), (run_with(Basket(service := Service())), service.items))
+
+
+class Calls(Case):
+    def test_an_unknown_outcome_reaches_the_handler(self) -> None:
+        async def lose() -> None:
+            raise mesh.OutcomeUnknown("the answer is lost")
+
+        async def once() -> None:
+            await current_call().task.step(current_call().name, lose, at_most_once=True)
+
+        async def body(task: mesh.AsyncTask) -> Any:
+            try:
+                return await plain(agent)
+            except mesh.OutcomeUnknown:
+                return "unknown"
+
+        for tool in (in_handler(self.tool("pay", once)), self.tool("pay", lose)):
+            self.ran.clear()
+            agent = self.agent("ann", calling("pay"), tools=[tool])
+            self.assertEqual("unknown", self.run_handler(body))
+        self.assertEqual((["pay"], 2), (self.ran, len(self.requests)))
+
+    def test_a_deploy_that_changes_the_validation_swaps_no_results(self) -> None:
+        def before(amount: int) -> str:
+            self.ran.append("paid")
+            return f"paid {amount}"
+
+        def after(amount: int | str) -> str:
+            return "paid again"
+
+        async def body(task: mesh.AsyncTask) -> Any:
+            tool = function_tool(after if self.ran else before, name_override="pay",
+                                 failure_error_function=lambda *_: "invalid")
+            result = await plain(agent.clone(tools=[tool]))
+            return [it.output for it in result.new_items if it.type == "tool_call_output_item"]
+
+        agent = self.agent("ann", Answer(calls=[("a", "pay", {"amount": "all"}), ("b", "pay", {"amount": 2})]))
+        self.assertEqual(["invalid", "paid 2"], self.run_handler(body))
