@@ -53,11 +53,12 @@ class Approvals(Case):
     def test_approvals_inside_an_agent_as_a_tool(self) -> None:
         for run in (plain, streamed):
             self.ran.clear()
-            inner = self.agent("bob", calling("look"), Answer(calls=[("call_pay", "pay", {})]),
-                               tools=[self.tool("look"), self.tool("pay", needs_approval=True)])
-            agent = self.agent("ann", calling("ask", input="Hi"), tools=[inner.as_tool("ask", None)])
-            self.assertEqual("look pay", self.run_handler(lambda task, r=run, a=agent: self.approving(task, r, a)))
-            self.assertEqual(["look", "pay"], self.ran)
+            tools = [self.tool("look"), self.tool("pay", needs_approval=True)]
+            inner = [self.agent(it, calling("look"), Answer(calls=[(f"call_{it}", "pay", {})]), tools=tools)
+                     for it in ("bob", "eve")]
+            agent = self.agent("ann", calling("bob", "eve", input="Hi"), tools=[it.as_tool(None, None) for it in inner])
+            answer = self.run_handler(lambda task, run=run, it=agent: self.approving(task, run, it))
+            self.assertEqual(("look pay look pay", ["look", "look", "pay", "pay"]), (answer, self.ran))
 
     def test_the_need_for_an_approval_is_a_step(self) -> None:
         async def is_over_limit(*_: Any) -> bool:
