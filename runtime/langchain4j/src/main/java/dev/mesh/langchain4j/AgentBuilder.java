@@ -8,7 +8,6 @@ import dev.langchain4j.data.message.UserMessage;
 import dev.langchain4j.memory.ChatMemory;
 import dev.langchain4j.memory.chat.ChatMemoryProvider;
 import dev.langchain4j.model.chat.StreamingChatModel;
-import dev.langchain4j.service.AiServiceContext;
 import dev.langchain4j.service.AiServices;
 import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.search.ToolSearchStrategy;
@@ -25,6 +24,8 @@ import java.util.stream.Stream;
 
 /** Collects the settings as LangChain4j does, and puts steps around the models and the tools. */
 final class AgentBuilder<T> extends AiServices<T> {
+  private final Class<T> service;
+  private final GuardedContext guarded;
   private final Steps steps;
   private final Set<ToolProvider> providers = new LinkedHashSet<>();
   private Optional<ChatMemory> memory = Optional.empty();
@@ -32,7 +33,13 @@ final class AgentBuilder<T> extends AiServices<T> {
   private boolean isWrapped;
 
   AgentBuilder(Class<T> service, Steps steps) {
-    super(AiServiceContext.create(service));
+    this(service, new GuardedContext(service, steps), steps);
+  }
+
+  private AgentBuilder(Class<T> service, GuardedContext guarded, Steps steps) {
+    super(guarded);
+    this.service = service;
+    this.guarded = guarded;
     this.steps = steps;
   }
 
@@ -102,7 +109,7 @@ final class AgentBuilder<T> extends AiServices<T> {
     memory.ifPresent(this::checked);
     ToolSteps tools = new ToolSteps(steps, context.toolService, isParallel);
     tools.install(providers);
-    ModelSteps calls = new ModelSteps(steps, tools::expect);
+    ModelSteps calls = new ModelSteps(steps, tools::expect, guarded::withholdsText);
     StreamingChatModel streaming = context.streamingChatModel;
     if (context.chatModel != null) {
       context.chatModel = BlockingModel.of(context.chatModel, calls);
@@ -114,7 +121,7 @@ final class AgentBuilder<T> extends AiServices<T> {
       tools.shieldErrorsWhile(model::isDelivering);
       context.streamingChatModel = model;
     }
-    return AiServices.<T>builder(context).build();
+    return ServiceProxy.around(service, AiServices.<T>builder(context).build(), context, steps);
   }
 
   /** Refuses a memory that outlives the run, because each replay would add its messages again. */

@@ -2,13 +2,15 @@ package dev.mesh.langchain4j;
 
 import dev.mesh.protocols.MeshException;
 import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.workflow.Steps;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.stream.Stream;
 
-/** Keeps LangChain4j from treating a wait, a cancel or a wrong version as a failure. */
+/** Keeps LangChain4j from treating a wait, a cancel and their like as the failure of a tool. */
 final class ControlFlow {
   private static final int MAX_CAUSES = 20;
 
@@ -21,18 +23,50 @@ final class ControlFlow {
     }
   }
 
+  /** The mark of {@link #forHandler}. */
+  private static final class ForHandler extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    ForHandler() {
+      super("this failure is kept from the model", null, false, false);
+    }
+  }
+
   private ControlFlow() {}
+
+  /** Marks a failure that must reach the handler, past the model and {@code onError}. */
+  static RuntimeException forHandler(RuntimeException failure) {
+    failure.addSuppressed(new ForHandler());
+    return failure;
+  }
 
   /** Throws the cause of this failure that must reach the mesh, if there is one. */
   static void passOn(Throwable failure, Steps steps) {
     for (Throwable cause : causesOf(failure)) {
       if (cause instanceof Error error) {
         throw error;
-      } else if (cause instanceof Cancelled || cause instanceof WrongVersion) {
+      } else if (cause instanceof Cancelled
+          || cause instanceof WrongVersion
+          || cause instanceof OutcomeUnknown) {
         throw (MeshException) cause;
+      } else if (Stream.of(cause.getSuppressed()).anyMatch(ForHandler.class::isInstance)) {
+        throw (RuntimeException) cause;
       }
     }
     checkRunGoesOn(steps);
+  }
+
+  /** Returns whether a failure only shows that the run has ended, as it does at a wait. */
+  static boolean isEndOfRun(Throwable failure, Steps steps) {
+    if (causesOf(failure).stream().noneMatch(Error.class::isInstance)) {
+      return false;
+    }
+    try {
+      checkRunGoesOn(steps);
+      return false;
+    } catch (Error | CancellationException ended) {
+      return true;
+    }
   }
 
   /** Throws if the run has ended or was stopped, as an empty chunk does without other effect. */

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** Makes each call of a model a step, which emits the text and stores the response. */
@@ -36,10 +37,13 @@ final class ModelSteps {
 
   private final Steps steps;
   private final BiConsumer<ChatRequest, ChatResponse> observer;
+  private final BooleanSupplier withholdsText;
 
-  ModelSteps(Steps steps, BiConsumer<ChatRequest, ChatResponse> observer) {
+  ModelSteps(
+      Steps steps, BiConsumer<ChatRequest, ChatResponse> observer, BooleanSupplier withholdsText) {
     this.steps = steps;
     this.observer = observer;
+    this.withholdsText = withholdsText;
   }
 
   ChatResponse ask(ChatModel model, ChatRequest request, ChatRequestOptions options) {
@@ -67,8 +71,9 @@ final class ModelSteps {
   }
 
   private ChatResponse step(ChatRequest request, Call call) {
+    boolean isWithheld = withholdsText.getAsBoolean();
     Step<byte[]> step =
-        StepWork.step("model", () -> tryOnce(call))
+        StepWork.step("model", () -> tryOnce(call, isWithheld))
             .retries(RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE)
             .finalFailure(); // a retry of the task would not wait as the provider asks
@@ -77,12 +82,13 @@ final class ModelSteps {
     return response;
   }
 
-  private byte[] tryOnce(Call call) throws InterruptedException {
+  private byte[] tryOnce(Call call, boolean isWithheld) throws InterruptedException {
     Consumer<String> emitter = steps.emitter();
     ProviderClient.IS_IN_STEP.set(true);
     ChatResponse response;
     try {
-      response = call.make(text -> emitInParts(text, emitter));
+      response =
+          call.make(isWithheld ? text -> emitter.accept("") : text -> emitInParts(text, emitter));
     } catch (RuntimeException | ExecutionException e) {
       ControlFlow.passOn(e, steps);
       throw ProviderFailure.forStep(e instanceof ExecutionException ? e.getCause() : e);
@@ -92,7 +98,7 @@ final class ModelSteps {
     return StoredForms.writeResponse(response);
   }
 
-  private static void emitInParts(String text, Consumer<String> emitter) {
+  static void emitInParts(String text, Consumer<String> emitter) {
     for (int from = 0; from < text.length(); from += MAX_CHUNK_CHARS) {
       emitter.accept(text.substring(from, Math.min(text.length(), from + MAX_CHUNK_CHARS)));
     }

@@ -24,6 +24,7 @@ import dev.mesh.task.steps.WrongVersion;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ import java.util.stream.Stream;
  */
 final class StoredForms {
   private static final System.Logger LOG = System.getLogger(StoredForms.class.getName());
+  private static final String ORIGIN = "mesh.origin";
   private static final ObjectMapper JSON =
       JacksonChatMessageJsonCodec.chatMessageJsonMapperBuilder()
           .addModule(new JavaTimeModule())
@@ -89,6 +91,16 @@ final class StoredForms {
       String model,
       FinishReason finish,
       Usage usage) {}
+
+  /**
+   * The adapter's part of a tool's result.
+   *
+   * @param call identifies the call within its service
+   * @param changes null if the step has changed no state in memory
+   */
+  record Origin(String call, ToolState.Changes changes) {}
+
+  record Result(ToolExecutionResult result, Origin origin) {}
 
   private StoredForms() {}
 
@@ -156,20 +168,23 @@ final class StoredForms {
     }
   }
 
-  static byte[] writeResult(ToolExecutionRequest request, ToolExecutionResult result) {
+  static byte[] writeResult(
+      ToolExecutionRequest request, ToolExecutionResult result, Origin origin) {
+    Map<String, Object> attributes = new HashMap<>(result.attributes());
+    attributes.put(ORIGIN, JSON.convertValue(origin, Map.class));
     ToolExecutionResultMessage message =
         ToolExecutionResultMessage.builder()
             .id(request.id())
             .toolName(request.name())
             .contents(result.resultContents())
             .isError(result.isError())
-            .attributes(result.attributes())
+            .attributes(attributes)
             .build();
     return ChatMessageSerializer.messageToJson(message).getBytes(UTF_8);
   }
 
   /** Reads a result, and makes its object from its text if a type is given. */
-  static ToolExecutionResult readResult(byte[] stored, Optional<Type> type) {
+  static Result readResult(byte[] stored, Optional<Type> type) {
     try {
       ToolExecutionResultMessage message =
           (ToolExecutionResultMessage)
@@ -178,12 +193,18 @@ final class StoredForms {
       Optional<Object> object =
           type.filter(it -> !isError && message.hasSingleText())
               .map(it -> it == String.class ? message.text() : Json.fromJson(message.text(), it));
-      return ToolExecutionResult.builder()
-          .resultContents(message.contents())
-          .result(object.orElse(null))
-          .isError(isError)
-          .attributes(message.attributes())
-          .build();
+      Map<String, Object> attributes = new LinkedHashMap<>(message.attributes());
+      Origin origin =
+          JSON.convertValue(
+              Objects.requireNonNull(attributes.remove(ORIGIN), ORIGIN), Origin.class);
+      ToolExecutionResult result =
+          ToolExecutionResult.builder()
+              .resultContents(message.contents())
+              .result(object.orElse(null))
+              .isError(isError)
+              .attributes(attributes)
+              .build();
+      return new Result(result, origin);
     } catch (RuntimeException e) {
       throw unreadable("result of a tool", e);
     }

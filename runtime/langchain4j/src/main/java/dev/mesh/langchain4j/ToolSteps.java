@@ -3,6 +3,7 @@ package dev.mesh.langchain4j;
 import dev.langchain4j.agent.tool.ReturnBehavior;
 import dev.langchain4j.agent.tool.ToolExecutionRequest;
 import dev.langchain4j.agent.tool.ToolSpecification;
+import dev.langchain4j.exception.ToolExecutionException;
 import dev.langchain4j.invocation.InvocationContext;
 import dev.langchain4j.model.chat.request.ChatRequest;
 import dev.langchain4j.model.chat.response.ChatResponse;
@@ -20,6 +21,7 @@ import dev.langchain4j.service.tool.ToolProviderRequest;
 import dev.langchain4j.service.tool.ToolProviderResult;
 import dev.langchain4j.service.tool.ToolService;
 import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.WrongVersion;
 import dev.mesh.workflow.Steps;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
@@ -32,8 +34,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Runs the tools of one service as steps or as handler code. The framework asks for one tool after
@@ -44,6 +49,9 @@ import java.util.function.Consumer;
  */
 final class ToolSteps {
   private static final int MAX_NAME_CHARS = 80;
+
+  /** The step of a call, and whether its work has run in this run. */
+  private record Started(Pending<byte[]> step, String call, AtomicBoolean hasRun) {}
 
   private final Steps steps;
   private final ToolService service;
@@ -57,11 +65,15 @@ final class ToolSteps {
   private final Map<UUID, Map<String, DurableTool>> provided = new HashMap<>();
 
   /** The steps that the framework has yet to ask for. A turn may have two equal requests. */
-  private final IdentityHashMap<ToolExecutionRequest, Pending<byte[]>> started =
-      new IdentityHashMap<>();
+  private final IdentityHashMap<ToolExecutionRequest, Started> started = new IdentityHashMap<>();
 
   /** The requests of the latest response, until their steps start. */
   private List<ToolExecutionRequest> turn = List.of();
+
+  /** The number of each open request's response, and its index there. */
+  private final IdentityHashMap<ToolExecutionRequest, String> places = new IdentityHashMap<>();
+
+  private int responses;
 
   private BooleanSupplier mustShield = () -> false;
 
@@ -71,7 +83,11 @@ final class ToolSteps {
     this.isParallel = isParallel;
     this.onBadArguments = service.argumentsErrorHandler();
     this.onFailure = service.executionErrorHandler();
-    this.beforeTool = Objects.requireNonNullElse(service.beforeToolExecution(), it -> {});
+    Consumer<BeforeToolExecution> ofService =
+        Objects.requireNonNullElse(service.beforeToolExecution(), it -> {});
+    this.beforeTool =
+        ofService.andThen(
+            it -> Invocation.current().ifPresent(call -> call.beforeTool().accept(it)));
   }
 
   /** Replaces the service's tools, and lets the exceptions of their steps pass the framework. */
@@ -102,13 +118,15 @@ final class ToolSteps {
 
   /** Notes the tools that a response asks for, as far as the request has offered them. */
   void expect(ChatRequest request, ChatResponse response) {
+    responses++;
+    List<ToolExecutionRequest> requests = response.aiMessage().toolExecutionRequests();
+    for (int i = 0; i < requests.size(); i++) {
+      places.put(requests.get(i), responses + "." + (i + 1));
+    }
     if (isParallel) {
       List<String> offered =
           request.toolSpecifications().stream().map(ToolSpecification::name).toList();
-      turn =
-          response.aiMessage().toolExecutionRequests().stream()
-              .filter(it -> offered.contains(it.name()))
-              .toList();
+      turn = requests.stream().filter(it -> offered.contains(it.name())).toList();
     }
   }
 
@@ -118,15 +136,17 @@ final class ToolSteps {
         turn.stream()
             .filter(it -> tools.containsKey(it.name()) && !tools.get(it.name()).isHandlerCode)
             .toList();
+    boolean isAlone = requests.size() == turn.size();
     turn = List.of();
-    // The hook may forbid a tool by throwing, so it comes before all starts.
+    // The hooks may forbid a tool by throwing, or wait for approval, so they come before all
+    // starts.
     for (ToolExecutionRequest request : requests) {
       if (!isSame(request, first)) {
         beforeTool.accept(
             BeforeToolExecution.builder().request(request).invocationContext(context).build());
       }
     }
-    requests.forEach(it -> started.put(it, tools.get(it.name()).start(it, context)));
+    requests.forEach(it -> started.put(it, tools.get(it.name()).start(it, context, isAlone)));
   }
 
   @SuppressWarnings("ReferenceEquality") // equal requests of one turn are two calls
@@ -171,9 +191,8 @@ final class ToolSteps {
         ToolExecutionRequest request, InvocationContext context) {
       try {
         startTurn(request, context);
-        Pending<byte[]> step = started.remove(request);
-        byte[] stored = StepWork.await(step == null ? start(request, context) : step);
-        return StoredForms.readResult(stored, resultType);
+        Started early = started.remove(request);
+        return await(early == null ? start(request, context, true) : early, request, context);
       } catch (Error e) {
         if (mustShield.getAsBoolean()) {
           throw new ControlFlow.Shielded(e);
@@ -182,24 +201,61 @@ final class ToolSteps {
       }
     }
 
-    Pending<byte[]> start(ToolExecutionRequest request, InvocationContext context) {
-      if (isHandlerCode) {
-        byte[] outcome = run(request, context);
-        return steps.start(StepWork.step(stepName, () -> outcome));
+    private ToolExecutionResult await(
+        Started step, ToolExecutionRequest request, InvocationContext context) {
+      StoredForms.Result stored = StoredForms.readResult(StepWork.await(step.step()), resultType);
+      if (!stored.origin().call().equals(step.call())) {
+        throw new WrongVersion(
+            "the call %s of the tool '%s' would get the result of the call %s; let older tasks keep their tools (steps.version tells them apart)"
+                .formatted(step.call(), request.name(), stored.origin().call()));
+      } else if (stored.origin().changes() != null && !step.hasRun().get()) {
+        new ToolState(request.name(), executor, context, steps).replay(stored.origin().changes());
       }
-      return steps.start(StepWork.step(stepName, () -> run(request, context)));
+      return stored.result();
     }
 
-    private byte[] run(ToolExecutionRequest request, InvocationContext context) {
+    Started start(ToolExecutionRequest request, InvocationContext context, boolean isAlone) {
+      String call =
+          "%s/%08x"
+              .formatted(
+                  Objects.requireNonNullElse(places.remove(request), ""),
+                  Objects.hash(request.name(), request.arguments()));
+      AtomicBoolean hasRun = new AtomicBoolean();
+      if (isHandlerCode) {
+        byte[] outcome = HandlerTool.run(() -> run(request, context, call, Optional::empty));
+        return new Started(steps.start(StepWork.step(stepName, () -> outcome)), call, hasRun);
+      }
+      ToolState state = new ToolState(request.name(), executor, context, steps);
+      Callable<byte[]> work =
+          () -> {
+            hasRun.set(true);
+            return run(request, context, call, state.watch(isAlone));
+          };
+      return new Started(steps.start(StepWork.step(stepName, work)), call, hasRun);
+    }
+
+    private byte[] run(
+        ToolExecutionRequest request,
+        InvocationContext context,
+        String call,
+        Supplier<Optional<ToolState.Changes>> changes) {
       ToolExecutionErrorHandler guarded =
           (cause, details) -> {
-            ControlFlow.passOn(cause, steps);
+            ControlFlow.passOn(details.rawError(), steps);
+            if (isHandlerCode) {
+              HandlerTool.checkRepeats(
+                  request.name(),
+                  details.rawError() instanceof ToolExecutionException
+                      ? cause
+                      : details.rawError());
+            }
             return onFailure.handle(cause, details);
           };
       ToolExecutionResult result =
           ToolService.executeWithErrorHandling(request, executor, context, onBadArguments, guarded);
       ControlFlow.checkRunGoesOn(steps); // an executor may have turned an interrupt into a text
-      return StoredForms.writeResult(request, result);
+      return StoredForms.writeResult(
+          request, result, new StoredForms.Origin(call, changes.get().orElse(null)));
     }
   }
 

@@ -1,0 +1,49 @@
+package dev.mesh.langchain4j;
+
+import dev.langchain4j.guardrail.GuardrailException;
+import dev.mesh.task.PermanentFailure;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * The rule for the exceptions of a tool with {@link HandlerCode}. Each replay runs such a tool
+ * again, so the model may hear only of a failure that each replay repeats. Any other exception ends
+ * the attempt, as it would in the handler itself.
+ */
+final class HandlerTool {
+  private static final String STEPS_PACKAGE = "dev.mesh.task.";
+
+  private HandlerTool() {}
+
+  /** Runs a tool. The frame of this method marks where the tool begins in a stack trace. */
+  static byte[] run(Supplier<byte[]> tool) {
+    return tool.get();
+  }
+
+  static void checkRepeats(String tool, Throwable failure) {
+    if (!(failure instanceof IllegalArgumentException)
+        && ControlFlow.causesOf(failure).stream().noneMatch(HandlerTool::repeats)) {
+      throw ControlFlow.forHandler(
+          new IllegalStateException(
+              "the tool '%s' has failed outside its steps, which a replay may not repeat: %s; move the work that can fail into a step, or throw a PermanentFailure to tell the model"
+                  .formatted(tool, failure),
+              failure));
+    }
+  }
+
+  private static boolean repeats(Throwable cause) {
+    return cause instanceof PermanentFailure
+        || cause instanceof GuardrailException
+        || isFromHistory(cause);
+  }
+
+  /** Returns whether a step, a child or a wait has thrown, whose outcome the history keeps. */
+  private static boolean isFromHistory(Throwable cause) {
+    StackTraceElement[] frames = cause.getStackTrace();
+    return frames.length == 0
+        || Stream.of(frames)
+            .map(StackTraceElement::getClassName)
+            .takeWhile(it -> !it.equals(HandlerTool.class.getName()))
+            .anyMatch(it -> it.startsWith(STEPS_PACKAGE));
+  }
+}
