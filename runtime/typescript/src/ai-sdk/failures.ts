@@ -1,6 +1,6 @@
 /** Translates between the SDK's errors and the failures of steps. The SDK's own errors hold the whole request, so no step throws them. */
 
-import { PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
+import { MeshError, OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
 import { APICallError } from "./sdk.js";
 
 const PASSING_STATUSES = [408, 409, 429];
@@ -58,7 +58,7 @@ export function sdkError(failure: unknown): unknown {
 }
 
 /** Returns the text that the SDK shows a model for a thrown value. */
-function textOf(thrown: unknown): string {
+export function textOf(thrown: unknown): string {
   if (thrown === undefined || thrown === null) return "unknown error";
   return typeof thrown === "string" || thrown instanceof Error ? thrown.toString() : JSON.stringify(thrown);
 }
@@ -67,8 +67,21 @@ function textOf(thrown: unknown): string {
 export function toolFailure(thrown: unknown): Error {
   if (thrown instanceof WrongVersion || thrown instanceof RetryAfter) return thrown;
   const { name, message, stack } = thrown instanceof Error ? thrown : new Error(textOf(thrown));
+  if (causesOf(thrown).some(isOutcomeUnknown)) return Object.assign(new OutcomeUnknown(message), { stack });
   const failure = Object.assign(thrown instanceof PermanentFailure ? new PermanentFailure(message) : new Error(message), { name, stack });
   return failure.toString() === textOf(thrown) ? failure : Object.assign(failure, { textForModel: textOf(thrown) });
+}
+
+/** Also takes the stored copy of a client's error, which is a MeshError with that name. */
+export function isOutcomeUnknown(error: unknown): boolean {
+  return error instanceof MeshError && error.name === "OutcomeUnknown";
+}
+
+/** Returns an error with its causes, because a tool may wrap what it catches. */
+export function causesOf(error: unknown): Error[] {
+  const chain: Error[] = [];
+  for (let it = error; it instanceof Error && !chain.includes(it); it = it.cause) chain.push(it);
+  return chain;
 }
 
 /** Returns the value that makes the SDK show the model the same text as for the tool's own error. */

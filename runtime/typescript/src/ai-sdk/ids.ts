@@ -6,6 +6,7 @@ const ofTask = new WeakMap<Task, Ids>();
 /** Gives the SDK the same ids in each run of a task, as for the approval of a tool. */
 export class Ids {
   private count = 0;
+  private readonly turns = new Map<string, number>();
 
   /** @param seed is replaced with a random one from each stored answer, so that a task that continues as new gets other ids */
   private constructor(public seed: string) {}
@@ -14,6 +15,13 @@ export class Ids {
     const ids = ofTask.get(task) ?? new Ids(task.id);
     ofTask.set(task, ids);
     return ids;
+  }
+
+  /** Counts the calls of the model as the library numbers their steps: from 1, for each name of an agent. */
+  nextTurn(agent: string): number {
+    const turn = (this.turns.get(agent) ?? 0) + 1;
+    this.turns.set(agent, turn);
+    return turn;
   }
 
   readonly next = (): string => createHash("sha256").update(`${this.seed} ${this.count++}`).digest("hex").slice(0, 24);

@@ -2,7 +2,7 @@
  * Durable agents with Vercel's AI SDK. Only this entry of the package needs `ai`.
  *
  * The SDK's loop runs as handler code. model.ts makes a step of each call of the model, tools.ts of each tool,
- * and settings.ts puts both into the settings of a call. The library numbers the steps in an order that each replay repeats.
+ * and settings.ts puts both into the settings of a call. calls.ts binds the input and the step of a tool to its place in a stored answer.
  */
 
 import { PermanentFailure, type Task } from "../index.js";

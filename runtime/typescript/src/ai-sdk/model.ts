@@ -2,6 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import type { StepContext } from "../index.js";
+import type { Parsed } from "./calls.js";
 import { providerFailure, sdkError } from "./failures.js";
 import { Ids } from "./ids.js";
 import { type Agent, refusalOf } from "./options.js";
@@ -43,29 +44,36 @@ function resolve(given: unknown): Model {
   return wrapLanguageModel({ model: model as never, middleware: {} }) as unknown as Model;
 }
 
-async function step<T>(agent: Agent, call: ModelCall, work: (call: ModelCall, emit: Emit) => Promise<T>): Promise<T> {
-  const { task, name, retries, backoff, timeout } = agent;
+async function step<T extends Answer | Part[]>(agent: Agent, call: ModelCall, work: (call: ModelCall, emit: Emit) => Promise<T>): Promise<T> {
+  const { task, name, calls, retries, backoff, timeout } = agent;
   const refusal = refusalOf(task, call.abortSignal);
   if (refusal) throw refusal;
-  const attempt = async ({ signal, emit }: StepContext): Promise<{ answer: T; seed: string }> => {
+  if (calls.earlyError) throw calls.earlyError;
+  const attempt = async ({ signal, emit }: StepContext): Promise<{ answer: T; inputs: Parsed[]; seed: string }> => {
     const emitText: Emit = async (text = "") => {
       if (agent.emit === false) return;
       for (let at = 0; at < text.length; at += CHUNK_LENGTH) await emit(text.slice(at, at + CHUNK_LENGTH));
     };
     try {
       const answer = await work({ ...call, abortSignal: signal }, emitText);
-      return { answer: JSON.parse(JSON.stringify(answer)) as T, seed: randomBytes(9).toString("base64") };
+      return { answer: JSON.parse(JSON.stringify(answer)) as T, inputs: await calls.parseAll(partsOf(answer), call), seed: randomBytes(9).toString("base64") };
     } catch (error) {
       throw providerFailure(error);
     }
   };
+  const turn = Ids.of(task).nextTurn(name);
   try {
-    const { answer, seed } = await task.step(`${name}.model`, attempt, { retries, backoff, timeout, finalFailure: true });
+    const { answer, inputs, seed } = await task.step(`${name}.model`, attempt, { retries, backoff, timeout, finalFailure: true });
     Ids.of(task).seed = seed;
+    calls.begin(turn, partsOf(answer), inputs);
     return answer;
   } catch (error) {
     throw sdkError(error);
   }
+}
+
+function partsOf(answer: Answer | Part[]): readonly Part[] {
+  return Array.isArray(answer) ? answer : answer.content;
 }
 
 async function generate(model: Model, call: ModelCall, emit: Emit): Promise<Answer & { response: { timestamp: Date | string } }> {

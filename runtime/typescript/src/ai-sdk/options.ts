@@ -1,4 +1,5 @@
 import { type Backoff, type Duration, PermanentFailure, type Task } from "../index.js";
+import type { Calls } from "./calls.js";
 
 export interface AgentOptions {
   /** Begins the names of the agent's steps, as in NAME.model and NAME.tool.weather; "agent" by default. */
@@ -15,6 +16,7 @@ export interface AgentOptions {
 export interface Agent extends AgentOptions {
   readonly task: Task;
   readonly name: string;
+  readonly calls: Calls;
   /** Of each call of the model. */
   readonly retries: number;
 }

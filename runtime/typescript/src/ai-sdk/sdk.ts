@@ -6,7 +6,7 @@
 
 // eslint-disable-next-line @typescript-eslint/ban-ts-comment
 // @ts-ignore: see above
-export { APICallError, createDownload, gateway, ToolLoopAgent, wrapLanguageModel } from "ai";
+export { APICallError, asSchema, createDownload, gateway, jsonSchema, ToolLoopAgent, TypeValidationError, wrapLanguageModel } from "ai";
 
 /** A part of a model's answer or stream. Its other fields are stored as they are. */
 export interface Part {
@@ -14,6 +14,10 @@ export interface Part {
   readonly id?: string;
   readonly text?: string;
   readonly delta?: string;
+  readonly toolCallId?: string;
+  readonly toolName?: string;
+  readonly input?: string;
+  readonly approvalId?: string;
   readonly error?: unknown;
   readonly timestamp?: Date | string;
   readonly data?: { readonly data?: Uint8Array | string; readonly url?: URL | string };
@@ -28,6 +32,7 @@ export interface Answer {
 }
 
 export interface ModelCall {
+  readonly tools?: readonly { readonly name: string }[];
   readonly abortSignal?: AbortSignal;
 }
 
@@ -39,12 +44,23 @@ export interface Model {
 
 export interface ToolCall {
   readonly toolCallId: string;
+  readonly messages?: readonly { readonly content: string | readonly Part[] }[];
   readonly abortSignal?: AbortSignal;
 }
 
+export interface Schema {
+  readonly jsonSchema: unknown;
+  readonly validate?: (value: unknown) => Validated | PromiseLike<Validated>;
+}
+
+type Validated = { readonly success: true; readonly value: unknown } | { readonly success: false; readonly error: Error };
+
+export type Repair = (failure: { readonly tools: Readonly<Record<string, Tool | undefined>> }) => unknown;
+
 export interface Tool {
+  readonly inputSchema?: unknown;
   readonly execute?: (input: unknown, call: ToolCall) => unknown;
-  readonly toModelOutput?: (result: { output: unknown }) => unknown;
+  readonly toModelOutput?: (result: { toolCallId: string; input: unknown; output: unknown }) => unknown;
 }
 
 export interface File {
@@ -64,6 +80,9 @@ export interface Settings {
   readonly include?: { readonly requestBody?: boolean; readonly responseBody?: boolean };
   readonly experimental_include?: Settings["include"];
   readonly experimental_download?: Download;
+  readonly experimental_refineToolInput?: Readonly<Record<string, ((input: unknown) => unknown) | undefined>>;
+  readonly repairToolCall?: Repair;
+  readonly experimental_repairToolCall?: Repair;
   readonly prepareStep?: (step: unknown) => Settings | undefined | PromiseLike<Settings | undefined>;
   readonly prepareCall?: (call: Settings) => Settings | undefined | PromiseLike<Settings | undefined>;
   readonly _internal?: object;

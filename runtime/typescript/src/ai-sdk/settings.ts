@@ -1,11 +1,12 @@
 /** Replaces each setting of a call that would do I/O in handler code. */
 
 import { PermanentFailure, type Task } from "../index.js";
+import { Calls } from "./calls.js";
 import { providerFailure } from "./failures.js";
 import { Ids } from "./ids.js";
 import { durableModel } from "./model.js";
 import type { Agent, AgentOptions } from "./options.js";
-import { createDownload, type Download, type File, type Settings } from "./sdk.js";
+import { createDownload, type Download, type File, type Repair, type Settings } from "./sdk.js";
 import { durableTool } from "./tools.js";
 
 const DEFAULT_RETRIES = 10;
@@ -15,22 +16,34 @@ export function durableSettings(task: Task, settings: Settings, options: AgentOp
   if (include?.requestBody || include?.responseBody) {
     throw new PermanentFailure("the history keeps no bodies of requests or responses, because they repeat the prompt; remove them from 'include'");
   }
-  const agent: Agent = { ...options, task, name: options.name ?? "agent", retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
+  const name = options.name ?? "agent";
+  const calls = new Calls(task, name, tools ?? {});
+  const agent: Agent = { ...options, task, name, calls, retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
   const { next } = Ids.of(task);
   const prepare = async (step: unknown): Promise<Settings | undefined> => {
     const changes = await prepareStep?.(step);
     return changes?.model ? { ...changes, model: durableModel(agent, changes.model) } : changes;
   };
+  const { experimental_refineToolInput: refiners, repairToolCall = settings.experimental_repairToolCall } = settings;
+  // A repair may use the tools and their schemas in a call of its own, so it gets the originals.
+  const repair: Repair = (failure) => repairToolCall?.({ ...failure, tools: mapValues(failure.tools, (key, tool) => tools?.[key] ?? tool) });
   return {
     ...settings,
     model: durableModel(agent, model),
-    tools: tools && Object.fromEntries(Object.entries(tools).map(([name, tool]) => [name, durableTool(agent, name, tool)])),
+    tools: tools && mapValues(tools, (key, tool) => durableTool(agent, key, tool)),
+    experimental_refineToolInput: refiners && mapValues(refiners, (key, refine) => refine && calls.refinerOf(key, refine)),
+    repairToolCall: repairToolCall && repair,
+    experimental_repairToolCall: repairToolCall && repair,
     prepareStep: prepareStep && prepare,
     maxRetries: 0,
     streamRetries: undefined,
     experimental_download: durableDownload(agent, settings.experimental_download),
     _internal: { generateId: next, generateCallId: next, ...settings._internal },
   };
+}
+
+function mapValues<T>(record: Readonly<Record<string, T>>, change: (key: string, value: T) => T): Record<string, T> {
+  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(key, value)]));
 }
 
 /** Loads each file once, although the SDK asks for the files of the prompt in each turn. */

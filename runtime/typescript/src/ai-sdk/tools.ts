@@ -1,8 +1,9 @@
 /** Runs each tool as a step or as handler code. */
 
-import { Cancelled, PermanentFailure, type StepOptions, type Task, type TaskContext, WrongVersion } from "../index.js";
-import { toolError, toolFailure } from "./failures.js";
+import { Cancelled, PermanentFailure, type StepContext, type StepOptions, type Task, type TaskContext, WrongVersion } from "../index.js";
+import { causesOf, isOutcomeUnknown, toolError, toolFailure } from "./failures.js";
 import { type Agent, refusalOf } from "./options.js";
+import { pack, unpack } from "./results.js";
 import type { Tool, ToolCall } from "./sdk.js";
 
 /** A tool has no retries by default, because the model is told of its failure. */
@@ -35,32 +36,49 @@ export function taskOf(call: { readonly toolCallId: string }): TaskContext {
 
 /** Carries an error past the SDK, which would show it to the model and go on. The SDK catches nothing of `toModelOutput`. */
 class Halt {
-  constructor(readonly error: unknown) {}
+  constructor(readonly error: Error) {}
 }
 
-export function durableTool({ task, name: agent }: Agent, name: string, tool: Marked): Tool {
+export function durableTool({ task, calls }: Agent, name: string, tool: Marked): Tool {
   const { execute, [PLACE]: place = {} } = tool;
-  if (!execute) return tool;
-  const stepName = `${agent}.tool.${name.replace(/[^\w.-]/g, "_").slice(0, 64)}`;
-  const run = async (input: unknown, call: ToolCall): Promise<unknown> => lastOf(execute.call(tool, input, withTask(call, task)));
-  const step = (input: unknown, call: ToolCall, options: ToolStepOptions): Promise<unknown> =>
-    task.step(stepName, ({ signal }) => run(input, { ...call, abortSignal: signal }).catch(fail), { ...options, finalFailure: true });
+  const inputSchema = calls.schemaOf(name);
+  if (!execute) return { ...tool, inputSchema };
+  /** The stored results of `toModelOutput`, by the id of the call. */
+  const modelOutputs = new Map<string, unknown>();
+  const run = async (input: unknown, call: ToolCall): Promise<unknown> => {
+    if (!calls.isComplete(input)) throw incompleteInput(name);
+    return lastOf(execute.call(tool, input, withTask(call, task)));
+  };
+  const step = async (input: unknown, call: ToolCall, options: ToolStepOptions): Promise<unknown> => {
+    const { toolCallId } = call;
+    const work = async ({ signal }: StepContext): Promise<unknown> => {
+      const output = await run(input, { ...call, abortSignal: signal }).catch(fail);
+      return pack(output, options.result !== undefined, tool.toModelOutput && (() => tool.toModelOutput?.({ toolCallId, input, output })));
+    };
+    const { output, modelOutput } = unpack(await task.step(calls.stepOf(name, call), work, { ...options, finalFailure: true }));
+    modelOutputs.set(toolCallId, modelOutput);
+    return output;
+  };
   return {
     ...tool,
+    inputSchema,
     async execute(input, call) {
       const refusal = refusalOf(task, call.abortSignal);
       if (refusal) return new Halt(refusal);
       try {
         return await (place === "handler" ? run(input, call) : step(input, call, place));
       } catch (error) {
-        if (isControlFlow(error)) return new Halt(error);
+        if (isForHandler(error)) return new Halt(error);
         throw place === "handler" ? error : toolError(error);
       }
     },
     toModelOutput(result) {
       const { output } = result;
-      if (output instanceof Halt) throw output.error;
-      if (tool.toModelOutput) return tool.toModelOutput(result);
+      if (output instanceof Halt) {
+        calls.halt(output.error);
+        return { type: "json", value: null };
+      }
+      if (tool.toModelOutput) return modelOutputs.get(result.toolCallId) ?? tool.toModelOutput(result);
       return typeof output === "string" ? { type: "text", value: output } : { type: "json", value: JSON.parse(JSON.stringify(output) ?? "null") as unknown };
     },
   };
@@ -74,14 +92,13 @@ function fail(thrown: unknown): never {
   throw toolFailure(thrown);
 }
 
-/** Also looks at the causes, because a tool may wrap what it catches. A wait and a lost lease throw nothing. */
-function isControlFlow(error: unknown): boolean {
-  const seen = new Set<Error>();
-  for (let it = error; it instanceof Error && !seen.has(it); it = it.cause) {
-    if (it instanceof Cancelled || it instanceof WrongVersion || it.name === "RunEnded") return true;
-    seen.add(it);
-  }
-  return false;
+function incompleteInput(name: string): Error {
+  return new WrongVersion(`the schema of the tool '${name}' now refuses a stored input, whose objects only that schema can create; accept that input again, and create them in 'execute'`);
+}
+
+/** Returns whether an error is for the handler. A model would answer an unknown outcome with a second call. A wait and a lost lease throw nothing. */
+function isForHandler(error: unknown): error is Error {
+  return causesOf(error).some((it) => it instanceof Cancelled || it instanceof WrongVersion || isOutcomeUnknown(it) || it.name === "RunEnded");
 }
 
 /** Returns a tool's result. That is the last value if the tool yields preliminary ones. */

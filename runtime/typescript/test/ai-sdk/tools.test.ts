@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { generateText, isStepCount, tool, ToolLoopAgent } from "ai";
+import { generateText, isStepCount, type ModelMessage, streamText, tool, ToolLoopAgent } from "ai";
 import { z } from "zod";
 import { asStep, durable, inHandler, taskOf } from "../../src/ai-sdk/index.js";
-import { Cancelled, WrongVersion } from "../../src/index.js";
+import { Cancelled, OutcomeUnknown, WrongVersion } from "../../src/index.js";
 import { inputSchema, limit, resultOf, start, WAYS } from "./kit.js";
 import { provider, resultsIn, type Script, turnOf } from "./provider.js";
 
@@ -20,6 +20,7 @@ for (const [way, run] of WAYS) {
   test(`${way} shows the model the results and failures that a plain run shows`, limit, async (t) => {
     const tools = {
       rich: tool({ inputSchema, execute: () => ({ at: new Date(5), bytes: Buffer.of(1), huge: 2 ** 60, none: undefined, nan: NaN }) }),
+      ["long".repeat(25)]: tool({ inputSchema, execute: () => "named" }),
       nothing: tool({ inputSchema, execute: () => undefined }),
       "shaped tool": tool({ inputSchema, execute: () => new Date(7), toModelOutput: ({ output }) => ({ type: "text", value: `${output.getTime()} ms` }) }),
       yielding: tool({ inputSchema, async *execute() { yield* ["first", "last"]; } }),
@@ -75,14 +76,59 @@ for (const [way, run] of WAYS) {
     assert.equal(await resultOf((_, task) => run(task, { model, tools }).catch((it: Error) => it.message)), "wrapped");
     assert.equal(requests.length, 1);
   });
+
+  test(`${way} throws an unknown outcome, and keeps it from the model`, limit, async (t) => {
+    const hang = (): Promise<string> => new Promise(() => undefined);
+    const once = { timeout: 20, atMostOnce: true };
+    const tools = {
+      step: asStep(tool({ inputSchema, execute: hang }), once),
+      handler: inHandler(tool({ inputSchema, execute: async (_, call) => taskOf(call).step("pay", hang, once) })),
+      wrapped: throwing(new Error("wrapped", { cause: new OutcomeUnknown("no answer") })),
+    };
+    for (const name of Object.keys(tools)) {
+      const { model, requests } = await provider(t, calling(name));
+      const thrown = await resultOf((_, task) => run(task, { model, tools }).catch((it: Error) => it.name));
+      assert.deepEqual([name, thrown, requests.length], [name, "OutcomeUnknown", 1]);
+    }
+  });
+
+  test(`${way} takes the results that only a plain run could keep whole`, limit, async (t) => {
+    const cycle = { format: () => "formatted", self: {} };
+    cycle.self = cycle;
+    const tools = {
+      method: tool({ inputSchema, execute: () => ({ at: new Date(5), refresh: () => 1, list: [() => 1, Symbol()], error: new Error(), later: Promise.resolve() }) }),
+      json: tool({ inputSchema, execute: () => ({ secret: 1, toJSON: () => ({ shown: 2 }) }) }),
+      checked: asStep(tool({ inputSchema, execute: () => ({ paid: true, refresh: () => 1 }) }), { result: z.object({ paid: z.boolean() }) }),
+      shaped: tool({ inputSchema, execute: () => cycle, toModelOutput: ({ output }) => ({ type: "text", value: output.format() }) }),
+    };
+    const { model } = await provider(t, calling(...Object.keys(tools)));
+    const plain = await generateText({ model, tools, prompt: "plain", stopWhen: isStepCount(2) });
+    const { task } = await start((_, it) => run(it, { model, tools }));
+    assert.equal(await task.result(), plain.text);
+    assert.match(JSON.stringify((await task.describe()).warnings), /ResultWithoutMethods/);
+  });
 }
 
 test("a tool's step takes options", limit, async (t) => {
   let tries = 0;
   const flaky = asStep(tool({ inputSchema, execute: async () => (++tries < 3 ? Promise.reject(new Error("down")) : "up") }), { retries: 2 });
-  const slow = asStep(tool({ inputSchema, execute: () => new Promise<string>(() => undefined) }), { timeout: 20, atMostOnce: true });
+  const slow = asStep(tool({ inputSchema, execute: () => new Promise<string>(() => undefined) }), { timeout: 20 });
   const { model } = await provider(t, calling("flaky", "slow"));
-  assert.match(String(await resultOf((_, task) => WAYS[0]![1](task, { model, tools: { flaky, slow } }))), /^up\|.*OutcomeUnknown/);
+  assert.match(String(await resultOf((_, task) => WAYS[0]![1](task, { model, tools: { flaky, slow } }))), /^up\|.*TimedOut/);
+});
+
+test("the unknown outcome of an approved tool reaches the handler", limit, async (t) => {
+  const pay = asStep(tool({ inputSchema, execute: () => new Promise<string>(() => undefined) }), { timeout: 20, atMostOnce: true });
+  const { model, requests } = await provider(t, calling("pay"));
+  const messages: ModelMessage[] = [
+    { role: "assistant", content: [{ type: "tool-call", toolCallId: "c", toolName: "pay", input: {} }, { type: "tool-approval-request", toolCallId: "c", approvalId: "a" }] },
+    { role: "tool", content: [{ type: "tool-approval-response", approvalId: "a", approved: true }] },
+  ];
+  const settings = { model, tools: { pay }, messages };
+  const isUnknown = (it: unknown): boolean => it instanceof OutcomeUnknown;
+  assert.equal(await resultOf((_, task) => durable(task, generateText)(settings).catch(isUnknown)), true);
+  assert.equal(await resultOf((_, task) => Promise.resolve(durable(task, streamText)(settings).text).catch(isUnknown)), true);
+  assert.equal(requests.length, 0);
 });
 
 test("a tool that waits inside its step fails the task", limit, async (t) => {
