@@ -101,7 +101,7 @@ test("a repaired input keeps its verdict", limit, async (t) => {
     return { ...toolCall, input: '{"cents":99}' };
   };
   const text = await resultAfter(() => (refunds.maxCents = 10), async (_, task) =>
-    (await durable(task, generateText)({ ...chat, model, tools: { refund: refunds.tool, approve } as ToolSet, repairToolCall })).text);
+    (await durable(task, generateText)({ ...chat, model, tools: { refund: refunds.tool, approve }, repairToolCall })).text);
   assert.deepEqual([text, refunds.paid], ["paid 99|yes", [99]]);
 });
 
