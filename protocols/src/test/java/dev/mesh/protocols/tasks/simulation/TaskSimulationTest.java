@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.simulation.Seeds;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class TaskSimulationTest {
   private static final int USUAL_SEEDS = 50;
@@ -26,6 +28,7 @@ class TaskSimulationTest {
 
   @Test
   @Tag("lane2")
+  @Timeout(value = 25, unit = TimeUnit.MINUTES)
   void drawsEveryCallCommandAndBound() {
     Coverage coverage = new Coverage();
     LongStream.rangeClosed(1, MANY_SEEDS).forEach(seed -> run(seed, coverage));
