@@ -340,7 +340,10 @@
     <!-- CI's second lane: the slow tests, the package, the page, Spring, and one real test of each kind of fault. -->
     <profile>
       <id>lane2</id>
-      <properties><mesh.test.tags>lane2 &amp; !long</mesh.test.tags></properties>
+      <properties>
+        <mesh.test.tags>lane2 &amp; !long</mesh.test.tags>
+        <surefire.timeout>2400</surefire.timeout>
+      </properties>
     </profile>
     <!-- Error Prone and the check of the format. Together they take longer than the rest of the build. -->
     <profile>

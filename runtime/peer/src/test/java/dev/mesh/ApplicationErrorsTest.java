@@ -25,10 +25,12 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An application's code overflows the stack, or its tasks form a long chain. The peer goes on. */
+@Tag("lane2")
 class ApplicationErrorsTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the tests of both packages, which include the suite of histories. */
+@Tag("lane2")
 class PackagesIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void pythonPassesItsTests(MeshCluster cluster) throws Exception {
@@ -23,7 +24,6 @@ class PackagesIT {
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
-  @Tag("lane2")
   void agentsOfOpenAisSdkAreDurable(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
     for (String module : List.of("cases", "parity", "kills")) {
@@ -41,7 +41,6 @@ class PackagesIT {
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
-  @Tag("lane2")
   void agentsOfTheAiSdkAreDurable(MeshCluster cluster) throws Exception {
     Languages.buildTypeScript();
     String tests = "MESH_URL=$1 node --test --test-reporter=tap dist/test/ai-sdk/*.test.js";
@@ -50,7 +49,6 @@ class PackagesIT {
   }
 
   @Test
-  @Tag("lane2")
   void theSingleFileWorksLikeThePythonPackage() throws Exception {
     Languages.assumePython();
     Path built = Path.of("../runtime/cli/target/python");

@@ -9,10 +9,12 @@ import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Values of 300 kB are large ones. Smaller values must pass, too, although they fill a history. */
+@Tag("lane2")
 class FullHistoryTest extends KitFixture {
   private static final int PAGES = 25;
   private static final Kind<Integer, String> BOOK = Kind.of("book", Integer.class, String.class);

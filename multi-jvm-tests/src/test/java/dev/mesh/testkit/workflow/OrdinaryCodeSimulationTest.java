@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
@@ -38,6 +39,7 @@ import reactor.core.publisher.Mono;
  * tokens and the effects of a run without a crash, or fails with a reason. {@code mesh.sim.seeds}
  * sets the number of seeds.
  */
+@Tag("lane2")
 class OrdinaryCodeSimulationTest {
   private static final int SEEDS = 600;
   private static final List<String> USERS = List.of("ada", "bob", "eve", "joe");

@@ -15,6 +15,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,7 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code mesh.sim.seed} runs only one.
  */
 class WorkflowSimulationTest {
-  private static final int SEEDS = 80;
+  private static final int USUAL_SEEDS = 10;
+  private static final int MANY_SEEDS = 80;
   private static final int PLAYS = 10;
 
   /** The plays from this one on have an operator. */
@@ -39,15 +42,15 @@ class WorkflowSimulationTest {
 
   @Test
   void workflowsDoWhatAProcessWithoutCrashesCouldDo() {
-    Long only = Long.getLong("mesh.sim.seed");
-    long first = only == null ? Long.getLong("mesh.sim.first", 1) : only;
-    long count = Long.getLong("mesh.sim.seeds", SEEDS * Long.getLong("mesh.sim.factor", 1));
-    long last = only == null ? first + count - 1 : only;
+    seeds(USUAL_SEEDS).forEach(seed -> plays(seed, true));
+  }
+
+  @Test
+  @Tag("lane2")
+  void drawsEveryRareEvent() {
     Set<String> drawn = new TreeSet<>();
-    for (long seed = first; seed <= last; seed++) {
-      plays(seed, true).forEach(it -> noteRareEvents(it, drawn));
-    }
-    if (only == null && count >= SEEDS) {
+    seeds(MANY_SEEDS).forEach(seed -> plays(seed, true).forEach(it -> noteRareEvents(it, drawn)));
+    if (seeds(MANY_SEEDS).count() >= MANY_SEEDS) {
       assertEquals(
           Set.of(
               "approved",
@@ -72,6 +75,13 @@ class WorkflowSimulationTest {
   @ValueSource(longs = {12_709, 13_574, 13_592, 14_423, 15_480, 17_949})
   void rareSeedsPass(long seed) {
     assertEquals(1 + PLAYS, plays(seed, true).size());
+  }
+
+  private static LongStream seeds(int usual) {
+    Long only = Long.getLong("mesh.sim.seed");
+    long first = Long.getLong("mesh.sim.first", 1);
+    long count = Long.getLong("mesh.sim.seeds", usual * Long.getLong("mesh.sim.factor", 1));
+    return only == null ? LongStream.range(first, first + count) : LongStream.of(only);
   }
 
   private static void noteRareEvents(Play play, Set<String> drawn) {

@@ -37,6 +37,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +49,7 @@ import org.slf4j.LoggerFactory;
  * Migrates stores with this build's steps and two more, which rewrite rows. Those rewrites give
  * another result if they run twice for a row, or in another order.
  */
+@Tag("lane2")
 class MigrationsTest {
   private static final int ROWS = StepRun.BATCH_ROWS + 500;
   private static final Migrations THIS_BUILD = new Migrations();

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * kill, replaying the stored records must give the same state as replaying the whole history
  * without any compaction.
  */
+@Tag("lane2")
 class RaftLogModelTest {
   private static final int KILLS = 12;
   private static final int BATCHES_PER_LIFE = 15;

@@ -20,12 +20,14 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Lets voters send contradictory votes to all peers, while the network loses, repeats and delays
  * tallies, and peers crash before or after their writes to disk.
  */
+@Tag("lane2")
 class GossipVotingSimulationTest {
   private static final long DEADLINE = 40_000;
   private static final long SPREADING = 5_000;

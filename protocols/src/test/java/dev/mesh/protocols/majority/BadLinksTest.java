@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Runs {@link MajoritySimulation} with links that are long, narrow or lossy. The bad peers have the
  * lowest ids, which win a tie.
  */
+@Tag("lane2")
 class BadLinksTest {
   private static final int SEEDS = 3;
   private static final long DELAY_MILLIS = 35;

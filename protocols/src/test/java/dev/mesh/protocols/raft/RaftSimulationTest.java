@@ -6,6 +6,7 @@ import dev.mesh.protocols.simulation.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,7 +19,8 @@ import org.junit.jupiter.api.Test;
  * </pre>
  */
 class RaftSimulationTest {
-  private static final int SEEDS = 500;
+  private static final int USUAL_SEEDS = 40;
+  private static final int MANY_SEEDS = 500;
 
   /**
    * Seeds that detect bugs which most other seeds miss. Each seed fails if the rule in its comment
@@ -55,7 +57,13 @@ class RaftSimulationTest {
   @Test
   void staysSafeAndRecoversUnderFaults() {
     Seeds.run(RARE, this::simulate);
-    Seeds.run(SEEDS, this::simulate);
+    Seeds.run(USUAL_SEEDS, this::simulate);
+  }
+
+  @Test
+  @Tag("lane2")
+  void drawsEveryEvent() {
+    Seeds.run(MANY_SEEDS, this::simulate);
     System.out.println("raft: " + counts);
     if (Long.getLong("mesh.sim.seed") == null) {
       for (String happening : REQUIRED_EVENTS) {

@@ -18,12 +18,14 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Lets a peer return over a slow, long link while the group goes on writing and compacting. The
  * times are those of a real mesh. The sizes are 4,096 times smaller, so a chunk stands for 256 KiB.
  */
+@Tag("lane2")
 class ReturningPeerSimulationTest {
   private static final int SEEDS = 25;
   private static final long ENOUGH_DISK = 1 << 20;

@@ -24,12 +24,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Agents use the tools of a real peer. The nested classes share that peer. */
 @ResourceLock("System.in")
+@Tag("lane2")
 class McpTest extends McpFixture {
   @BeforeAll
   static void start(@TempDir Path folder) {

@@ -38,12 +38,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The same typed program at a started peer and outside the mesh. */
+@Tag("lane2")
 class WorkflowsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Work across teams, tokens without a team, and the making and storing of scopes. */
 @Timeout(120)
+@Tag("lane2")
 class ScopedTokensTest {
   private static final String LARGE = "x".repeat(300_000);
 

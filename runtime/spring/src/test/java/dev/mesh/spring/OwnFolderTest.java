@@ -11,6 +11,7 @@ import dev.mesh.Mesh;
 import dev.mesh.workflow.Kind;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -20,6 +21,7 @@ import org.springframework.test.context.TestContextManager;
 import org.springframework.test.context.TestPropertySource;
 
 /** Keeps several contexts alive in one JVM, as Spring's tests do. */
+@Tag("lane2")
 class OwnFolderTest {
   private static final Kind<String, String> REPEAT = Kind.of("repeat", String.class, String.class);
 

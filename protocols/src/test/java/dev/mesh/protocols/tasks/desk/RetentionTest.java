@@ -20,9 +20,11 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests what is kept of ended tasks, and that no outcome depends on it. */
+@Tag("lane2")
 class RetentionTest {
   private static final long RETENTION = DeskFixture.SETTINGS.retentionMillis();
   private static final long FAILED_RETENTION = DeskFixture.SETTINGS.failedRetentionMillis();

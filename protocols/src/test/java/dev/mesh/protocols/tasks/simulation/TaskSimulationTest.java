@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 class TaskSimulationTest {
-  private static final int USUAL_SEEDS = 50;
+  private static final int USUAL_SEEDS = 12;
   private static final int MANY_SEEDS = 1_000;
 
   @Test

@@ -19,12 +19,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Runs the demo with fake peers. */
 @ResourceLock("mesh.launcher")
+@Tag("lane2")
 class DemoCommandTest {
   private static final Pattern KEPT = Pattern.compile("files are kept in (\\S+)");
 

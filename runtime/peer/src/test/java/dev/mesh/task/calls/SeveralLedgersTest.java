@@ -44,12 +44,14 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses the task API of three peers with four ledgers, like an application. */
 @Timeout(90)
+@Tag("lane2")
 class SeveralLedgersTest extends WorkflowCases {
   private static final int LEDGERS = 4;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
