@@ -35,6 +35,7 @@ record Libraries(Path home) {
           "server",
           "cli",
           "testkit",
+          "langchain4j",
           "spring-boot-starter",
           "client-spring-boot-starter");
 
@@ -73,6 +74,7 @@ record Libraries(Path home) {
     return switch (module) {
       case "cli" -> locate(fileName("runtime", "jar"), "cli/target/" + name); // see assembly.xml
       case "testkit" -> locate("java/" + name, "../multi-jvm-tests/target/" + name);
+      case "langchain4j" -> locate("java/" + name, "langchain4j/target/" + name);
       case "spring-boot-starter" -> locate("java/" + name, "spring/target/" + name);
       case "client-spring-boot-starter" -> locate("java/" + name, "spring/client/target/" + name);
       default -> locate("lib/" + name, "cli/target/lib/" + name);
