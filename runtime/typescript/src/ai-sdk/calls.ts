@@ -27,9 +27,8 @@ const MAX_NAME_LENGTH = 72;
 
 /** The calls of tools in one call of the SDK. */
 export class Calls {
-  /** The error of an approved tool, which the first call of the model throws. */
-  earlyError: Error | undefined;
-  private turn = 0;
+  /** The number of the latest answer. */
+  turn = 0;
   private ids: (string | undefined)[] = [];
   /** The outcomes of the latest answer that the SDK has not asked for yet. */
   private waiting: { toolName?: string; json?: string; parsed: Parsed }[] = [];
@@ -59,8 +58,8 @@ export class Calls {
   }
 
   /** Returns the name of a call's step. It ends with the turn and the place in the answer, or with a hash of the approval. */
-  stepOf(toolName: string, { toolCallId, messages = [] }: ToolCall): string {
-    const name = this.nameOf("tool", toolName);
+  stepOf(purpose: string, toolName: string, { toolCallId, messages = [] }: ToolCall): string {
+    const name = this.nameOf(purpose, toolName);
     if (this.ids.includes(toolCallId)) return `${name}.${this.turn}-${this.ids.indexOf(toolCallId) + 1}`;
     const parts = messages.flatMap((it) => (typeof it.content === "string" ? [] : it.content));
     const approvalId = parts.findLast((it) => it.type === "tool-approval-request" && it.toolCallId === toolCallId)?.approvalId;
@@ -89,12 +88,6 @@ export class Calls {
       if (error !== undefined) throw Object.assign(new Error(error), { toString: () => error });
       return this.valueOf(parsed, refine, input);
     };
-  }
-
-  /** Throws an error for the handler. Before the first turn, streamText would only log it, so it waits for that turn. */
-  halt(error: Error): void {
-    if (this.turn > 0) throw error;
-    this.earlyError ??= error;
   }
 
   isComplete(input: unknown): boolean {

@@ -1,10 +1,13 @@
 /** Translates between the SDK's errors and the failures of steps. The SDK's own errors hold the whole request, so no step throws them. */
 
-import { MeshError, OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
+import { Cancelled, MeshError, OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
+import { Copy } from "./copies.js";
 import { APICallError } from "./sdk.js";
 
 const PASSING_STATUSES = [408, 409, 429];
 const WRONG_USE = /^AI_(LoadAPIKey|LoadSetting|InvalidArgument|InvalidPrompt|NoSuchModel|UnsupportedFunctionality)Error$/;
+const OF_PROVIDERS = /^(AI_|Gateway)|^(Abort|Timeout)Error$/;
+const OF_NETWORKS = /^(UND_ERR_|ERR_(HTTP2|SSL|STREAM)_|E(CONN|HOST|NET|AI_|PIPE|TIMEDOUT|NOTFOUND))/;
 const CREDENTIAL = /\bBearer\s+[^\s"]+|\bsk-[\w*-]{8,}/g;
 const MAX_PAUSE_MILLIS = 30 * 86_400_000;
 
@@ -24,6 +27,18 @@ interface FailedRequest {
   readonly url: string;
   readonly statusCode?: number;
   readonly code?: string;
+}
+
+/** A stream that has an error or no end. */
+export class BrokenStream extends Error {}
+
+/** Returns the failure of a call of the model. An error of the program, as of a guardrail in a middleware, is final and keeps its class. */
+export function modelFailure(thrown: unknown): Error {
+  const isOfProvider = (it: Error & { code?: unknown }): boolean =>
+    it instanceof BrokenStream || it instanceof RetryAfter || OF_PROVIDERS.test(it.name) || OF_NETWORKS.test(String(it.code)) || "statusCode" in it;
+  if (!(thrown instanceof Error) || causesOf(thrown).some(isOfProvider)) return providerFailure(thrown);
+  const message = thrown.message.replace(CREDENTIAL, "[key]");
+  return message === thrown.message ? Object.assign(new PermanentFailure(message, { cause: thrown }), { isCarrier: true }) : new PermanentFailure(message);
 }
 
 /** Returns the failure that tells a step whether and when to call the provider again. */
@@ -50,7 +65,11 @@ function passingFailure(message: string, error: ProviderError): Error {
 
 /** Returns the error that an agent's code expects of a failed request. Its cause tells the library which step has failed. */
 export function sdkError(failure: unknown): unknown {
-  const { request, message } = failure as Error & { request?: FailedRequest };
+  const { request, message, isCarrier, cause } = failure as Error & { request?: FailedRequest; isCarrier?: true };
+  if (isCarrier && cause instanceof Error) {
+    (failure as Error).cause = cause.cause;
+    return Object.defineProperty(cause, "cause", { value: failure, writable: true, configurable: true });
+  }
   if (!request) return failure;
   const { url, statusCode, code } = request;
   const data = code === undefined ? undefined : { error: { code } };
@@ -63,28 +82,35 @@ export function textOf(thrown: unknown): string {
   return typeof thrown === "string" || thrown instanceof Error ? thrown.toString() : JSON.stringify(thrown);
 }
 
-/** Returns the failure of a tool's step, with the text for the model and without the error's other fields. */
+/** Returns the failure of a tool's step. A carrier keeps what the copy of an error would lose: its own text, or a value that is no error. */
 export function toolFailure(thrown: unknown): Error {
+  if (!(thrown instanceof Error)) return Object.assign(new Error(textOf(thrown)), { carried: { value: new Copy(thrown).data } });
   if (thrown instanceof WrongVersion || thrown instanceof RetryAfter) return thrown;
-  const { name, message, stack } = thrown instanceof Error ? thrown : new Error(textOf(thrown));
-  if (causesOf(thrown).some(isOutcomeUnknown)) return Object.assign(new OutcomeUnknown(message), { stack });
-  const failure = Object.assign(thrown instanceof PermanentFailure ? new PermanentFailure(message) : new Error(message), { name, stack });
-  return failure.toString() === textOf(thrown) ? failure : Object.assign(failure, { textForModel: textOf(thrown) });
+  if (causesOf(thrown).some(isOutcomeUnknown)) return Object.assign(new OutcomeUnknown(thrown.message), { stack: thrown.stack });
+  if (textOf(thrown) === Error.prototype.toString.call(thrown)) return thrown;
+  return Object.assign(new (thrown instanceof PermanentFailure ? PermanentFailure : Error)(textOf(thrown), { cause: thrown }), { carried: {} });
+}
+
+/** Returns whether an error is for the handler. A model would answer an unknown outcome with a second call. A wait and a lost lease throw nothing. */
+export function isForHandler(error: unknown): boolean {
+  return causesOf(error).some((it) => it instanceof Cancelled || it instanceof WrongVersion || isOutcomeUnknown(it) || it.name === "RunEnded");
 }
 
 /** Also takes the stored copy of a client's error, which is a MeshError with that name. */
-export function isOutcomeUnknown(error: unknown): boolean {
+function isOutcomeUnknown(error: unknown): boolean {
   return error instanceof MeshError && error.name === "OutcomeUnknown";
 }
 
 /** Returns an error with its causes, because a tool may wrap what it catches. */
-export function causesOf(error: unknown): Error[] {
+function causesOf(error: unknown): Error[] {
   const chain: Error[] = [];
   for (let it = error; it instanceof Error && !chain.includes(it); it = it.cause) chain.push(it);
   return chain;
 }
 
-/** Returns the value that makes the SDK show the model the same text as for the tool's own error. */
+/** Returns the copy of a tool's error, for which the SDK shows the model the same text as for the original. */
 export function toolError(failure: unknown): unknown {
-  return (failure as { textForModel?: string }).textForModel ?? failure;
+  const { carried, cause, message } = failure as Error & { carried?: { value?: unknown } };
+  if (!carried) return failure;
+  return cause instanceof Error ? Object.defineProperty(cause, "toString", { value: () => message, configurable: true }) : carried.value;
 }

@@ -1,7 +1,9 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash } from "node:crypto";
 import type { Task } from "../index.js";
 
 const ofTask = new WeakMap<Task, Ids>();
+const scratch = new AsyncLocalStorage<Ids>();
 
 /** Gives the SDK the same ids in each run of a task, as for the approval of a tool. */
 export class Ids {
@@ -12,9 +14,16 @@ export class Ids {
   private constructor(public seed: string) {}
 
   static of(task: Task): Ids {
+    const apart = scratch.getStore();
+    if (apart) return apart;
     const ids = ofTask.get(task) ?? new Ids(task.id);
     ofTask.set(task, ids);
     return ids;
+  }
+
+  /** Runs work that a replay skips, so it must not use up the task's ids and turns. */
+  static apart<T>(work: () => T): T {
+    return scratch.run(new Ids(""), work);
   }
 
   /** Counts the calls of the model as the library numbers their steps: from 1, for each name of an agent. */

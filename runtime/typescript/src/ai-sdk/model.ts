@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import type { StepContext } from "../index.js";
 import type { Parsed } from "./calls.js";
-import { providerFailure, sdkError } from "./failures.js";
+import { BrokenStream, modelFailure, sdkError } from "./failures.js";
 import { Ids } from "./ids.js";
 import { type Agent, refusalOf } from "./options.js";
 import { type Answer, gateway, type Model, type ModelCall, type Part, wrapLanguageModel } from "./sdk.js";
@@ -25,9 +25,9 @@ export function durableModel(agent: Agent, given: unknown): Model {
       return { ...answer, content: answer.content.map(restore), response: { ...answer.response, timestamp: new Date(answer.response.timestamp) } };
     },
     async doStream(call) {
-      // After a rejection of doStream, streamText would log the error and return the earlier turns as its result.
-      const start = async (parts: ReadableStreamDefaultController<Part>): Promise<void> => {
-        for (const part of await step(agent, call, (it, emit) => stream(model, it, emit))) parts.enqueue(restore(part));
+      const answer = await step(agent, call, (it, emit) => stream(model, it, emit));
+      const start = (parts: ReadableStreamDefaultController<Part>): void => {
+        for (const part of answer) parts.enqueue(restore(part));
         parts.close();
       };
       return { stream: new ReadableStream<Part>({ start }) };
@@ -45,10 +45,10 @@ function resolve(given: unknown): Model {
 }
 
 async function step<T extends Answer | Part[]>(agent: Agent, call: ModelCall, work: (call: ModelCall, emit: Emit) => Promise<T>): Promise<T> {
-  const { task, name, calls, retries, backoff, timeout } = agent;
+  const { task, name, calls, halt, retries, backoff, timeout } = agent;
   const refusal = refusalOf(task, call.abortSignal);
-  if (refusal) throw refusal;
-  if (calls.earlyError) throw calls.earlyError;
+  if (refusal) halt.raise(refusal);
+  halt.check();
   const attempt = async ({ signal, emit }: StepContext): Promise<{ answer: T; inputs: Parsed[]; seed: string }> => {
     const emitText: Emit = async (text = "") => {
       if (agent.emit === false) return;
@@ -58,7 +58,7 @@ async function step<T extends Answer | Part[]>(agent: Agent, call: ModelCall, wo
       const answer = await work({ ...call, abortSignal: signal }, emitText);
       return { answer: JSON.parse(JSON.stringify(answer)) as T, inputs: await calls.parseAll(partsOf(answer), call), seed: randomBytes(9).toString("base64") };
     } catch (error) {
-      throw providerFailure(error);
+      throw modelFailure(error);
     }
   };
   const turn = Ids.of(task).nextTurn(name);
@@ -87,7 +87,7 @@ async function generate(model: Model, call: ModelCall, emit: Emit): Promise<Answ
 async function stream(model: Model, call: ModelCall, emit: Emit): Promise<Part[]> {
   const parts: Part[] = [];
   for await (const part of (await model.doStream(call)).stream) {
-    if (part.type === "error") throw part.error;
+    if (part.type === "error") throw part.error instanceof Error && part.error.constructor === Error ? Object.assign(new BrokenStream(part.error.message), part.error) : part.error;
     if (part.type === "text-delta") await emit(part.delta);
     const last = parts.at(-1);
     if (last && continues(last, part)) parts[parts.length - 1] = { ...last, delta: `${last.delta}${part.delta}` };
@@ -96,7 +96,7 @@ async function stream(model: Model, call: ModelCall, emit: Emit): Promise<Part[]
   const end = parts.findLastIndex((it) => it.type === "finish");
   const reason = parts[end]?.finishReason;
   if (!reason || (reason.raw === undefined && ["interrupted", "other", "error"].includes(reason.unified))) {
-    throw new Error("the model's stream has ended without a finish reason");
+    throw new BrokenStream("the model's stream has ended without a finish reason");
   }
   if (!parts.some((it) => it.timestamp)) parts.splice(end, 0, { type: "response-metadata", timestamp: new Date() });
   return parts;

@@ -1,5 +1,6 @@
-import { type Backoff, type Duration, PermanentFailure, type Task } from "../index.js";
+import { type Backoff, type Duration, PermanentFailure, type Task, type TaskContext } from "../index.js";
 import type { Calls } from "./calls.js";
+import type { Halt } from "./halts.js";
 
 export interface AgentOptions {
   /** Begins the names of the agent's steps, as in NAME.model and NAME.tool.weather; "agent" by default. */
@@ -14,9 +15,10 @@ export interface AgentOptions {
 
 /** One call of the SDK in one task. */
 export interface Agent extends AgentOptions {
-  readonly task: Task;
+  readonly task: TaskContext;
   readonly name: string;
   readonly calls: Calls;
+  readonly halt: Halt;
   /** Of each call of the model. */
   readonly retries: number;
 }

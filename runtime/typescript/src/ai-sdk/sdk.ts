@@ -6,7 +6,7 @@
 
 // eslint-disable-next-line @typescript-eslint/ban-ts-comment
 // @ts-ignore: see above
-export { APICallError, asSchema, createDownload, gateway, jsonSchema, ToolLoopAgent, TypeValidationError, wrapLanguageModel } from "ai";
+export { APICallError, asSchema, createDownload, gateway, hasToolCall, jsonSchema, stepCountIs, ToolLoopAgent, TypeValidationError, wrapLanguageModel } from "ai";
 
 /** A part of a model's answer or stream. Its other fields are stored as they are. */
 export interface Part {
@@ -55,10 +55,20 @@ export interface Schema {
 
 type Validated = { readonly success: true; readonly value: unknown } | { readonly success: false; readonly error: Error };
 
-export type Repair = (failure: { readonly tools: Readonly<Record<string, Tool | undefined>> }) => unknown;
+export type Callback<A extends unknown[] = unknown[]> = (...args: A) => unknown;
+
+interface AboutCall {
+  readonly toolCall: { readonly toolCallId: string; readonly toolName: string };
+  readonly messages: ToolCall["messages"];
+}
+
+export type Repair = Callback<[AboutCall & { readonly tools: Readonly<Record<string, Tool | undefined>> }]>;
+export type Approval = Callback<[AboutCall]> | Readonly<Record<string, unknown>>;
+export type OnError = Callback<[{ readonly error: unknown }]>;
 
 export interface Tool {
   readonly inputSchema?: unknown;
+  readonly needsApproval?: unknown;
   readonly execute?: (input: unknown, call: ToolCall) => unknown;
   readonly toModelOutput?: (result: { toolCallId: string; input: unknown; output: unknown }) => unknown;
 }
@@ -81,6 +91,12 @@ export interface Settings {
   readonly experimental_include?: Settings["include"];
   readonly experimental_download?: Download;
   readonly experimental_refineToolInput?: Readonly<Record<string, ((input: unknown) => unknown) | undefined>>;
+  readonly experimental_transform?: unknown;
+  readonly onError?: OnError;
+  readonly activeTools?: unknown;
+  readonly toolChoice?: unknown;
+  readonly toolApproval?: unknown;
+  readonly stopWhen?: Callback<[unknown]> | Callback<[unknown]>[];
   readonly repairToolCall?: Repair;
   readonly experimental_repairToolCall?: Repair;
   readonly prepareStep?: (step: unknown) => Settings | undefined | PromiseLike<Settings | undefined>;

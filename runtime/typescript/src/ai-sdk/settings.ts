@@ -1,8 +1,10 @@
 /** Replaces each setting of a call that would do I/O in handler code. */
 
-import { PermanentFailure, type Task } from "../index.js";
+import { PermanentFailure, type TaskContext } from "../index.js";
 import { Calls } from "./calls.js";
+import { approvalsOf, decision, stopOf } from "./decisions.js";
 import { providerFailure } from "./failures.js";
+import type { Halt } from "./halts.js";
 import { Ids } from "./ids.js";
 import { durableModel } from "./model.js";
 import type { Agent, AgentOptions } from "./options.js";
@@ -11,29 +13,34 @@ import { durableTool } from "./tools.js";
 
 const DEFAULT_RETRIES = 10;
 
-export function durableSettings(task: Task, settings: Settings, options: AgentOptions): Settings {
+export function durableSettings(task: TaskContext, halt: Halt, settings: Settings, options: AgentOptions): Settings {
   const { model, tools, prepareStep, maxRetries = DEFAULT_RETRIES, include = settings.experimental_include } = settings;
   if (include?.requestBody || include?.responseBody) {
     throw new PermanentFailure("the history keeps no bodies of requests or responses, because they repeat the prompt; remove them from 'include'");
   }
   const name = options.name ?? "agent";
   const calls = new Calls(task, name, tools ?? {});
-  const agent: Agent = { ...options, task, name, calls, retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
+  const agent: Agent = { ...options, task, name, calls, halt, retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
   const { next } = Ids.of(task);
   const prepare = async (step: unknown): Promise<Settings | undefined> => {
     const changes = await prepareStep?.(step);
-    return changes?.model ? { ...changes, model: durableModel(agent, changes.model) } : changes;
+    // These two decide which stored calls count. The other changes only shape a request, and may not be storable.
+    const choices = await task.step(`${name}.prepare`, () => ({ activeTools: changes?.activeTools, toolChoice: changes?.toolChoice }));
+    return { ...changes, activeTools: choices.activeTools, toolChoice: choices.toolChoice, model: changes?.model ? durableModel(agent, changes.model) : undefined };
   };
   const { experimental_refineToolInput: refiners, repairToolCall = settings.experimental_repairToolCall } = settings;
+  const ask = repairToolCall && decision(agent, "repairToolCall", repairToolCall, ({ toolCall }) => calls.stepOf("repair", toolCall.toolName, toolCall));
   // A repair may use the tools and their schemas in a call of its own, so it gets the originals.
-  const repair: Repair = (failure) => repairToolCall?.({ ...failure, tools: mapValues(failure.tools, (key, tool) => tools?.[key] ?? tool) });
+  const repair: Repair | undefined = ask && halt.guard((failure) => ask({ ...failure, tools: mapValues(failure.tools, (key, tool) => tools?.[key] ?? tool) }));
   return {
     ...settings,
     model: durableModel(agent, model),
     tools: tools && mapValues(tools, (key, tool) => durableTool(agent, key, tool)),
     experimental_refineToolInput: refiners && mapValues(refiners, (key, refine) => refine && calls.refinerOf(key, refine)),
-    repairToolCall: repairToolCall && repair,
-    experimental_repairToolCall: repairToolCall && repair,
+    repairToolCall: repair,
+    experimental_repairToolCall: repair,
+    toolApproval: approvalsOf(agent, settings.toolApproval),
+    stopWhen: stopOf(agent, settings.stopWhen),
     prepareStep: prepareStep && prepare,
     maxRetries: 0,
     streamRetries: undefined,

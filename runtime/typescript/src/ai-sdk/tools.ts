@@ -1,10 +1,12 @@
 /** Runs each tool as a step or as handler code. */
 
-import { Cancelled, PermanentFailure, type StepContext, type StepOptions, type Task, type TaskContext, WrongVersion } from "../index.js";
-import { causesOf, isOutcomeUnknown, toolError, toolFailure } from "./failures.js";
+import { PermanentFailure, type StepContext, type StepOptions, type Task, type TaskContext, WrongVersion } from "../index.js";
+import { mayBelongToRun, noteUse } from "./closures.js";
+import { approvalOf, asHandlerCode } from "./decisions.js";
+import { isForHandler, toolError, toolFailure } from "./failures.js";
 import { type Agent, refusalOf } from "./options.js";
 import { pack, unpack } from "./results.js";
-import type { Tool, ToolCall } from "./sdk.js";
+import type { Callback, Tool, ToolCall } from "./sdk.js";
 
 /** A tool has no retries by default, because the model is told of its failure. */
 export type ToolStepOptions = Pick<StepOptions<unknown>, "retries" | "backoff" | "timeout" | "atMostOnce" | "result">;
@@ -17,9 +19,9 @@ interface Marked extends Tool {
   readonly [PLACE]?: "handler" | ToolStepOptions;
 }
 
-/** Returns a copy of a tool that runs as handler code. It may wait and start children, and its I/O belongs in steps. */
+/** Returns a copy of a tool or a callback that runs as handler code. It may wait and start children, and its I/O belongs in steps. */
 export function inHandler<T extends object>(tool: T): T {
-  return { ...tool, [PLACE]: "handler" };
+  return typeof tool === "function" ? (asHandlerCode(tool as Callback) as T) : { ...tool, [PLACE]: "handler" };
 }
 
 /** Returns a copy of a tool whose step has these options. */
@@ -34,15 +36,12 @@ export function taskOf(call: { readonly toolCallId: string }): TaskContext {
   return task;
 }
 
-/** Carries an error past the SDK, which would show it to the model and go on. The SDK catches nothing of `toModelOutput`. */
-class Halt {
-  constructor(readonly error: Error) {}
-}
-
-export function durableTool({ task, calls }: Agent, name: string, tool: Marked): Tool {
-  const { execute, [PLACE]: place = {} } = tool;
-  const inputSchema = calls.schemaOf(name);
-  if (!execute) return { ...tool, inputSchema };
+export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
+  const { task, calls, halt } = agent;
+  const { execute, [PLACE]: place } = tool;
+  const checked = { ...tool, inputSchema: calls.schemaOf(name), needsApproval: approvalOf(agent, name, tool.needsApproval) };
+  if (!execute) return checked;
+  noteUse(task, execute);
   /** The stored results of `toModelOutput`, by the id of the call. */
   const modelOutputs = new Map<string, unknown>();
   const run = async (input: unknown, call: ToolCall): Promise<unknown> => {
@@ -51,33 +50,33 @@ export function durableTool({ task, calls }: Agent, name: string, tool: Marked):
   };
   const step = async (input: unknown, call: ToolCall, options: ToolStepOptions): Promise<unknown> => {
     const { toolCallId } = call;
+    let hasRun = false;
     const work = async ({ signal }: StepContext): Promise<unknown> => {
+      hasRun = true;
       const output = await run(input, { ...call, abortSignal: signal }).catch(fail);
       return pack(output, options.result !== undefined, tool.toModelOutput && (() => tool.toModelOutput?.({ toolCallId, input, output })));
     };
-    const { output, modelOutput } = unpack(await task.step(calls.stepOf(name, call), work, { ...options, finalFailure: true }));
-    modelOutputs.set(toolCallId, modelOutput);
-    return output;
+    try {
+      const { output, modelOutput } = unpack(await task.step(calls.stepOf("tool", name, call), work, { ...options, finalFailure: true }));
+      modelOutputs.set(toolCallId, modelOutput);
+      return output;
+    } catch (error) {
+      hasRun ||= isForHandler(error);
+      throw isForHandler(error) ? error : toolError(error);
+    } finally {
+      if (!hasRun && !place && mayBelongToRun(execute)) task.warn(skipped(name));
+    }
   };
   return {
-    ...tool,
-    inputSchema,
-    async execute(input, call) {
+    ...checked,
+    execute: halt.guard((input: unknown, call: ToolCall) => {
       const refusal = refusalOf(task, call.abortSignal);
-      if (refusal) return new Halt(refusal);
-      try {
-        return await (place === "handler" ? run(input, call) : step(input, call, place));
-      } catch (error) {
-        if (isForHandler(error)) return new Halt(error);
-        throw place === "handler" ? error : toolError(error);
-      }
-    },
+      if (!refusal) return place === "handler" ? run(input, call) : step(input, call, place ?? {});
+      halt.raise(refusal);
+      throw refusal;
+    }),
     toModelOutput(result) {
       const { output } = result;
-      if (output instanceof Halt) {
-        calls.halt(output.error);
-        return { type: "json", value: null };
-      }
       if (tool.toModelOutput) return modelOutputs.get(result.toolCallId) ?? tool.toModelOutput(result);
       return typeof output === "string" ? { type: "text", value: output } : { type: "json", value: JSON.parse(JSON.stringify(output) ?? "null") as unknown };
     },
@@ -96,9 +95,9 @@ function incompleteInput(name: string): Error {
   return new WrongVersion(`the schema of the tool '${name}' now refuses a stored input, whose objects only that schema can create; accept that input again, and create them in 'execute'`);
 }
 
-/** Returns whether an error is for the handler. A model would answer an unknown outcome with a second call. A wait and a lost lease throw nothing. */
-function isForHandler(error: unknown): error is Error {
-  return causesOf(error).some((it) => it instanceof Cancelled || it instanceof WrongVersion || isOutcomeUnknown(it) || it.name === "RunEnded");
+function skipped(name: string): string {
+  return `a replay skips the tool '${name}', which seems to be made inside the handler, so its changes to the handler's variables are lost;` +
+    " if it makes such changes, wrap it in inHandler and put its I/O into steps, and otherwise mark it with asStep(tool, {})";
 }
 
 /** Returns a tool's result. That is the last value if the tool yields preliminary ones. */

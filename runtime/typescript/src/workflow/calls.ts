@@ -345,6 +345,10 @@ export class Calls implements TaskContext {
     return scopes.run({ owner: this.#flow.host }, () => Promise.reject(reason));
   }
 
+  warn(warning: string): void {
+    if (!this.#flow.host.isOver) this.#flow.values.warnings.add(String(warning));
+  }
+
   progress(note: string): void {
     const { host } = this.#flow;
     if (!host.isOver) scopes.run(undefined, () => host.run.progress(note));

@@ -59,6 +59,7 @@ export function kind<P = unknown, R = unknown>(name: string, options: KindOption
   checkSchemas(what, options.payload, options.result);
   const { retries = 10, backoff = { first: 200, longest: 30_000 }, timeout, errors = [] } = options;
   checkRange(`the retries of ${what}`, retries, 0, 100);
+  checkBackoff(what, backoff);
   checkRange(`the first pause of ${what} in ms`, millis(backoff.first), 1, millis(backoff.longest));
   checkRange(`the longest pause of ${what} in ms`, millis(backoff.longest), 1, millis("30d"));
   if (timeout !== undefined) checkRange(`the time-out of ${what} in ms`, millis(timeout), 100, millis("30d"));
@@ -99,6 +100,11 @@ export function checkName(name: unknown): string {
 export function checkRange(what: string, value: number, least: number, most: number): number {
   if (Number.isInteger(value) && value >= least && value <= most) return value;
   throw new InvalidValue(`${what} cannot be ${inspect(value)}; choose ${least} to ${most}`);
+}
+
+export function checkBackoff(what: string, backoff: Partial<Backoff> | null): void {
+  if (backoff?.first !== undefined && backoff.longest !== undefined) return;
+  throw new InvalidValue(`the 'backoff' of ${what} cannot be ${inspect(backoff)}; give two durations, as in { first: "1s", longest: "1m" }`);
 }
 
 export function checkOptions(what: string, options: unknown, known: readonly string[]): void {

@@ -3,7 +3,7 @@
 import { type Duration, durationText, timeText } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
 import { checkHeaders, type TaskHeaders } from "./headers.js";
-import { type Backoff, checkOptions } from "./kinds.js";
+import { type Backoff, checkBackoff, checkOptions } from "./kinds.js";
 
 export interface Limit {
   readonly key: string;
@@ -81,6 +81,7 @@ const FIELDS: Record<keyof TaskOptions, { name?: string; write?: (value: never) 
 /** Translates options into the fields of POST /v1/tasks, without kind and payload. Throws InvalidValue. */
 export function taskFields(options: TaskOptions): Record<string, unknown> {
   checkOptions("a task", options, Object.keys(FIELDS));
+  if (options.backoff !== undefined) checkBackoff("a task", options.backoff);
   const fields: Record<string, unknown> = {};
   for (const [option, value] of Object.entries(options)) {
     const { name = option, write } = FIELDS[option as keyof TaskOptions];

@@ -26,6 +26,7 @@ export class Door {
   call<T>(body: () => T): T | undefined {
     const { host, cancels } = this.flow;
     const { scope } = host;
+    if (scope?.onTaskCall) return void scope.onTaskCall();
     if (scope?.step) {
       const why = `step '${scope.step.name}' uses its task, but a replay skips the work of a step; make that call in the handler`;
       if (!host.isOver) host.refuse(why);
@@ -53,6 +54,7 @@ export class Door {
   }
 
   park(): Promise<never> {
+    if (this.flow.host.scope?.onTaskCall) return new Promise(ignore);
     this.onPark();
     return this.turns.park();
   }

@@ -15,6 +15,7 @@ export interface Scope {
   readonly owner: Owner;
   readonly isShielded?: boolean;
   readonly step?: StepContext;
+  readonly onTaskCall?: () => void;
 }
 
 export const scopes = new AsyncLocalStorage<Scope | undefined>();

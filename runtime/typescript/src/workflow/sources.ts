@@ -58,6 +58,7 @@ export interface StepPlan {
   readonly isShielded: boolean;
   readonly isFinal: boolean;
   readonly isAtMostOnce: boolean;
+  readonly onTaskCall?: () => void;
   /** Whether the step itself names 0 retries. */
   readonly hasOwnZero: boolean;
   /** The async context of the call, in which the work runs. */

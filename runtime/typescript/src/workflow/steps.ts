@@ -254,7 +254,7 @@ export class Steps {
 
   /** Calls the work of a step. Resolves when that has returned, and its outcome is kept. */
   private work(source: Step): Promise<void> {
-    const { name, plan: { work, timeoutMillis, context, isAtMostOnce } } = source;
+    const { name, plan: { work, timeoutMillis, context, isAtMostOnce, onTaskCall } } = source;
     const { run } = this.host;
     const step = new Try(name, isAtMostOnce && this.mayEndLate(source), this);
     let hasExpired = false;
@@ -272,7 +272,7 @@ export class Steps {
       return !hasExpired;
     };
     const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
-    const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step }, call);
+    const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step, onTaskCall }, call);
     const working = context ? context.runInAsyncScope(inScope) : inScope();
     this.tries.set(step, working);
     return working.then(

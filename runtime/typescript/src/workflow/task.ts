@@ -57,6 +57,8 @@ export interface StepOptions<T> {
   readonly finalFailure?: boolean;
   /** Never starts the step twice. After a crash during its work, the step fails with OutcomeUnknown. Implies `finalFailure`. */
   readonly atMostOnce?: boolean;
+  /** Learns that the work has made a call that only the handler may make. That call then does nothing and never ends, instead of failing the task. */
+  readonly onTaskCall?: () => void;
 }
 
 export interface ChildOptions extends Omit<TaskOptions, "id"> {
@@ -157,7 +159,7 @@ export interface Task {
   progress(note: string): void;
 }
 
-/** A handler's task, with its headers, time and chance as steps, checkpoints, `giveUp` and `winner`. `Task` lacks these, so that a test's own `Task` stays valid. */
+/** A handler's task, with its headers, time and chance as steps, checkpoints, `giveUp`, `warn` and `winner`. `Task` lacks these, so that a test's own `Task` stays valid. */
 export interface TaskContext extends Task {
   /** The headers from the start of the task, and for a child also those of its parent. */
   readonly headers: TaskHeaders;
@@ -175,6 +177,8 @@ export interface TaskContext extends Task {
    * A try that works now goes on, but the task does not wait for it.
    */
   giveUp(step: Pending<unknown>): void;
+  /** Adds a line to the task's warnings and to the worker's log, also inside a step. A repeated line counts once. */
+  warn(warning: string): void;
   /**
    * Waits for the task that has superseded a child, or for whichever task runs in its place in the end. Fails as that task does.
    *

@@ -59,14 +59,14 @@ test("a new tool does not run for an old call", limit, async (t) => {
   assert.deepEqual(refunds.paid, []);
 });
 
-test("a call that is no longer denied does not get the step of another", limit, async (t) => {
+test("a denied call stays denied", limit, async (t) => {
   const refunds = new Refunds(1000);
   const { model } = await provider(t, turns([...REFUNDS, WAIT]));
   let deniedCents = 500;
   const toolApproval = { refund: ({ cents }: { cents: number }) => (cents === deniedCents ? "denied" : undefined) } as const;
   const text = await resultAfter(() => (deniedCents = 0), async (_, task) =>
     (await durable(task, generateText)({ ...chat, model, tools: { refund: refunds.tool, approve }, toolApproval })).text);
-  assert.deepEqual([text, refunds.paid], ["paid 500|paid 50|yes", [50, 500]]);
+  assert.deepEqual([text, refunds.paid], ["Tool call execution denied.|paid 50|yes", [50]]);
 });
 
 test("generated defaults and refinements stay, and objects of classes arrive whole", limit, async (t) => {

@@ -2,7 +2,7 @@
 import { generateText, isStepCount, type LanguageModel, streamText, ToolLoopAgent, type ToolSet } from "ai";
 import { z } from "zod";
 import { type AgentOptions, durable } from "../../src/ai-sdk/index.js";
-import { type ContextHandler, kind, type StreamEvent, type Task, type TaskHandle, withdraws } from "../../src/index.js";
+import { type ContextHandler, kind, type KindOptions, type StreamEvent, type Task, type TaskHandle, withdraws } from "../../src/index.js";
 import { WorkflowKit } from "../../src/testing/index.js";
 
 export const limit = { timeout: 60_000 };
@@ -21,15 +21,15 @@ export const WAYS = Object.entries<Way>({
 });
 
 /** Starts a task in a kit that replays its handler after every step. */
-export async function start(handler: ContextHandler): Promise<{ kit: WorkflowKit; task: TaskHandle<unknown> }> {
+export async function start(handler: ContextHandler, options?: KindOptions<unknown, unknown>): Promise<{ kit: WorkflowKit; task: TaskHandle<unknown> }> {
   const kit = new WorkflowKit({ replayEveryStep: true });
-  const chat = kind("chat");
+  const chat = kind("chat", options);
   kit.worker.handle(chat, handler);
   return { kit, task: await kit.client.start(chat, null) };
 }
 
-export async function resultOf(handler: ContextHandler): Promise<unknown> {
-  return (await start(handler)).task.result();
+export async function resultOf(handler: ContextHandler, options?: KindOptions<unknown, unknown>): Promise<unknown> {
+  return (await start(handler, options)).task.result();
 }
 
 /** Returns the text that a reader is left with. */

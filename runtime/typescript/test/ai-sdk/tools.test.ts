@@ -33,7 +33,7 @@ for (const [way, run] of WAYS) {
     const plain = await generateText({ model, tools, prompt: "plain", stopWhen: isStepCount(2) });
     const { task } = await start((_, it) => run(it, { model, tools }));
     assert.deepEqual((await task.result() as string).split("|").sort(), plain.text.split("|").sort());
-    assert.equal((await task.describe()).warnings, undefined);
+    assert.match(String((await task.describe()).warnings), /^[^,]*lacks the class Declined[^;]*;[^;]*$/);
   });
 
   test(`${way} waits for a signal, a vote and a child while another tool runs once`, limit, async (t) => {
