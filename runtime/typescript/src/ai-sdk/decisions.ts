@@ -18,8 +18,8 @@ export function markPure(condition: unknown): void {
 }
 
 /** Returns a copy of a callback that each replay calls again. */
-export function asHandlerCode(callback: Callback): Callback {
-  const copy: Callback = (...args) => callback(...args);
+export function asHandlerCode(callback: object): object {
+  const copy: Callback = (...args) => (callback as Callback)(...args);
   handlerCode.add(copy);
   return copy;
 }

@@ -6,7 +6,7 @@ import { approvalOf, asHandlerCode } from "./decisions.js";
 import { isForHandler, toolError, toolFailure } from "./failures.js";
 import { type Agent, refusalOf } from "./options.js";
 import { pack, unpack } from "./results.js";
-import type { Callback, Tool, ToolCall } from "./sdk.js";
+import type { Tool, ToolCall } from "./sdk.js";
 
 /** A tool has no retries by default, because the model is told of its failure. */
 export type ToolStepOptions = Pick<StepOptions<unknown>, "retries" | "backoff" | "timeout" | "atMostOnce" | "result">;
@@ -21,7 +21,7 @@ interface Marked extends Tool {
 
 /** Returns a copy of a tool or a callback that runs as handler code. It may wait and start children, and its I/O belongs in steps. */
 export function inHandler<T extends object>(tool: T): T {
-  return typeof tool === "function" ? (asHandlerCode(tool as Callback) as T) : { ...tool, [PLACE]: "handler" };
+  return typeof tool === "function" ? (asHandlerCode(tool) as T) : { ...tool, [PLACE]: "handler" };
 }
 
 /** Returns a copy of a tool whose step has these options. */

@@ -33,7 +33,7 @@ test("a provider's failure reaches onError, and without that the handler", limit
 
 test("an unknown outcome is no result, and the handler can catch it", limit, async (t) => {
   const { model } = await provider(t, payThenRefuse);
-  type Result = ReturnType<typeof streamText<typeof unknown>>;
+  interface Result { consumeStream(): PromiseLike<void>; readonly fullStream: AsyncIterable<unknown>; readonly text: PromiseLike<string> }
   const readers = [(it: Result) => it.consumeStream(), (it: Result) => all(it.fullStream), (it: Result) => (void it.consumeStream(), it.text)];
   for (const read of readers) {
     const seen = new Set<string>();
