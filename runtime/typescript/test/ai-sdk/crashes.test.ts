@@ -31,22 +31,23 @@ const rounds = Array.from({ length: TURNS / ROUND }, (_, at) => ({ isStream: (fi
 /** A stage is the call of the model in a turn, or the tools of that turn. */
 const stageOf = (turn: number, isTool: boolean): number => 2 * turn + Number(isTool);
 
-/** The log of calls. A call may come again only if a kill or a 429 has hit its stage. */
+/** The log of calls. A call may come once more for each kill or 429 that has hit its stage. */
 class Calls {
   readonly faults: string[] = [];
-  readonly made = new Set<string>();
-  private readonly open = new Set<string>();
+  /** How often each call is made. A request of a killed worker may arrive after its death. */
+  readonly made = new Map<string, number>();
   private stage = 0;
+  private hits = 0;
 
   add(stage: number, name: string): void {
-    if (stage < this.stage || this.open.has(name)) this.faults.push(`${name} is made again`);
-    this.stage = Math.max(stage, this.stage);
-    this.open.add(name);
-    this.made.add(name);
+    if (stage > this.stage) [this.stage, this.hits] = [stage, 0];
+    const earlier = this.made.get(name) ?? 0;
+    if (stage < this.stage || earlier > this.hits) this.faults.push(`${name} is made again`);
+    this.made.set(name, earlier + 1);
   }
 
   allowRepeat(): void {
-    this.open.clear();
+    this.hits++;
   }
 }
 
@@ -79,8 +80,8 @@ test(`an agent survives ${KILLS} kills in ${TURNS} turns (seed ${seed})`, { ...a
   const answers = new EventEmitter();
   let notBefore = 0;
   const kill = async (): Promise<undefined> => {
-    await replaceWorker();
     calls.allowRepeat();
+    await replaceWorker();
   };
   const model = await provider(t, (request, response) => {
     const turn = turnOf(request);
