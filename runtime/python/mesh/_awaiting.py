@@ -229,7 +229,8 @@ class _Driver:
             if has_woken or host.branches.release_cancels():
                 host.resume_turn()
                 continue
-            host.follow_time_limits()
+            if host.follow_time_limits():
+                continue
             if host.has_calls():
                 self._check_awaited()
                 self._stalled_since = None

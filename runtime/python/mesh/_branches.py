@@ -9,6 +9,7 @@ import dis
 import enum
 import functools
 import gc
+import sys
 import types
 from collections import deque
 from typing import Any, Callable, Iterator, NamedTuple
@@ -44,6 +45,7 @@ class _TimeLimit(NamedTuple):
     disarm: Callable[[], object]
     expire: Callable[[], object]
     is_active: Callable[[], bool]
+    branch: int = 0  # the number of the branch that has set it
 
 
 def _gathered(future: Any) -> Iterator[Any]:
@@ -149,6 +151,20 @@ def _is_entered(timeout: Any) -> bool:
     return "[active]" in repr(timeout)
 
 
+def _expiring_in(caller: types.FrameType | None) -> tuple[object, Any] | None:
+    """Returns the owner and the asyncio task of the time-out for which a frame cancels a task, if there is one."""
+    if caller and caller.f_globals.get("__name__") == "asyncio.timeouts":
+        return caller.f_locals["self"], caller.f_locals["self"]._task
+    if caller and caller.f_code.co_name == "_cancel_and_wait" and caller.f_back:  # wait_for() up to Python 3.11
+        if (waiter := caller.f_back.f_locals.get("waiter")) and not waiter.cancelled():
+            return waiter, asyncio.current_task()
+    return None
+
+
+def _number_of(task: object) -> int:
+    return task._number if isinstance(task, _Branch) else 0
+
+
 def _is_in_group(task: asyncio.Task[Any] | None) -> bool:
     return any(getattr(it, "__module__", "") == "asyncio.taskgroups" for it, _ in getattr(task, "_callbacks", ()) or ())
 
@@ -179,6 +195,8 @@ class _Branch(asyncio.Task[Any]):
             _module_of(it) == "asyncio.taskgroups" for it in _awaiting_chain(self._owner._coroutine_of(self)))
 
     def cancel(self, msg: Any = None) -> bool:
+        if self._owner.on_expiry and (expiring := _expiring_in(sys._getframe().f_back)):
+            self._owner.on_expiry(expiring[0], _number_of(expiring[1]))
         if self.done() or not (self._owner.may_hold_cancel() and self._must_hold()):
             return super().cancel(msg)
         self._owner.held[self] = msg
@@ -279,6 +297,7 @@ class _Branches:
         self.may_hold_cancel = may_hold_cancel
         self.is_cancel_early = is_cancel_early
         self.held: dict[_Branch, Any] = {}  # the branches with a held cancel, each with its message
+        self.on_expiry: Callable[[object, int], None] | None = None  # gets a time-out's owner and branch
         self._on_failure = on_failure
         self._failed: list[asyncio.Task[Any]] = []
         self.context = contextvars.copy_context()
@@ -317,6 +336,7 @@ class _Branches:
         if not self._tasks <= {self.main} or (self.main and not self.main.done()):
             return False
         self.main, self.may_hold_cancel, self.is_cancel_early, self._on_failure = None, bool, bool, bool
+        self.on_expiry = None
         self._known.clear()
         del self.context
         return True
@@ -358,7 +378,8 @@ class _Branches:
     def time_limits(self, tasks: list[asyncio.Task[Any]]) -> list[_TimeLimit]:
         """Returns the running time-outs of some branches, in the order in which asyncio has numbered those."""
         in_order = sorted(tasks, key=lambda it: (len(it.get_name()), it.get_name()))
-        return [it for task in in_order for it in _time_limits_in(self._coroutine_of(task))]
+        return [it._replace(branch=_number_of(task)) for task in in_order
+                for it in _time_limits_in(self._coroutine_of(task))]
 
     def _coroutine_of(self, task: asyncio.Task[Any]) -> Any:
         return self.handler if task is self.main else task.get_coro()
@@ -380,6 +401,8 @@ class _Branches:
             if _module_of(chain[-2]) == "asyncio.tasks":  # as_completed()
                 return _Awaits.BRANCH
             self._readers[task] = _package_of(chain[-2])
+        elif len(chain) > 2 and _module_of(chain[-2]) == "asyncio.queues":  # join() waits for a branch in the same way
+            self._readers[task] = _package_of(chain[-3])
         return _Awaits.LOOKUP
 
     def _is_of_library(self, coroutine: Any) -> bool:

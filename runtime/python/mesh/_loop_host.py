@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 import math
 import time
+import zlib
 from typing import Any, Awaitable, Callable, cast
 
 from ._background import _running_loop
-from ._branches import _Awaits, _Branch, _Branches, _is_in_group, _OwnFuture, _time_limits_in, _TimeLimit
+from ._branches import _Awaits, _Branch, _Branches, _is_in_group, _OwnFuture, _TimeLimit
 from ._entries import _EntryKind
 from ._errors import Cancelled, _Left
 from ._flow import _Flow
@@ -34,6 +35,7 @@ class _LoopHost(_Host):
         super().__init__(flow.turns)
         self.branches = _Branches(self.wake, lambda: not (self.is_over or self._is_between_turns),
                                   self._is_cancel_early)
+        self.branches.on_expiry = self._note_expiry
         self.may_have_branches = False
         self.is_main_in_call = False
         self.is_over = False
@@ -44,6 +46,9 @@ class _LoopHost(_Host):
         self._open_requests = 0  # of the handler's calls
         self._futures: dict[_Wait, _OwnFuture] = {}
         self._limits: dict[_Wait, _TimeLimit] = {}
+        self._turn_count = 0
+        self._passed: set[str] = set()  # the places of noted time-outs that lie behind this run
+        self._timed_out: object = None  # the owner of the time-out that a timer or the note has ended last
         self._strays: set[asyncio.Task[Any]] = set()  # the branches whose lookups have outlasted the patience
         self._bell: asyncio.Future[None] | None = None
         self._is_shaken = False  # whether a call has come between two turns
@@ -246,8 +251,9 @@ class _LoopHost(_Host):
         outcome = _outcome_of(self.turns.finish, wait)
         self._run.check_goes_on()
         self.begin_turn(wait.is_time_limit)
+        self._turn_count += 1
         if wait.is_time_limit:
-            self.branches.context.run(self._limits.pop(wait).expire)
+            self._expire(self._limits.pop(wait))
         else:
             _settle(self._futures.pop(wait), outcome)
         return True
@@ -266,19 +272,53 @@ class _LoopHost(_Host):
             await self.pause(self.FIRST_POLL)
         return True
 
-    def follow_time_limits(self) -> None:
-        """Replaces each time-out of asyncio around a call by a timer of the task, which outlasts the run."""
+    def _expire(self, limit: _TimeLimit) -> None:
+        self._timed_out = limit.owner
+        self.branches.context.run(limit.expire)
+
+    def _note_expiry(self, owner: object, branch: int) -> None:
+        """Notes a time-out that the loop's clock has ended, because a faster replay may get to a call inside it."""
+        if owner is not self._timed_out and not self.is_over and self._flow.history.is_at_end():
+            self._flow.names.note_expiry(f"{self._turn_count}:{branch:x}")
+
+    def _repeat_expiry(self, found: list[_TimeLimit]) -> bool:
+        """Ends a time-out that has expired in an earlier run before the present calls. Returns whether there is one."""
+        names = self._flow.names
+        for limit in sorted([*found, *self._limits.values()], key=lambda it: it.deadline) if self._futures else ():
+            noted = names.calls_after_expiry(place := f"{self._turn_count}:{limit.branch:x}")
+            if noted is None or place in self._passed or limit.owner is self._timed_out:
+                continue
+            calls = zlib.crc32(" ".join(sorted(it.call for it in self._futures)).encode())
+            if calls == noted or self._flow.history.is_at_end():
+                names.note_expiry(place, calls)
+                self._passed.add(place)
+                continue
+            for wait in [wait for wait, it in self._limits.items() if it is limit]:
+                self.drop(wait)
+            limit.disarm()
+            self.begin_turn(is_time_out=True)
+            self._expire(limit)
+            return True
+        return False
+
+    def follow_time_limits(self) -> bool:
+        """Replaces each time-out of asyncio around a call by a timer of the task, which outlasts the run.
+
+        Returns whether it has woken a branch instead.
+        """
         flow, branches, found = self._flow, self.branches, []
         if self._futures and self._is_watching():
             found = branches.time_limits([task for task, awaits in branches.suspended().items()
                                           if awaits in (_Awaits.CALL, _Awaits.BRANCH)])
-        elif self._futures:
-            found = list(_time_limits_in(branches.handler))
+        elif self._futures and branches.main:
+            found = branches.time_limits([branches.main])
         if not (found or self._limits):
-            return
+            return False
         for wait, limit in list(self._limits.items()):
             if not limit.is_active() or any(it.owner is limit.owner for it in found):
                 self.drop(wait)
+        if self._repeat_expiry(found):
+            return True
         for limit in found:
             limit.disarm()
             flow.cancels.shields = 1  # a cancel goes to the call inside
@@ -288,6 +328,7 @@ class _LoopHost(_Host):
             wait.is_time_limit, self._limits[wait] = True, limit
         for wait in self._limits:
             wait.shields = min((it.shields for it in self._futures), default=1)
+        return False
 
     def drop(self, wait: _Wait) -> None:
         """Ends a wait without a turn. Its steps go on."""

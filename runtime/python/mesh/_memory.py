@@ -9,12 +9,16 @@ import time
 from datetime import datetime
 from typing import Any, AsyncGenerator, Callable, Generic, Iterable, Literal, Mapping
 
+from ._additions import _split_additions
 from ._errors import _LIBRARY, MeshError
 from ._json_forms import _write
+from ._losses import _log_once
 from ._modes import _Async, _call, _calls, _Plain
+from ._packing import _first_losses
 from ._routes import _query, _route, _time_field
 from ._transport import _Answer, _Call, _Peers
 from ._typed import _iso, _read_as
+from ._unknown_fields import _UnknownFields
 from ._values import Json, Seconds, T, _bytes_of, _field
 from ._watches import _Watch
 
@@ -98,20 +102,22 @@ class _Memory(Generic[T]):
         if_version: raises VersionMismatch unless the key has this version; 0 stands for no entry
         ttl, session: the entry ends after this time, or with this session of a Lock
         """
-        return await self._put(key, value, if_version, ttl, session)
+        return await self._put(key, _write(value), if_version, ttl, session)
 
     @_call
     async def update(self, key: str, change: Callable[[T], T], *, default: T, ttl: Seconds | None = None) -> T:
         """Replaces a value by change(value), and returns that. Starts again if another write comes between.
+
+        Fields of the stored value that the memory's type does not know stay.
 
         default: stands for a missing value
         """
         end, pause = time.monotonic() + self._client._patience, 0.005
         while True:
             old = await self._get(key, False)
-            new = change(old.value if old else copy.deepcopy(default))
+            new, data = self._changed(old, change) if old else (new := change(copy.deepcopy(default)), _write(new))
             try:
-                await self._put(key, new, old.version if old else 0, ttl, None)
+                await self._put(key, data, old.version if old else 0, ttl, None)
                 return new
             except VersionMismatch:
                 if time.monotonic() >= end:
@@ -167,6 +173,19 @@ class _Memory(Generic[T]):
                 for fields in await watch.read(timeout):
                     yield Change(fields, self._hint)
 
+    def _changed(self, old: Entry[T], change: Callable[[T], T]) -> tuple[T, bytes]:
+        """Returns the new value, and its data with the unknown fields of the old one."""
+        value, unknown = old.value, _UnknownFields()
+        if self._hint in (Any, bytes):
+            return (new := change(value)), _write(new)
+        unknown.remember(value, old.data)
+        new = change(value)
+        merged = unknown.merge(old.value, old.data, new, data := _write(new), self._hint)
+        for doubt in _first_losses(merged.doubts):
+            _log_once(doubt._replace(remedy="deploy the newer code, or change the object in place").describe(
+                f"a value in the memory '{self.namespace}'"))
+        return new, _split_additions(merged.data)[0] if merged.kept else data
+
     def _path_of(self, key: str, **parameters: Any) -> str:
         return _route("memory", self.namespace, key) + _query(**parameters)
 
@@ -178,9 +197,9 @@ class _Memory(Generic[T]):
         version, expires = answer.headers["etag"].removeprefix("W/").strip('"'), answer.headers.get("mesh-expires")
         return Entry({"key": key, "version": version, "expires": expires}, answer.value, self._hint)
 
-    async def _put(self, key: str, value: T, version: int | None, ttl: Seconds | None, session: str | None) -> int:
+    async def _put(self, key: str, data: bytes, version: int | None, ttl: Seconds | None, session: str | None) -> int:
         path = self._path_of(key, ttl=_time_field(ttl), session=session)
-        answer = await self._change(_Call("PUT", path, _write(value), headers=_condition_for(version)))
+        answer = await self._change(_Call("PUT", path, data, headers=_condition_for(version)))
         return int(answer.value["version"])
 
     async def _change(self, call: _Call) -> _Answer:

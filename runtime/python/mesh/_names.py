@@ -14,6 +14,7 @@ from ._old_releases import _Feature
 from ._run import _storing
 
 _USE_IN_NOTE = re.compile(r"(\d{1,9})([=~*])(\S+)")
+_EXPIRED = "mesh.expired:"
 
 
 class _CallNames:
@@ -21,10 +22,11 @@ class _CallNames:
 
     The note CALLS has a line for each name: its entry, and then for each use its number, its mark and its
     fingerprints, like 2*FP,FP. The word 0=? says that the order of concurrent branches has decided which call has got
-    an entry.
+    an entry. A line that begins with mesh.expired is about a time-out of asyncio.
     """
 
     MAX_NOTE_BYTES = 4 * 1024
+    MAX_EXPIRIES = 20  # leaves most of the note to the calls
 
     def __init__(self, history: _History, numbers_repeats: bool, warn: Callable[[str], None]) -> None:
         self.used: set[str] = set()  # entries
@@ -83,6 +85,20 @@ class _CallNames:
             self._is_changed = False
             note = "".join([f"{entry}{''.join(words.values())}\n" for entry, words in self._words.items()])
             self._history.unsent.add_rider(_storing(_EntryKind.CALLS.entry(), note.encode()))
+
+    def note_expiry(self, place: str, calls: int = 0) -> None:
+        """Notes a time-out that has expired outside calls. A second note for its place always fits.
+
+        calls: a checksum of the calls that the run has then awaited inside another time-out
+        """
+        has_room = sum(it.startswith(_EXPIRED) for it in self._words) < self.MAX_EXPIRIES
+        if (has_room or _EXPIRED + place in self._words) and self._run.has(_Feature.FINGERPRINTS):
+            self._note(_EXPIRED + place, 0, _Use("=", [f"{calls:08x}"]))
+
+    def calls_after_expiry(self, place: str) -> int | None:
+        """Returns None if no time-out has expired at a place."""
+        words = self._words.get(_EXPIRED + place)
+        return int(words[0][-8:], 16) if words else None
 
     def checked(self, name: str) -> str:
         try:

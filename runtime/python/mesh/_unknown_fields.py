@@ -1,4 +1,4 @@
-"""Keeps the fields of a key's state that the code does not know."""
+"""Keeps the fields of a key's state, or of a value in the memory, that the code does not know."""
 
 from __future__ import annotations
 

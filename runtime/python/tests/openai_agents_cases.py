@@ -34,6 +34,11 @@ class Cart:
     lock: Any = dataclasses.field(default_factory=threading.Lock)
 
 
+@dataclasses.dataclass
+class Number:
+    n: int
+
+
 def calling(*tools: str, **arguments: Any) -> Answer:
     return Answer(calls=[(f"call_{at}", it, arguments) for at, it in enumerate(tools)])
 
@@ -54,6 +59,8 @@ async def plain(agent: Agent[Any], text: str = "Hello", **options: Any) -> Any:
 
 
 class Case(unittest.TestCase):
+    retries = 0  # of the kind
+
     def setUp(self) -> None:
         logging.disable()
         self.addCleanup(logging.disable, logging.NOTSET)
@@ -84,7 +91,8 @@ class Case(unittest.TestCase):
         return function_tool(call, name_override=name, **options)
 
     def start(self, body: Callable[[mesh.AsyncTask], Awaitable[Any]], **options: Any) -> str:
-        kind, self.worker = mesh.Kind(f"agent-{uuid.uuid4().hex}", retries=0), mesh.Worker(lease=3, grace=0)
+        kind = mesh.Kind(f"agent-{uuid.uuid4().hex}", retries=self.retries)
+        self.worker = mesh.Worker(lease=3, grace=0)
 
         @self.worker.handle(kind)
         async def handle(task: mesh.AsyncTask) -> Any:
@@ -131,6 +139,21 @@ class Models(Case):
     def test_only_the_step_retries(self) -> None:
         refusals = [Answer(status=503), *[Answer(status=429, headers={"Retry-After": "0"})] * 20]
         self.assertEqual([429, "code_429", 3], self.failure_of(self.agent("ann", *refusals)))
+
+    def test_an_answer_that_the_sdk_would_refuse_is_asked_for_again(self) -> None:
+        async def body(task: mesh.AsyncTask) -> Any:
+            try:
+                return await run(agent)
+            except agents.ModelBehaviorError:
+                return "invalid"
+
+        handoff = agents.handoff(Agent("bob"), on_handoff=lambda context, number: None, input_type=Number)
+        for run in (plain, streamed):  # noqa: B007
+            bad = [Answer("oops"), calling("unknown"), calling("transfer_to_bob")]
+            agent = self.agent("ann", *bad, Answer('{"response": {"n": 1}}'), output_type=Number, handoffs=[handoff])
+            self.assertEqual({"n": 1}, self.run_handler(body, backoff=(3600, 3600)))
+        agent = self.agent("ann", output_type=Number)
+        self.assertEqual("invalid", self.run_handler(body, retries=1))
 
     def test_a_429_sets_the_pause(self) -> None:
         for header in ({"retry-after-ms": "5"}, {"Retry-After": "Wed, 21 Oct 2015 07:28:00 GMT"}):
@@ -235,21 +258,6 @@ class Tools(Case):
         self.assertEqual(["book"], self.run_handler(body))
         self.assertEqual(["Tool 'hang' timed out after 0.1 seconds."], outputs_in(self.requests[1][1]))
 
-    def test_only_handler_code_changes_the_context(self) -> None:
-        @function_tool
-        async def add(context: agents.RunContextWrapper[Cart]) -> None:
-            with context.context.lock:
-                context.context.items.append("book")
-
-        async def body(task: mesh.AsyncTask) -> Any:
-            await plain(agent, context=(cart := Cart([])))
-            return cart.items
-
-        agent = self.agent("ann", calling("add", "read"), tools=[in_handler(add), self.tool("read")])
-        self.assertEqual(["book"], self.run_handler(body))
-        agent = self.agent("ann", calling("add"), tools=[add])
-        self.assertRaisesRegex(mesh.NotCompleted, "has changed the context", self.run_handler, body)
-
     def test_an_approval_resumes_from_the_state(self) -> None:
         async def body(task: mesh.AsyncTask) -> Any:
             result = await plain(agent)
@@ -271,6 +279,17 @@ class Runs(Case):
             self.assertEqual("None step", self.run_handler(lambda _, it=agent: streamed(it)))
             self.assertEqual((4, "None step"), (len(self.requests), self.shown()))
         self.assertEqual(2, self.ran.count("step"))
+
+    def test_a_callback_for_the_stream_of_an_agent_as_a_tool_makes_steps(self) -> None:
+        async def body(task: mesh.AsyncTask) -> Any:
+            async def show(it: Any) -> None:
+                if it["event"].type == "run_item_stream_event":
+                    await task.step("show", self.ran.append, it["event"].name)
+
+            return await plain(agent.clone(tools=[inner.as_tool("ask", None, on_stream=show)]))
+
+        inner, agent = self.agent("bob"), self.agent("ann", calling("ask", input="Hi"))
+        self.assertEqual(("Hi", ["message_output_created"]), (self.run_handler(body), self.ran))
 
     def test_runs_and_tasks_share_an_agent(self) -> None:
         async def body(task: mesh.AsyncTask) -> Any:

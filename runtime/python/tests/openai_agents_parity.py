@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import decimal
-import threading
 from typing import Any
 from unittest import mock
 
@@ -20,24 +19,6 @@ from scripted_openai import Answer
 
 class Quote(pydantic.BaseModel):
     price: decimal.Decimal
-
-
-class Basket:
-    def __init__(self, inner: Any = None) -> None:
-        self.items: list[str] = []
-        self.inner, self.lock = inner, threading.Lock()
-
-
-class SlottedBasket:
-    __slots__ = ("items",)
-
-    def __init__(self) -> None:
-        self.items: list[str] = []
-
-
-class Service(Basket):
-    def __deepcopy__(self, memo: Any) -> Service:
-        return self
 
 
 class Approvals(Case):
@@ -130,7 +111,7 @@ class Objects(Case):
             self.assertRaisesRegex(RuntimeError, "invoke_function_tool", _seams.install)
 
 
-class Contexts(Case):
+class Usages(Case):
     def test_usage_that_a_step_adds_is_replayed(self) -> None:
         @function_tool
         async def spend(context: agents.RunContextWrapper[Any]) -> int:
@@ -146,20 +127,6 @@ class Contexts(Case):
         self.assertEqual(["1007", "1007"], outputs_in(self.requests[1][1]))
         self.assertEqual([(4, 2014, 4)] * 2,
                          [(it.requests, it.total_tokens, len(it.request_usage_entries)) for it in usages])
-
-    def test_a_step_cannot_change_an_object_of_the_program(self) -> None:
-        @function_tool
-        def add(context: agents.RunContextWrapper[Any]) -> str:
-            (getattr(context.context, "inner", None) or context.context).items.append("book")
-            return "added"
-
-        def run_with(context: Any) -> Any:
-            agent = self.agent("ann", calling("add"), tools=[add])
-            return self.run_handler(lambda _: plain(agent, context=context))
-
-        for context in (Basket(), SlottedBasket(), Basket(Basket())):
-            self.assertRaisesRegex(mesh.NotCompleted, "has changed the context", run_with, context)
-        self.assertEqual(("added", ["book"]), (run_with(Basket(service := Service())), service.items))
 
 
 class Calls(Case):
@@ -181,6 +148,39 @@ class Calls(Case):
             agent = self.agent("ann", calling("pay"), tools=[tool])
             self.assertEqual("unknown", self.run_handler(body))
         self.assertEqual((["pay"], 2), (self.ran, len(self.requests)))
+
+    def test_a_key_stays_in_retries_and_replays_and_differs_otherwise(self) -> None:
+        async def pay() -> None:
+            keys.append(current_call().key)
+            if len(keys) == 1:
+                raise ConnectionError("the bank is away")
+
+        async def wait() -> None:
+            replayed.add(current_call().key)
+
+        async def body(task: mesh.AsyncTask) -> Any:
+            result = await plain(agent)
+            if task.payload is None:
+                await task.sleep(0.01)
+                await task.continue_as_new("again")
+            return result
+
+        keys: list[str] = []
+        replayed: set[str] = set()
+        turn = calling("pay", "wait")
+        agent = self.agent("ann", turn, Answer("done"), turn, tools=[self.tool("pay", pay, failure_error_function=None),
+                                                                     in_handler(self.tool("wait", wait))])
+        self.retries = 1
+        self.run_handler(body)
+        self.assertEqual((3, keys[0], 2, 4), (len(keys), keys[1], len(replayed), len({*keys, *replayed})))
+
+    def test_the_tools_of_an_agent_inside_a_step_share_no_key(self) -> None:
+        async def pay() -> str:
+            return current_call().key
+
+        inner = self.agent("bob", calling("pay", "pay"), tools=[self.tool("pay", pay)])
+        agent = self.agent("ann", calling("ask"), tools=[self.tool("ask", lambda: plain(inner))])
+        self.assertRaisesRegex(mesh.NotCompleted, "no key for idempotency", self.run_handler, lambda _: plain(agent))
 
     def test_a_deploy_that_changes_the_validation_swaps_no_results(self) -> None:
         def before(amount: int) -> str:

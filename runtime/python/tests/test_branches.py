@@ -125,6 +125,44 @@ class TimeOuts(Case):
         self.assertIsNone(self.start(handler, 0, payload=[600, 0.01]).result())
         self.assertRaisesRegex(mesh.NotCompleted, "TimeoutError", self.start(handler, 0, payload=[0.3, 600]).result)
 
+    def test_a_time_out_that_has_expired_in_a_lookup_expires_in_a_faster_replay(self) -> None:
+        async def block(work: Any, seconds: float) -> Any:
+            async with asyncio.timeout(seconds):
+                return await work
+
+        async def handler(task: mesh.AsyncTask) -> Any:
+            async def work() -> Any:
+                if has_call_before:
+                    await task.step("before", int)
+                if task.id not in self.effects:
+                    self.effects.append(task.id)
+                    await asyncio.sleep(600)
+                return await task.step("inside", self.pay)
+
+            try:
+                answer = await limited(work(), 0.1)
+            except asyncio.TimeoutError:
+                answer = "late"
+            told = await limited(task.step("tell", str, answer), 600)
+            await task.sleep(1)
+            return [answer, told]
+
+        for limited in (asyncio.wait_for, block)[:1 + (sys.version_info >= (3, 11))]:  # noqa: B007
+            for has_call_before in (False, True):  # noqa: B007
+                task = self.start(handler, 0)
+                self.assertEqual((["late", "late"], []), (task.result(), task.get().get("warnings", [])))
+        self.assertNotIn("pay", self.effects)
+
+    def test_a_time_out_around_a_mere_lookup_leaves_the_next_one_alone(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> Any:
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(asyncio.sleep(600), 0.01)
+            paid = await asyncio.wait_for(task.step("pay", self.pay), 600)
+            await task.sleep(1)
+            return paid
+
+        self.assertEqual("pay", self.start(handler, 0).result())
+
     def test_the_cancelled_loser_of_a_race_leaves_its_signal(self) -> None:
         async def race(task: mesh.AsyncTask) -> Any:
             both = [asyncio.ensure_future(it) for it in (approval(task), task.sleep(3600))]

@@ -272,6 +272,15 @@ class Async(Plain):
         await asyncio.gather(*[memory.update("p", lambda it: Point(it.x + 1), default=Point(0)) for _ in range(8)])
         self.assertEqual(Point(8), (await memory.get("p")).value)
 
+    async def test_an_update_keeps_the_fields_that_its_type_does_not_know(self) -> None:
+        plain = self.client.memory(self.name)
+        await plain.put("p", {"x": 1, "new": [1]})
+        await self.client.memory(self.name, Point).update("p", lambda it: Point(it.x + 1), default=Point(0))
+        self.assertEqual(b'{"x":2,"new":[1]}', (await plain.get("p")).data)
+        await plain.put("all", [{"x": 1, "new": "a"}, {"x": 2, "new": "b"}])
+        await self.client.memory(self.name, list[Point]).update("all", lambda it: [Point(3), it[1]], default=[])
+        self.assertEqual([{"x": 3}, {"x": 2, "new": "b"}], (await plain.get("all")).value)
+
     async def test_a_silent_peer_is_left_and_a_client_serves_several_loops(self) -> None:
         proxy = self.proxy()
         proxy.is_frozen, client = True, self.connect(proxy.url, URL)

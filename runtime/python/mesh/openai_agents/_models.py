@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import json
+import uuid
 from typing import Any, AsyncIterator, Awaitable, Callable, Iterator
 
 import agents
@@ -11,10 +13,11 @@ from openai.types import responses
 import mesh
 
 from ._places import Place, Run, Stored, handler_place
-from ._provider import try_once
+from ._provider import InvalidAnswer, try_once
 
 _CHUNK_CHARACTERS = 10_000  # fit the 64 KiB of a chunk, also if each needs an escape
 _KEPT_FIELDS = {"id", "created_at", "model", "object", "status", "incomplete_details", "output", "usage"}
+_PARAMETERS = ("system_instructions", "input", "model_settings", "tools", "output_schema", "handoffs")
 
 
 def get_model(find: Callable[..., agents.Model], *args: Any, **keywords: Any) -> agents.Model:
@@ -44,7 +47,7 @@ class DurableModel(agents.Model):
                     "total_tokens": usage.total_tokens, "input_tokens_details": _fields_of(usage.input_tokens_details),
                     "output_tokens_details": _fields_of(usage.output_tokens_details)}}}
 
-        stored, response = await self._step(place, run, request)
+        stored, response = await self._step(place, run, request, args, keywords)
         usage = agents.Usage(requests=stored.get("requests", 1), **dict(response.usage or ()))
         return agents.ModelResponse(response.output, usage, response.id, stored["request_id"])
 
@@ -58,14 +61,19 @@ class DurableModel(agents.Model):
         async def request(model: agents.Model) -> Stored:
             return await _read_stream(place, run, model.stream_response(*args, **keywords))
 
-        _, response = await self._step(place, run, request)
+        _, response = await self._step(place, run, request, args, keywords)
         for number, (kind, fields) in enumerate(_events_of(response)):
             yield kind.construct(sequence_number=number).model_copy(update=fields)  # keeps the items themselves
 
-    async def _step(self, place: Place, run: Run,
-                    request: Callable[[agents.Model], Awaitable[Stored]]) -> tuple[Stored, responses.Response]:
+    async def _step(self, place: Place, run: Run, request: Callable[[agents.Model], Awaitable[Stored]],
+                    args: tuple[Any, ...], keywords: dict[str, Any]) -> tuple[Stored, responses.Response]:
         async def work() -> Stored:
-            return {**await try_once(self._model, request), **({"input": run.input} if run.turn == 1 else {})}
+            answer = await try_once(self._model, request)
+            try:
+                _check(answer["response"]["output"], **dict(zip(_PARAMETERS, args, strict=False)), **keywords)
+            except agents.ModelBehaviorError as error:
+                raise InvalidAnswer(str(error), 0) from None
+            return {**answer, "salt": uuid.uuid4().hex, **({"input": run.input} if run.turn == 1 else {})}
 
         run.turn += 1
         stored = await place.call(f"{run.turn}-model").step(work, final_failure=True, **place.model_options)
@@ -74,8 +82,32 @@ class DurableModel(agents.Model):
                                     " have begun in another order; give each its own durable(task, name=...)")
         response = responses.Response.construct(**stored["response"])
         response._request_id = stored["request_id"]
+        run.salt = stored.get("salt", "")
         run.calls = [it for it in response.output if it.type == "function_call"]
         return stored, response
+
+
+def _check(output: list[Stored], *, tools: list[Any], output_schema: Any, handoffs: list[Any], **_: Any) -> None:
+    """Raises ModelBehaviorError for an answer that the SDK would refuse. A stored one would fail each retry."""
+    known = {it.name for it in tools} | ({"json_tool_call"} if output_schema else set())
+    needed = {it.tool_name: it.input_json_schema.get("required", ()) for it in handoffs}
+    for call in (it for it in output if it.get("type") == "function_call"):
+        if call["name"] not in known and call["name"] not in needed:
+            raise agents.ModelBehaviorError(f"Tool {call['name']} not found")
+        if needed.get(call["name"]) and not _has_fields(call["arguments"], needed[call["name"]]):
+            raise agents.ModelBehaviorError(f"Invalid JSON for the handoff {call['name']}: {call['arguments']}")
+    is_final = not any(it.get("type") in ("function_call", "mcp_approval_request") for it in output)
+    messages = [it for it in output if it.get("type") == "message"]
+    if is_final and messages and output_schema and not output_schema.is_plain_text():
+        if text := (messages[-1].get("content") or [{}])[-1].get("text"):
+            output_schema.validate_json(text)
+
+
+def _has_fields(text: str, names: list[str]) -> bool:
+    try:
+        return set(names) <= json.loads(text).keys()  # type: ignore[no-any-return]
+    except (ValueError, AttributeError):
+        return False
 
 
 async def _read_stream(place: Place, run: Run, events: Any) -> Stored:

@@ -22,7 +22,7 @@ _SCALARS = (type(None), bool, int, str, decimal.Decimal, uuid.UUID, datetime.dat
 
 
 def stored_form(output: Any, tool_call: Any, needs_object: bool) -> Stored:
-    if needs_object or _comes_back(output):
+    if needs_object or comes_back(output):
         return {"output": output}
     seen: Any = agents.ItemHelpers.tool_call_output_item(tool_call, output)["output"]
     if not isinstance(seen, str):  # parts with images or files, in the form that a tool may return
@@ -52,7 +52,13 @@ class _Text(str):
                                     " module and fits its annotations")
 
 
-def _comes_back(output: Any) -> bool:
+def is_scalar(value: Any) -> bool:
+    """Returns whether a value is storable and has no parts that could change."""
+    return type(value) in _SCALARS or type(value) in (bytes, datetime.timedelta) or (
+        type(value) is float and math.isfinite(value))
+
+
+def comes_back(output: Any) -> bool:
     try:
         return _is_storable(output)
     except Exception:  # a cycle, or a record that Pydantic cannot write or read

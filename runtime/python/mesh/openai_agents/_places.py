@@ -9,9 +9,11 @@ import dataclasses
 import hashlib
 import re
 import uuid
-from typing import Any, Awaitable, Callable, Iterator
+from typing import Any, Awaitable, Callable, ContextManager, Iterator
 
 import mesh
+
+from ._data import Program
 
 Stored = dict[str, Any]  # the result of a step
 
@@ -28,7 +30,7 @@ class Names:
     def __init__(self) -> None:
         self.inputs: set[str] = set()  # the digests of the inputs of its agents' runs
         self.cache_scope = uuid.uuid4().hex
-        self.packages: set[str] = set()  # the top-level packages that have called durable()
+        self.program = Program()
         self._uses: collections.Counter[str] = collections.Counter()
 
     def new(self, parent: str, part: str) -> str:
@@ -49,6 +51,7 @@ class Run:
     input: str  # a digest
     emits: bool
     turn: int = 0
+    salt: str = ""  # a random text that is stored with the latest response
     calls: list[Any] = dataclasses.field(default_factory=list)  # the tool calls of the latest response
 
     def part_of(self, call: Any) -> str:
@@ -71,9 +74,19 @@ class Place:
     run: Run | None = None
     is_call: bool = False
     is_step: bool = False
+    key: str = ""  # of a call that has one
 
     def call(self, part: str) -> Place:
-        return dataclasses.replace(self, name=self.names.new(self.name, part), is_call=True)
+        return dataclasses.replace(self, name=self.names.new(self.name, part), is_call=True, key="")
+
+    async def keyed_call(self, part: str) -> Place:
+        """Returns a call whose key follows from the response that has led to it. A resumed run may have none yet."""
+        async def draw() -> Stored:
+            return {"salt": uuid.uuid4().hex}
+
+        call = self.call(part)
+        salt = (self.run and self.run.salt) or (await call.call("key").step(draw))["salt"]
+        return dataclasses.replace(call, key=str(uuid.uuid5(uuid.UUID(salt), call.name)))
 
     async def step(self, work: Callable[[], Awaitable[Stored]], **options: Any) -> Stored:
         stored: Stored = await self.task.step(self.name, _Work(self, work).run, returns=Stored, **options)
@@ -110,6 +123,12 @@ def handler_place() -> Place | None:
     return None if place is None or place.is_step else place
 
 
+def without_key() -> ContextManager[None]:
+    """Keeps the key of a step from the tools of an agent inside that step, which would all get the same one."""
+    place = _current.get()
+    return inside(dataclasses.replace(place, key="")) if place else contextlib.nullcontext()
+
+
 def is_in_block() -> bool:
     """Returns whether the code runs inside durable(), as handler code or in a step."""
     return _current.get() is not None
@@ -127,13 +146,25 @@ def set_cache_scope(set_scope: Callable[[Any, str | None], None], context: Any, 
 class Call:
     """A call of a tool or a guardrail.
 
-    name: unique in the task, and the same in every replay. It suits a child or a vote, and with task.id a key
-        for idempotency
+    name: unique in the task, and the same in every replay. It suits a step, a child or a vote
     """
 
-    def __init__(self, task: mesh.AsyncTask, name: str) -> None:
+    def __init__(self, task: mesh.AsyncTask, name: str, key: str = "") -> None:
         self.task = task
         self.name = name
+        self._key = key
+
+    @property
+    def key(self) -> str:
+        """A UUID for idempotency: the same in each replay and retry of this call, and another one for any other call.
+
+        Raises PermanentFailure in a guardrail of the input, and in an agent that runs inside a step.
+        """
+        if not self._key:
+            raise mesh.PermanentFailure(
+                f"'{self.name}' is a guardrail of the input, or runs an agent inside its step, so there is no key for"
+                " idempotency; use in_handler, and in a guardrail take the key from task.uuid()")
+        return self._key
 
 
 def current_call() -> Call:
@@ -141,4 +172,4 @@ def current_call() -> Call:
     place = _current.get()
     if place is None or not place.is_call:
         raise RuntimeError("no tool or guardrail of a durable agent is running; run the agent inside durable(task)")
-    return Call(place.task, place.name)
+    return Call(place.task, place.name, place.key)

@@ -34,6 +34,10 @@ class _Throttled(ModelFailure, mesh.RetryAfter):
     """An answer that names the time of the next try."""
 
 
+class InvalidAnswer(ModelFailure, mesh.RetryAfter, agents.ModelBehaviorError):
+    """An answer that the SDK would refuse."""
+
+
 async def try_once(model: agents.Model, request: Callable[[agents.Model], Awaitable[Stored]]) -> Stored:
     """Raises a ModelFailure without a cause, because the history keeps causes, and these hold the request."""
     client = getattr(model, "_client", None)

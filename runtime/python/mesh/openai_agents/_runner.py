@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import sys
 import threading
@@ -14,7 +13,7 @@ from agents.run import AgentRunner, get_default_agent_runner, set_default_agent_
 
 import mesh
 
-from ._places import Names, Place, Run, digest, handler_place, inside
+from ._places import Names, Place, Run, digest, handler_place, inside, without_key
 from ._seams import install
 from ._tools import check_agents
 
@@ -38,7 +37,7 @@ def durable(task: mesh.AsyncTask, *, name: str = "", emit: bool = True, retries:
         if not isinstance(runner := get_default_agent_runner(), _Runner):
             set_default_agent_runner(_Runner(runner))
         names = _names.setdefault(task, Names())
-    names.packages.add(sys._getframe(1).f_globals.get("__name__", "").partition(".")[0])
+    names.program.add_caller(sys._getframe(1))
     options = {"retries": retries, "backoff": backoff, "timeout": timeout}
     if outer := handler_place():
         name = ".".join(filter(None, (outer.name, name)))
@@ -65,7 +64,7 @@ class _Runner(AgentRunner):
 
 def _block_of(agent: Any, input: Any, options: dict[str, Any]) -> ContextManager[None]:
     if not (place := handler_place()):
-        return contextlib.nullcontext()
+        return without_key()
     for option in ("session", "conversation_id"):
         if options.get(option) is not None:
             raise mesh.PermanentFailure(f"the run of '{agent.name}' has a {option}, to which a repetition would add its"

@@ -26,7 +26,7 @@ class PackagesIT {
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void agentsOfOpenAisSdkAreDurable(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
-    for (String module : List.of("cases", "parity", "kills")) {
+    for (String module : List.of("cases", "parity", "changes", "kills")) {
       String tests = "MESH_URL=$1 PYTHONPATH=tests python3 -Bm unittest openai_agents_$2";
       assertHas("\nOK", shell(Languages.PYTHON, tests, cluster.urls(), module));
     }

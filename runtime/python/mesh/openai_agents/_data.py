@@ -1,0 +1,147 @@
+"""Says which objects are the data of a handler's run, and reads, writes and copies their members."""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import dataclasses
+import functools
+import gc
+import os
+import sys
+import types
+from typing import Any
+
+import agents
+import pydantic
+
+SEQUENCES = (list, collections.deque, bytearray)
+
+_ATOMS = (str, int, float, bool, bytes, type(None))
+_NEUTRAL_BASES = ("object", "ABC", "Generic", "Protocol")
+# A class with one of these manages a resource or stands for another object, so a copy could do harm.
+_NO_COPY = {"__copy__", "__deepcopy__", "__del__", "__getattr__", "__getstate__", "__new__", "__reduce__",
+            "__reduce_ex__"}
+_OF_SDK = (agents.AgentBase, agents.FunctionTool, agents.RunConfig, agents.RunContextWrapper, agents.RunResult,
+           agents.RunResultStreaming)
+# These lead to running handlers, or to the whole process.
+_RUNTIME_TYPES = (types.ModuleType, types.FrameType, types.CoroutineType, types.GeneratorType, types.AsyncGeneratorType)
+_RUNTIME_PACKAGES = {"mesh", "asyncio", "_asyncio", "uvloop", "concurrent", "threading", "logging", "_contextvars"}
+
+
+class Program:
+    """The code around one run of a handler."""
+
+    def __init__(self) -> None:
+        self._packages = {"__main__"}  # also those that are installed like a library
+        self._roots: dict[int, Any] = {}
+        self._lasting: dict[int, Any] | None = None
+
+    def add_caller(self, frame: types.FrameType) -> None:
+        """Notes the package that calls durable(), and the objects that the handler has had before this run."""
+        self._packages.add(_package(frame.f_globals.get("__name__", "")))
+        roots = [frame.f_globals]
+        while frame.f_back and _package(frame.f_back.f_globals.get("__name__", "")) not in _RUNTIME_PACKAGES:
+            frame = frame.f_back
+        if frame.f_back and _package(frame.f_back.f_globals.get("__name__", "")) == "mesh":  # no branch
+            roots += [frame.f_locals.get(it) for it in (*frame.f_code.co_freevars, "self")]
+        self._roots.update((id(it), it) for it in roots)
+
+    def outlasts_run(self, value: Any) -> bool:
+        """Returns whether a module of the program, or the closure or the object of the handler, leads to a value."""
+        if self._lasting is None:
+            self._lasting, found = {}, list(self._roots.values())
+            found += [vars(it) for name, it in list(sys.modules.items()) if it and self._has_module(name)]
+            while found:
+                if type(it := found.pop()) not in _ATOMS and id(it) not in self._lasting:
+                    self._lasting[id(it)] = it
+                    found += self._referents_of(it)
+        return id(value) in self._lasting
+
+    def _referents_of(self, value: Any) -> list[Any]:
+        kind = type(value)
+        if kind is types.FunctionType:
+            return [value.__closure__, value.__defaults__, value.__kwdefaults__, vars(value)]
+        if issubclass(kind, type):
+            return list(vars(value).values()) if self._has_module(value.__module__) else []
+        is_runtime = issubclass(kind, _RUNTIME_TYPES) or _package(kind.__module__) in _RUNTIME_PACKAGES
+        return [] if is_runtime else gc.get_referents(value)
+
+    def _has_module(self, name: str) -> bool:
+        if (package := _package(name)) in self._packages:
+            return True
+        if package == "mesh" or package in sys.stdlib_module_names:
+            return False
+        file = getattr(sys.modules.get(name), "__dict__", {}).get("__file__") or ""
+        return file.endswith(".py") and {"site-packages", "dist-packages"}.isdisjoint(file.split(os.sep))
+
+    def members_of(self, value: Any) -> dict[Any, Any] | None:
+        """Returns the members by their keys, indexes or names; None for an object that is no data."""
+        kind = type(value)
+        if kind in _ATOMS or issubclass(kind, _OF_SDK):
+            return None
+        if issubclass(kind, dict):
+            return dict(value.items())
+        if issubclass(kind, SEQUENCES) or kind is tuple or (issubclass(kind, tuple) and hasattr(kind, "_make")):
+            return dict(enumerate(value))
+        if issubclass(kind, set):
+            return {it: it for it in value}
+        if kind is types.FunctionType:
+            is_open = value.__closure__ and _package(value.__globals__.get("__name__")) not in ("agents", "mesh")
+            return dict(zip(value.__code__.co_freevars, value.__closure__, strict=True)) if is_open else None
+        if kind is types.MethodType or (kind is types.BuiltinMethodType and type(value.__self__) in (list, dict, set)):
+            return {"self": value.__self__}
+        if kind is functools.partial:
+            return {"func": value.func, "args": value.args, "keywords": value.keywords}
+        if kind is types.CellType:
+            with contextlib.suppress(ValueError):  # the variable has no value yet
+                return {"cell_contents": value.cell_contents}
+            return {}
+        if not self._is_record(kind):
+            return None
+        slots = [name for it in kind.__mro__ for name, member in vars(it).items()
+                 if isinstance(member, types.MemberDescriptorType) and name != "__dict__" and hasattr(value, name)]
+        return {**getattr(value, "__dict__", {}), **{it: getattr(value, it) for it in slots}}
+
+    def _is_record(self, kind: type) -> bool:
+        if issubclass(kind, (pydantic.BaseModel, types.SimpleNamespace)):
+            return True
+        if dataclasses.is_dataclass(kind):
+            return not (hasattr(kind, "__deepcopy__") or hasattr(kind, "__copy__"))
+        classes = [it for it in kind.__mro__ if it.__name__ not in _NEUTRAL_BASES]
+        return bool(classes) and all(self._has_module(it.__module__) and _NO_COPY.isdisjoint(vars(it))
+                                     for it in classes)
+
+
+def _package(module: object) -> str:
+    return str(module).partition(".")[0]
+
+
+def put(value: Any, key: Any, member: Any) -> None:
+    """Sets a member of anything but a sequence. Passes by the validators of a record, which the step has run."""
+    if isinstance(value, dict):
+        value[key] = member
+    elif isinstance(value, set):
+        value.add(key)
+    elif isinstance(getattr(type(value), key, None), (types.MemberDescriptorType, types.GetSetDescriptorType)):
+        object.__setattr__(value, key, member)
+    else:
+        vars(value)[key] = member
+
+
+def remove(value: Any, key: Any) -> None:
+    if isinstance(value, dict):
+        del value[key]
+    elif isinstance(value, set):
+        value.remove(key)
+    else:
+        object.__delattr__(value, key)
+
+
+def with_cells(function: Any, cells: dict[str, Any]) -> Any:
+    """Returns a copy of a function in whose closure some variables have other cells."""
+    own = dict(zip(function.__code__.co_freevars, function.__closure__, strict=True))
+    made = types.FunctionType(function.__code__, function.__globals__, None, function.__defaults__,
+                              tuple({**own, **cells}.values()))
+    made.__kwdefaults__ = function.__kwdefaults__
+    return functools.update_wrapper(made, function)
