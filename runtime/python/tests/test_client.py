@@ -276,10 +276,10 @@ class Async(Plain):
         plain = self.client.memory(self.name)
         await plain.put("p", {"x": 1, "new": [1]})
         await self.client.memory(self.name, Point).update("p", lambda it: Point(it.x + 1), default=Point(0))
-        self.assertEqual(b'{"x":2,"new":[1]}', (await plain.get("p")).data)
+        self.assertEqual(b'{"x":2,"y":0,"new":[1]}', (await plain.get("p")).data)
         await plain.put("all", [{"x": 1, "new": "a"}, {"x": 2, "new": "b"}])
         await self.client.memory(self.name, list[Point]).update("all", lambda it: [Point(3), it[1]], default=[])
-        self.assertEqual([{"x": 3}, {"x": 2, "new": "b"}], (await plain.get("all")).value)
+        self.assertEqual([{"x": 3, "y": 0}, {"x": 2, "y": 0, "new": "b"}], (await plain.get("all")).value)
 
     async def test_a_silent_peer_is_left_and_a_client_serves_several_loops(self) -> None:
         proxy = self.proxy()

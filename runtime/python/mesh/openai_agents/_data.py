@@ -40,7 +40,7 @@ class Program:
     def add_caller(self, frame: types.FrameType) -> None:
         """Notes the package that calls durable(), and the objects that the handler has had before this run."""
         self._packages.add(_package(frame.f_globals.get("__name__", "")))
-        roots = [frame.f_globals]
+        roots: list[Any] = [frame.f_globals]
         while frame.f_back and _package(frame.f_back.f_globals.get("__name__", "")) not in _RUNTIME_PACKAGES:
             frame = frame.f_back
         if frame.f_back and _package(frame.f_back.f_globals.get("__name__", "")) == "mesh":  # no branch
