@@ -1,10 +1,6 @@
 package dev.mesh.langchain4j;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.langchain4j.data.message.ChatMessage;
-import dev.langchain4j.data.message.SystemMessage;
-import dev.langchain4j.data.message.UserMessage;
 import dev.langchain4j.memory.ChatMemory;
 import dev.langchain4j.memory.chat.ChatMemoryProvider;
 import dev.langchain4j.model.chat.StreamingChatModel;
@@ -12,7 +8,6 @@ import dev.langchain4j.service.AiServices;
 import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.search.ToolSearchStrategy;
 import dev.mesh.task.PermanentFailure;
-import dev.mesh.task.steps.Pending;
 import dev.mesh.workflow.Steps;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -93,7 +88,8 @@ final class AgentBuilder<T> extends AiServices<T> {
   @Override
   public AiServices<T> chatMemoryProvider(ChatMemoryProvider provider) {
     memory = Optional.empty();
-    return super.chatMemoryProvider(provider == null ? null : id -> checked(provider.get(id)));
+    return super.chatMemoryProvider(
+        provider == null ? null : id -> Memories.checked(provider.get(id), steps));
   }
 
   @Override
@@ -106,10 +102,10 @@ final class AgentBuilder<T> extends AiServices<T> {
       throw unsupported("a moderation model", "moderate in a step");
     }
     isWrapped = true;
-    memory.ifPresent(this::checked);
-    ToolSteps tools = new ToolSteps(steps, context.toolService, isParallel);
+    memory.ifPresent(it -> Memories.checked(it, steps));
+    ToolSteps tools = new ToolSteps(steps, context, isParallel);
     tools.install(providers);
-    ModelSteps calls = new ModelSteps(steps, tools::expect, guarded::withholdsText);
+    ModelSteps calls = new ModelSteps(steps, tools, guarded::withholdsText);
     StreamingChatModel streaming = context.streamingChatModel;
     if (context.chatModel != null) {
       context.chatModel = BlockingModel.of(context.chatModel, calls);
@@ -122,28 +118,6 @@ final class AgentBuilder<T> extends AiServices<T> {
       context.streamingChatModel = model;
     }
     return ServiceProxy.around(service, AiServices.<T>builder(context).build(), context, steps);
-  }
-
-  /** Refuses a memory that outlives the run, because each replay would add its messages again. */
-  private ChatMemory checked(ChatMemory given) {
-    List<ChatMessage> messages =
-        given.messages().stream().filter(it -> !(it instanceof SystemMessage)).toList();
-    String print = "\"%d messages, %08x\"".formatted(messages.size(), hashOf(messages));
-    Pending<byte[]> first = steps.start(StepWork.step("memory", () -> print.getBytes(UTF_8)));
-    if (!new String(StepWork.await(first), UTF_8).equals(print)) {
-      throw new PermanentFailure(
-          "the chat memory '%s' begins with other messages than in the first run; create it inside the handler, without a shared store, and load earlier messages in a step"
-              .formatted(given.id()));
-    }
-    return given;
-  }
-
-  /** Hashes the texts of users, which no other release of LangChain4j writes differently. */
-  private static int hashOf(List<ChatMessage> messages) {
-    return messages.stream()
-        .map(it -> it instanceof UserMessage user && user.hasSingleText() ? user.singleText() : "")
-        .toList()
-        .hashCode();
   }
 
   static PermanentFailure unsupported(String what, String remedy) {

@@ -1,36 +1,31 @@
 package dev.mesh.langchain4j;
 
+import dev.langchain4j.memory.ChatMemory;
 import dev.mesh.workflow.Steps;
+import dev.mesh.workflow.Workflows;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
-import java.lang.reflect.Array;
-import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
-import java.util.ConcurrentModificationException;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.IntStream;
 
 /**
- * A snapshot of the objects in which a tool can keep state: the tool's object, and the collections
- * and application objects in its fields. An object that another run has seen is shared, so the
- * snapshot leaves it out, with all that it holds.
+ * A snapshot of the objects in which a tool can keep state: all that its fields lead to, up to a
+ * budget. An object that another run has seen is shared, so the snapshot leaves it out, with all
+ * that it holds.
  */
 final class Holders {
-  private static final int MAX_DEPTH = 4;
-  private static final int MAX_MEMBERS = 20;
-  private static final int MAX_VALUES = 2_000;
+  static final int MAX_VALUES = 50_000;
+  private static final int MAX_PATH_CHARS = 200;
   private static final ReferenceQueue<Object> COLLECTED = new ReferenceQueue<>();
 
   /** The first run that has seen each object. */
@@ -42,9 +37,14 @@ final class Holders {
   /**
    * An object with state.
    *
+   * @param isData false if a change may only be the bookkeeping of a library, such as a cache
    * @param isOfRun whether it surely belongs to one run, as the holder of that run's steps does
    */
-  record Holder(int hash, boolean isOfRun) {}
+  record Holder(String path, int hash, boolean isData, boolean isOfRun) {}
+
+  /** An object that has yet to be read, and the package of the application that holds it. */
+  private record Found(
+      String path, Object value, String application, boolean isInData, boolean isInRunsObject) {}
 
   private static final class Identity extends WeakReference<Object> {
     private final int hash;
@@ -67,54 +67,132 @@ final class Holders {
     }
   }
 
+  final IdentityHashMap<Object, Holder> byObject = new IdentityHashMap<>();
+  final Map<String, ChatMemory> memories = new TreeMap<>();
+  final Map<String, ThreadLocal<?>> variables = new TreeMap<>();
+
   private final Steps run;
-  private final Map<String, Holder> byPath = new LinkedHashMap<>();
   private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
-  private Class<?> rootType = Object.class;
-  private int valuesLeft;
+  private final Queue<Found> inData = new ArrayDeque<>();
+  private final Queue<Found> inLibraries = new ArrayDeque<>();
+  private int valuesLeft = MAX_VALUES;
 
-  private Holders(Steps run) {
+  /** Takes a snapshot. Its paths begin with the names of the roots, as in {@code Shop.cart}. */
+  Holders(Map<String, Object> roots, Steps run) {
     this.run = run;
-  }
-
-  /** Returns the holders by their paths, such as {@code Shop.cart}. */
-  static Map<String, Holder> of(Map<String, Object> roots, Steps run) {
     for (Reference<?> gone = COLLECTED.poll(); gone != null; gone = COLLECTED.poll()) {
       RUNS.remove(gone);
       SHARED.remove(gone);
     }
-    Holders holders = new Holders(run);
-    roots.forEach(
-        (name, root) -> {
-          holders.rootType = root.getClass();
-          holders.add(name, root, 0, false);
-        });
-    return holders.byPath;
+    roots.forEach((name, it) -> inData.add(new Found(name, it, ownerOf(it), true, false)));
+    while (isWhole() && !(inData.isEmpty() && inLibraries.isEmpty())) {
+      visit(inData.isEmpty() ? inLibraries.remove() : inData.remove());
+    }
   }
 
-  private void add(String path, Object value, int depth, boolean isInRunsObject) {
-    if (value == null
-        || depth > MAX_DEPTH
-        || !canHoldState(value)
-        || !visited.add(value)
-        || isShared(value)) {
+  /** Returns false if the budget has ended before the objects. */
+  boolean isWhole() {
+    return valuesLeft > 0;
+  }
+
+  /** Returns the first two parts of an object's package; "?" for the JDK and the framework. */
+  private static String ownerOf(Object value) {
+    String name = value.getClass().getPackageName();
+    int end = name.indexOf('.', name.indexOf('.') + 1);
+    return Contents.isOfJdk(value.getClass()) || name.startsWith("dev.langchain4j.")
+        ? "?"
+        : name.substring(0, end < 0 ? name.length() : end);
+  }
+
+  private void visit(Found found) {
+    Object value = found.value();
+    if (Contents.isPlain(value) || isMachinery(value) || !visited.add(value)) {
+      return;
+    } else if (value instanceof ThreadLocal<?> variable) {
+      variables.put(found.path(), variable);
+      return;
+    } else if (Memories.isChecked(value)) {
+      memories.put(found.path(), (ChatMemory) value);
       return;
     }
-    valuesLeft = MAX_VALUES;
-    if (!isOfApplication(value)) {
-      boolean isForThreads = value.getClass().getName().matches(".*(concurrent|Synchronized).*");
-      List<Object> members = new ArrayList<>();
-      byPath.put(path, new Holder(hashOf(value, 0, members), isInRunsObject && !isForThreads));
-      for (int i = 0; i < Math.min(members.size(), MAX_MEMBERS); i++) {
-        add(path + "[" + i + "]", members.get(i), depth + 1, false);
-      }
-      return;
+    String owner = ownerOf(value);
+    // A container of the JDK as a root leaves it to its members to name the application.
+    String application = found.application().equals("?") ? owner : found.application();
+    boolean isOwn = !owner.equals("?") && owner.equals(application);
+    if (isOwn) {
+      variables.putAll(Contents.variablesOf(value.getClass()));
     }
-    Map<String, Object> fields = fieldsOf(value);
+    if (!isShared(value)) {
+      read(found, application, isOwn || Contents.isOfJdk(value.getClass()));
+    }
+  }
+
+  private void read(Found found, String application, boolean isKnown) {
+    Object value = found.value();
+    Map<String, Object> fields = Contents.fieldsOf(value);
     boolean hasSteps = fields.values().stream().anyMatch(Steps.class::isInstance);
-    int hash = fields.values().stream().map(Holders::shallowHashOf).toList().hashCode();
-    byPath.put(path, new Holder(hash, hasSteps));
-    fields.forEach((name, it) -> add(path + "." + name, it, depth + 1, hasSteps));
+    // A library's class with an equality, such as a JSON node, keeps data in its collections.
+    boolean holdsData =
+        found.isInData()
+            && (isKnown || Contents.overrides(value.getClass(), "equals", Object.class));
+    List<Map.Entry<String, Object>> parts = elementsOf(value);
+    fields.forEach((name, it) -> parts.add(Map.entry("." + name, it)));
+    int hash = Contents.stateOf(value);
+    for (Map.Entry<String, Object> part : parts) {
+      Object it = part.getValue();
+      hash = 31 * hash + part.getKey().hashCode();
+      hash = 31 * hash + (Contents.isPlain(it) ? it.hashCode() : System.identityHashCode(it));
+      if (!Contents.isPlain(it)) {
+        (holdsData ? inData : inLibraries)
+            .add(new Found(pathOf(found, part.getKey()), it, application, holdsData, hasSteps));
+      }
+    }
+    valuesLeft -= parts.size();
+    String name = value.getClass().getName();
+    boolean isOfRun =
+        hasSteps
+            || (found.isInRunsObject()
+                && Contents.isOfJdk(value.getClass())
+                && !name.contains("concurrent")
+                && !name.contains("Synchronized"));
+    byObject.put(value, new Holder(found.path(), hash, found.isInData() && isKnown, isOfRun));
+  }
+
+  /** Names each element by its index, unless the order may differ in another run. */
+  private List<Map.Entry<String, Object>> elementsOf(Object value) {
+    List<Map.Entry<String, Object>> parts = new ArrayList<>();
+    if (!Contents.isContainer(value)) {
+      return parts;
+    }
+    try {
+      Object[] elements = Contents.elementsOf(value).limit(valuesLeft).toArray();
+      for (int i = 0; i < elements.length; i++) {
+        String place = value instanceof Set || value instanceof Map ? "" : Integer.toString(i);
+        if (value instanceof Map && i % 2 == 1 && Contents.isPlain(elements[i - 1])) {
+          place = "#" + Integer.toHexString(elements[i - 1].toString().hashCode());
+        }
+        parts.add(Map.entry("[" + place + "]", Objects.requireNonNullElse(elements[i], "")));
+      }
+    } catch (RuntimeException changedByAnotherThread) {
+      parts.add(Map.entry("[]", new Object()));
+    }
+    return parts;
+  }
+
+  private static String pathOf(Found parent, String part) {
+    String path = parent.path() + part;
+    return path.length() <= MAX_PATH_CHARS
+        ? path
+        : "%s...%08x".formatted(path.substring(0, MAX_PATH_CHARS / 2), path.hashCode());
+  }
+
+  /** Returns whether an object only leads to the state of the whole process. */
+  private static boolean isMachinery(Object value) {
+    return value instanceof Steps
+        || value instanceof Workflows
+        || value instanceof Class
+        || value instanceof ClassLoader
+        || value instanceof Thread;
   }
 
   private boolean isShared(Object value) {
@@ -123,102 +201,5 @@ final class Holders {
       SHARED.add(identity);
     }
     return SHARED.contains(identity);
-  }
-
-  private boolean canHoldState(Object value) {
-    return isOfApplication(value)
-        || value.getClass().isArray()
-        || (isOfJdk(value.getClass())
-            && (value instanceof Collection
-                || value instanceof Map
-                || value instanceof StringBuilder
-                || value instanceof StringBuffer
-                || value.getClass().getPackageName().endsWith(".atomic")));
-  }
-
-  private boolean isOfApplication(Object value) {
-    Class<?> type = value.getClass();
-    return !isOfJdk(type)
-        && !type.isArray()
-        && !(value instanceof Steps || value instanceof Enum)
-        && type.getProtectionDomain().equals(rootType.getProtectionDomain());
-  }
-
-  private static boolean isOfJdk(Class<?> type) {
-    return type.getName().startsWith("java.");
-  }
-
-  /** Hashes a container, and collects its application objects, each of which may be shared. */
-  private int hashOf(Object value, int depth, List<Object> members) {
-    if (value == null || depth > MAX_DEPTH || !canHoldState(value)) {
-      return shallowHashOf(value);
-    } else if (isOfApplication(value)) {
-      members.add(value);
-      return shallowHashOf(value);
-    }
-    try {
-      Collection<?> parts = partsOf(value);
-      int hash = parts.size();
-      for (Object part : parts) {
-        if (--valuesLeft < 0) {
-          break;
-        }
-        hash =
-            31 * hash
-                + (isOfJdk(value.getClass()) && part instanceof Map.Entry<?, ?> entry
-                    ? 31 * hashOf(entry.getKey(), depth + 1, members)
-                        + hashOf(entry.getValue(), depth + 1, members)
-                    : hashOf(part, depth + 1, members));
-      }
-      return hash;
-    } catch (ConcurrentModificationException changing) {
-      return System.identityHashCode(changing);
-    }
-  }
-
-  private static Collection<?> partsOf(Object value) {
-    if (value instanceof Collection<?> collection) {
-      return collection;
-    } else if (value instanceof Map<?, ?> map) {
-      return map.entrySet();
-    } else if (value instanceof AtomicReference<?> reference) {
-      return Collections.singleton(reference.get());
-    } else if (value.getClass().isArray()) {
-      int length = Math.min(Array.getLength(value), MAX_VALUES);
-      return IntStream.range(0, length).mapToObj(it -> Array.get(value, it)).toList();
-    }
-    boolean showsValue =
-        value instanceof Number || value instanceof CharSequence || value instanceof AtomicBoolean;
-    return showsValue ? List.of(value.toString()) : List.of();
-  }
-
-  /** Hashes a primitive or a text by its value, and any other object by its identity. */
-  private static int shallowHashOf(Object value) {
-    return value != null && value.getClass().getPackageName().equals("java.lang")
-        ? value.hashCode()
-        : System.identityHashCode(value);
-  }
-
-  private static Map<String, Object> fieldsOf(Object value) {
-    List<Field> fields = new ArrayList<>();
-    for (Class<?> type = value.getClass(); !isOfJdk(type); type = type.getSuperclass()) {
-      fields.addAll(List.of(type.getDeclaredFields()));
-    }
-    Map<String, Object> values = new LinkedHashMap<>();
-    for (Field field : fields) {
-      if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0) {
-        values.putIfAbsent(field.getName(), read(field, value).orElse(null));
-      }
-    }
-    return values;
-  }
-
-  /** Reads a field, unless its module forbids that. */
-  static Optional<Object> read(Field field, Object object) {
-    try {
-      return field.trySetAccessible() ? Optional.ofNullable(field.get(object)) : Optional.empty();
-    } catch (IllegalAccessException e) {
-      throw new IllegalStateException(e);
-    }
   }
 }

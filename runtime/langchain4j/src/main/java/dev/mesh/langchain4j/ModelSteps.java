@@ -1,5 +1,7 @@
 package dev.mesh.langchain4j;
 
+import dev.langchain4j.data.message.ChatMessage;
+import dev.langchain4j.data.message.ToolExecutionResultMessage;
 import dev.langchain4j.exception.UnsupportedFeatureException;
 import dev.langchain4j.model.chat.ChatModel;
 import dev.langchain4j.model.chat.ChatRequestOptions;
@@ -14,11 +16,11 @@ import dev.mesh.task.steps.Step;
 import dev.mesh.workflow.Steps;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -36,13 +38,12 @@ final class ModelSteps {
   }
 
   private final Steps steps;
-  private final BiConsumer<ChatRequest, ChatResponse> observer;
+  private final ToolSteps tools;
   private final BooleanSupplier withholdsText;
 
-  ModelSteps(
-      Steps steps, BiConsumer<ChatRequest, ChatResponse> observer, BooleanSupplier withholdsText) {
+  ModelSteps(Steps steps, ToolSteps tools, BooleanSupplier withholdsText) {
     this.steps = steps;
-    this.observer = observer;
+    this.tools = tools;
     this.withholdsText = withholdsText;
   }
 
@@ -72,30 +73,41 @@ final class ModelSteps {
 
   private ChatResponse step(ChatRequest request, Call call) {
     boolean isWithheld = withholdsText.getAsBoolean();
+    List<ChatMessage> messages = request.messages();
+    boolean isLaterTurn = messages.get(messages.size() - 1) instanceof ToolExecutionResultMessage;
+    String setting = isLaterTurn ? "" : Settings.hashOf(request, tools.objects());
+    Settings settings = Settings.of(steps);
+    settings.checkUnclaimed(setting);
     Step<byte[]> step =
-        StepWork.step("model", () -> tryOnce(call, isWithheld))
+        StepWork.step("model", () -> StoredForms.writeResponse(tryOnce(call, isWithheld), setting))
             .retries(RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE)
             .finalFailure(); // a retry of the task would not wait as the provider asks
-    ChatResponse response = StoredForms.readResponse(StepWork.await(steps.start(step)));
-    observer.accept(request, response);
-    return response;
+    StoredForms.Answer answer;
+    try {
+      answer = StoredForms.readResponse(StepWork.await(steps.start(step)));
+    } catch (RuntimeException e) {
+      throw ProviderFailure.forCaller(e);
+    }
+    if (!isLaterTurn && !answer.setting().isEmpty()) {
+      settings.claim(setting, answer.setting());
+    }
+    tools.expect(request, answer.response());
+    return answer.response();
   }
 
-  private byte[] tryOnce(Call call, boolean isWithheld) throws InterruptedException {
+  private ChatResponse tryOnce(Call call, boolean isWithheld) throws InterruptedException {
     Consumer<String> emitter = steps.emitter();
     ProviderClient.IS_IN_STEP.set(true);
-    ChatResponse response;
     try {
-      response =
-          call.make(isWithheld ? text -> emitter.accept("") : text -> emitInParts(text, emitter));
+      return call.make(
+          isWithheld ? text -> emitter.accept("") : text -> emitInParts(text, emitter));
     } catch (RuntimeException | ExecutionException e) {
       ControlFlow.passOn(e, steps);
       throw ProviderFailure.forStep(e instanceof ExecutionException ? e.getCause() : e);
     } finally {
       ProviderClient.IS_IN_STEP.remove();
     }
-    return StoredForms.writeResponse(response);
   }
 
   static void emitInParts(String text, Consumer<String> emitter) {

@@ -7,6 +7,7 @@ import dev.langchain4j.exception.RetriableException;
 import dev.langchain4j.exception.UnresolvedModelServerException;
 import dev.langchain4j.exception.UnsupportedFeatureException;
 import dev.langchain4j.http.client.HttpRequest;
+import dev.langchain4j.internal.ExceptionMapper;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.RetryAfter;
 import java.time.Duration;
@@ -34,11 +35,13 @@ final class ProviderFailure extends NonRetriableException {
   /** Shorter words, such as "Bearer", are no credentials. */
   private static final int MIN_SECRET_CHARS = 8;
 
+  private final int status;
   private final boolean isTemporary;
   private final transient Optional<Duration> pause;
 
   ProviderFailure(Throwable failure, HttpRequest request, Map<String, List<String>> headers) {
     super(withoutSecrets(describe(failure), request));
+    this.status = statusOf(failure);
     this.isTemporary = isTemporary(failure);
     this.pause = pauseIn(headers);
   }
@@ -47,24 +50,52 @@ final class ProviderFailure extends NonRetriableException {
   static RuntimeException forStep(Throwable failure) {
     for (Throwable cause : ControlFlow.causesOf(failure)) {
       if (cause instanceof ProviderFailure known) {
-        return forStep(known.getMessage(), known.isTemporary, known.pause);
+        return forStep(known.getMessage(), known.status, known.isTemporary, known.pause);
       }
     }
     String hint =
         failure instanceof RateLimitException
             ? "; to wait as the provider asks, give the model DurableAgents.httpClient()"
             : "";
-    return forStep(describe(failure) + hint, isTemporary(failure), Optional.empty());
+    return forStep(
+        describe(failure) + hint, statusOf(failure), isTemporary(failure), Optional.empty());
   }
 
   private static RuntimeException forStep(
-      String message, boolean isTemporary, Optional<Duration> pause) {
-    if (!isTemporary) {
-      return new PermanentFailure(message);
+      String message, int status, boolean isTemporary, Optional<Duration> pause) {
+    RuntimeException failure;
+    if (isTemporary) {
+      failure =
+          pause.isPresent()
+              ? new RetryAfter(message, pause.get())
+              : new RetriableException(message);
+    } else {
+      failure = new PermanentFailure(message);
     }
-    return pause.isPresent()
-        ? new RetryAfter(message, pause.get())
-        : new RetriableException(message);
+    failure.addSuppressed(new HttpException(status, "the status of the answer, or 0 without one"));
+    return failure;
+  }
+
+  /**
+   * Returns LangChain4j's own exception for the last failure of a step. That failure stays among
+   * the causes, so that the mesh knows it to be final.
+   */
+  static RuntimeException forCaller(RuntimeException ofStep) {
+    for (Throwable it : ofStep.getSuppressed()) {
+      if (it instanceof HttpException mark && mark.statusCode() > 0) {
+        HttpException answer = new HttpException(mark.statusCode(), ofStep.getMessage());
+        RuntimeException mapped = ExceptionMapper.DEFAULT.mapException(answer);
+        answer.initCause(ofStep); // the mapper looks only at the innermost cause
+        return mapped;
+      } else if (it instanceof HttpException && ofStep instanceof PermanentFailure) {
+        return new NonRetriableException(ofStep.getMessage(), ofStep);
+      }
+    }
+    return ofStep;
+  }
+
+  private static int statusOf(Throwable failure) {
+    return answerIn(failure).map(HttpException::statusCode).orElse(0);
   }
 
   private static Optional<HttpException> answerIn(Throwable failure) {

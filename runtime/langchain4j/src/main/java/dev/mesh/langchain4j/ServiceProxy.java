@@ -61,16 +61,16 @@ final class ServiceProxy implements InvocationHandler {
       return service.invoke(proxy, method, args);
     }
     boolean isGuarded = context.guardrailService().hasOutputGuardrails(method);
-    Object result = run(isGuarded, it -> {}, () -> service.invoke(proxy, method, args));
+    Invocation call = Invocation.of(context.aiServiceClass, method, args, isGuarded);
+    Object result = run(call, () -> service.invoke(proxy, method, args));
     return method.getReturnType() == TokenStream.class
-        ? of(TokenStream.class, new Stream((TokenStream) result, isGuarded))
+        ? of(TokenStream.class, new Stream((TokenStream) result, call))
         : result;
   }
 
-  private Object run(boolean isGuarded, Consumer<BeforeToolExecution> hook, Invocation.Work work)
-      throws Throwable {
+  private Object run(Invocation call, Invocation.Work work) throws Throwable {
     try {
-      return Invocation.run(isGuarded, hook, work);
+      return call.run(work);
     } catch (RuntimeException e) {
       ControlFlow.passOn(e, steps); // the framework wraps the exceptions of guardrails
       throw e;
@@ -79,13 +79,13 @@ final class ServiceProxy implements InvocationHandler {
 
   private final class Stream implements InvocationHandler {
     private final TokenStream stream;
-    private final boolean isGuarded;
+    private final Invocation call;
     private Consumer<BeforeToolExecution> beforeTool = it -> {};
     private boolean hasEndHandler;
 
-    Stream(TokenStream stream, boolean isGuarded) {
+    Stream(TokenStream stream, Invocation call) {
       this.stream = stream;
-      this.isGuarded = isGuarded;
+      this.call = call;
     }
 
     @Override
@@ -98,7 +98,7 @@ final class ServiceProxy implements InvocationHandler {
         case "ignoreErrors" ->
             onError(it -> LOG.log(System.Logger.Level.WARNING, "a token stream has failed", it));
         case "start" -> {
-          return run(isGuarded, beforeTool, this::start);
+          return run(call.withHook(beforeTool), this::start);
         }
         case "equals" -> {
           return args[0] != null
@@ -123,7 +123,7 @@ final class ServiceProxy implements InvocationHandler {
     }
 
     private Object start() {
-      if (isGuarded && !hasEndHandler) {
+      if (call.isGuarded() && !hasEndHandler) {
         hasEndHandler = true;
         stream.onCompleteResponse(it -> {}); // without one, the framework skips the guardrails
       }

@@ -7,8 +7,8 @@ import java.util.concurrent.Callable;
 
 /**
  * The work of one of the adapter's steps. The mesh tells steps of one name apart by the values that
- * a lambda captures. This class hides them, so that only the order counts, and a deploy may change
- * prompts and models.
+ * a lambda captures. This class hides them, so that a deploy may change prompts and models. The
+ * name of the step ends with its {@link Question} instead.
  */
 final class StepWork implements Callable<byte[]> {
   private final Callable<byte[]> work;
@@ -18,7 +18,8 @@ final class StepWork implements Callable<byte[]> {
   }
 
   static Step<byte[]> step(String name, Callable<byte[]> work) {
-    return Step.of(name, byte[].class, new StepWork(work));
+    String question = Invocation.current().map(it -> "." + it.question()).orElse("");
+    return Step.of(name + question, byte[].class, new StepWork(work));
   }
 
   /** Waits for a step in a method of LangChain4j, which declares no exceptions. */

@@ -22,8 +22,10 @@ import dev.langchain4j.service.tool.ToolExecutionResult;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.WrongVersion;
 import java.io.IOException;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -90,21 +92,34 @@ final class StoredForms {
       String id,
       String model,
       FinishReason finish,
-      Usage usage) {}
+      Usage usage,
+      String setting) {}
+
+  /** A response, and the hash of its call's {@linkplain Settings setting}; empty in later turns. */
+  record Answer(ChatResponse response, String setting) {}
 
   /**
    * The adapter's part of a tool's result.
    *
    * @param call identifies the call within its service
    * @param changes null if the step has changed no state in memory
+   * @param type the class of the result's object; null if the declared type says enough
    */
-  record Origin(String call, ToolState.Changes changes) {}
+  record Origin(String call, ToolState.Changes changes, String type) {}
 
   record Result(ToolExecutionResult result, Origin origin) {}
 
+  private static final class ChangesOfStep extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    ChangesOfStep(String json) {
+      super(json, null, false, false);
+    }
+  }
+
   private StoredForms() {}
 
-  static byte[] writeResponse(ChatResponse response) {
+  static byte[] writeResponse(ChatResponse response, String setting) {
     TokenUsage used = response.tokenUsage();
     Usage usage =
         used == null
@@ -128,9 +143,11 @@ final class StoredForms {
                   response.id(),
                   response.modelName(),
                   response.finishReason(),
-                  usage));
+                  usage,
+                  setting));
       if (!message.attributes().isEmpty()) {
-        warnOfChanges(message.attributes(), readResponse(stored).aiMessage().attributes());
+        warnOfChanges(
+            message.attributes(), readResponse(stored).response().aiMessage().attributes());
       }
       return stored;
     } catch (IOException e) {
@@ -149,20 +166,24 @@ final class StoredForms {
     }
   }
 
-  static ChatResponse readResponse(byte[] stored) {
+  static Answer readResponse(byte[] stored) {
     try {
       Response it = JSON.readValue(stored, Response.class);
       Usage usage = it.usage();
       Map<String, Object> attributes = new LinkedHashMap<>(it.message().attributes());
       it.forms().forEach((name, form) -> attributes.put(name, form.restore(attributes.get(name))));
-      return ChatResponse.builder()
-          .aiMessage(it.message().toBuilder().attributes(attributes).build())
-          .id(it.id())
-          .modelName(it.model())
-          .finishReason(it.finish())
-          .tokenUsage(
-              usage == null ? null : new TokenUsage(usage.input(), usage.output(), usage.total()))
-          .build();
+      ChatResponse response =
+          ChatResponse.builder()
+              .aiMessage(it.message().toBuilder().attributes(attributes).build())
+              .id(it.id())
+              .modelName(it.model())
+              .finishReason(it.finish())
+              .tokenUsage(
+                  usage == null
+                      ? null
+                      : new TokenUsage(usage.input(), usage.output(), usage.total()))
+              .build();
+      return new Answer(response, Objects.requireNonNullElse(it.setting(), ""));
     } catch (IOException | RuntimeException e) {
       throw unreadable("response of the model", e);
     }
@@ -190,13 +211,13 @@ final class StoredForms {
           (ToolExecutionResultMessage)
               ChatMessageDeserializer.messageFromJson(new String(stored, UTF_8));
       boolean isError = Boolean.TRUE.equals(message.isError());
-      Optional<Object> object =
-          type.filter(it -> !isError && message.hasSingleText())
-              .map(it -> it == String.class ? message.text() : Json.fromJson(message.text(), it));
       Map<String, Object> attributes = new LinkedHashMap<>(message.attributes());
       Origin origin =
           JSON.convertValue(
               Objects.requireNonNull(attributes.remove(ORIGIN), ORIGIN), Origin.class);
+      Optional<Object> object =
+          type.filter(it -> !isError && message.hasSingleText())
+              .map(it -> objectOf(message.text(), it, origin.type()));
       ToolExecutionResult result =
           ToolExecutionResult.builder()
               .resultContents(message.contents())
@@ -207,6 +228,52 @@ final class StoredForms {
       return new Result(result, origin);
     } catch (RuntimeException e) {
       throw unreadable("result of a tool", e);
+    }
+  }
+
+  /** Returns the class to store with an object whose declared type is wider, or null. */
+  static String classOf(Object result, Type declared) {
+    return result == null
+            || result instanceof Collection
+            || result instanceof Map
+            || !(declared instanceof Class<?> type)
+            || Modifier.isFinal(type.getModifiers())
+        ? null
+        : result.getClass().getName();
+  }
+
+  private static Object objectOf(String text, Type declared, String stored) {
+    try {
+      if (declared == String.class) {
+        return text;
+      } else if (stored != null && declared instanceof Class<?> wide) {
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        return Json.fromJson(text, Class.forName(stored, false, loader).asSubclass(wide));
+      }
+      // LangChain4j's mapper takes all modules on the class path, and Scala's makes its own maps.
+      return declared.getTypeName().contains(Object.class.getName())
+          ? JSON.readValue(text, JSON.constructType(declared))
+          : Json.fromJson(text, declared);
+    } catch (ClassNotFoundException | IOException e) {
+      throw new IllegalArgumentException(e);
+    }
+  }
+
+  /** Lets the failure of a step carry its changes, because the history keeps suppressed ones. */
+  static void attach(ToolState.Changes changes, RuntimeException failure) {
+    failure.addSuppressed(new ChangesOfStep(JSON.valueToTree(changes).toString()));
+  }
+
+  static Optional<ToolState.Changes> changesIn(RuntimeException failure) {
+    try {
+      for (Throwable it : failure.getSuppressed()) {
+        if (it instanceof ChangesOfStep) {
+          return Optional.of(JSON.readValue(it.getMessage(), ToolState.Changes.class));
+        }
+      }
+      return Optional.empty();
+    } catch (IOException e) {
+      throw unreadable("changes of a tool", e);
     }
   }
 

@@ -1,30 +1,38 @@
 package dev.mesh.langchain4j;
 
+import dev.langchain4j.data.message.ChatMessage;
 import dev.langchain4j.invocation.InvocationContext;
+import dev.langchain4j.memory.ChatMemory;
 import dev.langchain4j.service.tool.DefaultToolExecutor;
 import dev.langchain4j.service.tool.ToolExecutor;
 import dev.mesh.langchain4j.Holders.Holder;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.workflow.Steps;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The state in memory that a tool's step may change, and that a replay would lose, because it skips
- * the step. A replay restores plain invocation parameters. It fails the task if it lacks other
- * state of the run, and warns if the object may also be a shared one.
+ * the step. A replay restores plain invocation parameters and chat memories. It fails the task if
+ * it lacks other state of the run, and warns if the object may also be a shared one or a cache.
  */
 final class ToolState {
   private static final System.Logger LOG = System.getLogger(ToolState.class.getName());
   private static final String PROCESS = UUID.randomUUID().toString();
-  private static final int MAX_PATHS = 10;
+  private static final int MAX_PATHS = 20;
+  private static final String ERROR_HANDLER = "the error handler";
   private static final Map<String, Function<String, Object>> PARSERS =
       Map.of(
           "java.lang.String", it -> it,
@@ -41,6 +49,8 @@ final class ToolState {
    * The changes of one step, as its result stores them.
    *
    * @param paths the {@link Holders} that have changed
+   * @param variables the {@code ThreadLocal}s that have got another value
+   * @param isWhole false if the budget of the snapshot has ended
    * @param isAlone false if handler code ran beside the step, and may have changed the holders
    */
   record Changes(
@@ -48,16 +58,36 @@ final class ToolState {
       List<Parameter> set,
       List<String> removed,
       List<String> paths,
+      Map<String, Memories.Edit> memories,
+      List<String> variables,
+      boolean isWhole,
       boolean isAlone) {}
 
   private final String tool;
-  private final Optional<Object> object;
+  private final Map<String, Object> roots = new TreeMap<>();
   private final Map<String, Object> parameters;
   private final Steps steps;
+  private final boolean isParallel;
 
-  ToolState(String tool, ToolExecutor executor, InvocationContext context, Steps steps) {
+  /** The values that the step has left in {@code ThreadLocal}s, if it has run in this run. */
+  private final Map<String, Object> leftInThread = new ConcurrentHashMap<>();
+
+  /** Takes all that the step's code starts from, apart from static fields. */
+  ToolState(
+      String tool,
+      ToolExecutor executor,
+      List<Object> errorHandlers,
+      Optional<ChatMemory> memory,
+      InvocationContext context,
+      Steps steps,
+      boolean isParallel) {
     this.tool = tool;
-    this.object = objectOf(executor);
+    this.isParallel = isParallel;
+    // The name of a lambda's class differs between processes.
+    objectOf(executor)
+        .ifPresent(it -> roots.put(it.getClass().getSimpleName().replaceAll("\\$.*", ""), it));
+    roots.put(ERROR_HANDLER, errorHandlers);
+    memory.ifPresent(it -> roots.put("the chat memory", it));
     this.parameters =
         context.invocationParameters() == null
             ? new HashMap<>()
@@ -65,28 +95,28 @@ final class ToolState {
     this.steps = steps;
   }
 
-  private static Optional<Object> objectOf(ToolExecutor executor) {
+  static Optional<Object> objectOf(ToolExecutor executor) {
     try {
       return executor instanceof DefaultToolExecutor
-          ? Holders.read(DefaultToolExecutor.class.getDeclaredField("object"), executor)
+          ? Contents.read(DefaultToolExecutor.class.getDeclaredField("object"), executor)
           : Optional.of(executor);
     } catch (NoSuchFieldException e) {
       throw AgentBuilder.unsupported("this release of LangChain4j", "use the one of the manual");
     }
   }
 
-  private Map<String, Holder> holders() {
-    Map<String, Object> roots = new TreeMap<>();
-    parameters.forEach((name, value) -> roots.put("the parameter " + name, value));
-    // The name of a lambda's class differs between processes.
-    object.ifPresent(it -> roots.put(it.getClass().getSimpleName().replaceAll("\\$.*", ""), it));
-    return Holders.of(roots, steps);
+  private Holders holders() {
+    Map<String, Object> all = new TreeMap<>(roots);
+    parameters.forEach((name, value) -> all.put("the parameter " + name, value));
+    return new Holders(all, steps);
   }
 
   /** Notes the state before a step, and returns a way to learn the changes after it. */
   Supplier<Optional<Changes>> watch(boolean isAlone) {
     Map<String, Object> given = new HashMap<>(parameters);
-    Map<String, Holder> before = holders();
+    Holders before = holders();
+    Supplier<Map<String, Memories.Edit>> edits = watchMemories(before);
+    Supplier<List<String>> inThread = watchVariables(before);
     return () -> {
       List<Parameter> set = new ArrayList<>();
       parameters.forEach(
@@ -98,16 +128,91 @@ final class ToolState {
           });
       List<String> removed =
           given.keySet().stream().filter(it -> !parameters.containsKey(it)).toList();
-      Map<String, Holder> after = holders();
-      List<String> paths =
-          before.keySet().stream()
-              .filter(it -> after.containsKey(it) && after.get(it).hash() != before.get(it).hash())
-              .limit(MAX_PATHS)
-              .toList();
-      return set.isEmpty() && removed.isEmpty() && paths.isEmpty()
+      List<String> paths = changedPaths(before, holders());
+      Map<String, Memories.Edit> memories = edits.get();
+      List<String> variables = inThread.get();
+      boolean isSame =
+          Stream.of(set, removed, paths, memories.keySet(), variables)
+              .allMatch(Collection::isEmpty);
+      return isSame && before.isWhole()
           ? Optional.empty()
-          : Optional.of(new Changes(PROCESS, set, removed, paths, isAlone));
+          : Optional.of(
+              new Changes(
+                  PROCESS, set, removed, paths, memories, variables, before.isWhole(), isAlone));
     };
+  }
+
+  /** Returns data first, and short paths first, so that a busy service hides no other change. */
+  private static List<String> changedPaths(Holders before, Holders after) {
+    return before.byObject.entrySet().stream()
+        .filter(
+            it ->
+                after.byObject.getOrDefault(it.getKey(), it.getValue()).hash()
+                    != it.getValue().hash())
+        .map(Map.Entry::getValue)
+        .sorted(
+            Comparator.comparing((Holder it) -> !it.isData())
+                .thenComparing(it -> it.path().length())
+                .thenComparing(Holder::path))
+        .map(Holder::path)
+        .distinct()
+        .limit(MAX_PATHS)
+        .toList();
+  }
+
+  private static Supplier<Map<String, Memories.Edit>> watchMemories(Holders holders) {
+    Map<String, List<ChatMessage>> before = new HashMap<>();
+    holders.memories.forEach((path, it) -> before.put(path, new ArrayList<>(it.messages())));
+    return () -> {
+      Map<String, Memories.Edit> edits = new TreeMap<>();
+      holders.memories.forEach(
+          (path, it) ->
+              Memories.editOf(before.get(path), new ArrayList<>(it.messages()))
+                  .ifPresent(edit -> edits.put(path, edit)));
+      return edits;
+    };
+  }
+
+  /** A parallel tool has a thread of its own without the mesh, too, so its values do not count. */
+  private Supplier<List<String>> watchVariables(Holders holders) {
+    Map<String, Object> before = new HashMap<>();
+    if (!isParallel) {
+      holders.variables.forEach((path, it) -> before.put(path, it.get()));
+    }
+    return () -> {
+      before.forEach(
+          (path, old) -> {
+            Object value = holders.variables.get(path).get();
+            if (value == null || value.equals(old)) {
+              return;
+            } else if (Contents.isPlain(value) || value instanceof Record) {
+              leftInThread.put(path, value);
+            } else {
+              lose(path, false); // perhaps a buffer for each thread
+            }
+          });
+      return List.copyOf(leftInThread.keySet());
+    };
+  }
+
+  /** Fails the task if the handler lacks a value that the step has set, as with {@code carry}. */
+  void checkVariables() {
+    if (!leftInThread.isEmpty()) {
+      Map<String, ThreadLocal<?>> variables = holders().variables;
+      leftInThread.forEach(
+          (path, value) -> {
+            if (variables.containsKey(path) && !value.equals(variables.get(path).get())) {
+              throw lostVariable(path);
+            }
+          });
+    }
+  }
+
+  private RuntimeException lostVariable(String path) {
+    return ControlFlow.forHandler(
+        new PermanentFailure(
+            "the tool '%s' has set the ThreadLocal %s in its step, and the handler lacks that value; give the tool @HandlerCode and put its effects into steps, or let it remove the value before it returns"
+                .formatted(tool, path)));
   }
 
   /** Deals with the changes of a step that this run has skipped. */
@@ -120,26 +225,56 @@ final class ToolState {
         lose("the parameter " + it.name(), changes.isAlone());
       }
     }
-    Map<String, Holder> holders = changes.paths().isEmpty() ? Map.of() : holders();
-    for (String path : changes.paths()) {
-      if (holders.containsKey(path)) {
-        // In the step's own process, an earlier run would have seen a shared object.
-        boolean isOfRun = holders.get(path).isOfRun() || changes.process().equals(PROCESS);
-        lose(path, isOfRun && changes.isAlone());
-      }
+    if (!changes.variables().isEmpty()) {
+      throw lostVariable(changes.variables().get(0));
+    } else if (changes.paths().isEmpty() && changes.memories().isEmpty() && changes.isWhole()) {
+      return;
     }
+    Holders holders = holders();
+    if (!changes.isWhole() && !holders.isWhole()) {
+      warn(
+          "the tool '%s' holds more than %d values, so a replay may lack a change among the others; mark large fields that it only reads as transient, or give it @HandlerCode"
+              .formatted(tool, Holders.MAX_VALUES));
+    }
+    changes
+        .memories()
+        .forEach(
+            (path, edit) -> {
+              ChatMemory memory = holders.memories.get(path);
+              if (memory == null || !Memories.repeat(edit, memory, isParallel)) {
+                lose(path, memory != null);
+              }
+            });
+    // In the step's own process, an earlier run would have seen a shared object.
+    boolean isSameProcess = changes.process().equals(PROCESS);
+    Predicate<Holder> isCertain =
+        it -> changes.isAlone() && it.isData() && (it.isOfRun() || isSameProcess);
+    holders.byObject.values().stream()
+        .filter(it -> changes.paths().contains(it.path()))
+        .min(
+            Comparator.comparing((Holder it) -> !isCertain.test(it))
+                .thenComparing(it -> changes.paths().indexOf(it.path())))
+        .ifPresent(it -> lose(it.path(), isCertain.test(it)));
   }
 
   private void lose(String path, boolean isCertain) {
-    if (isCertain) {
+    if (isCertain && path.startsWith(ERROR_HANDLER)) {
+      throw ControlFlow.forHandler(
+          new PermanentFailure(
+              "the error handler has changed its state in the step of the tool '%s', and this replay lacks that change; keep such state in afterToolExecution, which each replay calls"
+                  .formatted(tool)));
+    } else if (isCertain) {
       throw ControlFlow.forHandler(
           new PermanentFailure(
               "the tool '%s' has changed %s in its step, and this replay lacks that change; give the tool @HandlerCode and put its effects into steps, or mark a field that may be lost as transient"
                   .formatted(tool, path)));
     }
-    String warning =
-        "a replay may lack the change of %s by the tool '%s'; unless tasks share that object, give the tool @HandlerCode"
-            .formatted(path, tool);
+    warn(
+        "a replay may lack the change of %s by the tool '%s'; unless that object is shared or only a cache, give the tool @HandlerCode"
+            .formatted(path, tool));
+  }
+
+  private void warn(String warning) {
     LOG.log(System.Logger.Level.WARNING, "task '%s': %s".formatted(steps.id(), warning));
     steps.progress(warning);
   }

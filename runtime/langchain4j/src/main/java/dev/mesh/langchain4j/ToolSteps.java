@@ -5,8 +5,10 @@ import dev.langchain4j.agent.tool.ToolExecutionRequest;
 import dev.langchain4j.agent.tool.ToolSpecification;
 import dev.langchain4j.exception.ToolExecutionException;
 import dev.langchain4j.invocation.InvocationContext;
+import dev.langchain4j.memory.ChatMemory;
 import dev.langchain4j.model.chat.request.ChatRequest;
 import dev.langchain4j.model.chat.response.ChatResponse;
+import dev.langchain4j.service.AiServiceContext;
 import dev.langchain4j.service.tool.AiServiceTool;
 import dev.langchain4j.service.tool.BeforeToolExecution;
 import dev.langchain4j.service.tool.DefaultToolExecutor;
@@ -48,12 +50,14 @@ import java.util.function.Supplier;
  * text that the model sees, also of a failure.
  */
 final class ToolSteps {
-  private static final int MAX_NAME_CHARS = 80;
+  private static final int MAX_NAME_CHARS = 70;
 
   /** The step of a call, and whether its work has run in this run. */
-  private record Started(Pending<byte[]> step, String call, AtomicBoolean hasRun) {}
+  private record Started(
+      Pending<byte[]> step, String call, AtomicBoolean hasRun, ToolState state) {}
 
   private final Steps steps;
+  private final AiServiceContext owner;
   private final ToolService service;
   private final boolean isParallel;
   private final ToolArgumentsErrorHandler onBadArguments;
@@ -73,13 +77,15 @@ final class ToolSteps {
   /** The number of each open request's response, and its index there. */
   private final IdentityHashMap<ToolExecutionRequest, String> places = new IdentityHashMap<>();
 
-  private int responses;
+  /** The number of responses to each {@link Question}. */
+  private final Map<String, Integer> responses = new HashMap<>();
 
   private BooleanSupplier mustShield = () -> false;
 
-  ToolSteps(Steps steps, ToolService service, boolean isParallel) {
+  ToolSteps(Steps steps, AiServiceContext owner, boolean isParallel) {
     this.steps = steps;
-    this.service = service;
+    this.owner = owner;
+    this.service = owner.toolService;
     this.isParallel = isParallel;
     this.onBadArguments = service.argumentsErrorHandler();
     this.onFailure = service.executionErrorHandler();
@@ -116,12 +122,18 @@ final class ToolSteps {
     mustShield = condition;
   }
 
+  /** Returns the objects of the service's own tools. */
+  List<Object> objects() {
+    return fixed.values().stream().flatMap(it -> ToolState.objectOf(it.executor).stream()).toList();
+  }
+
   /** Notes the tools that a response asks for, as far as the request has offered them. */
   void expect(ChatRequest request, ChatResponse response) {
-    responses++;
+    int number =
+        responses.merge(Invocation.current().map(Invocation::question).orElse(""), 1, Integer::sum);
     List<ToolExecutionRequest> requests = response.aiMessage().toolExecutionRequests();
     for (int i = 0; i < requests.size(); i++) {
-      places.put(requests.get(i), responses + "." + (i + 1));
+      places.put(requests.get(i), number + "." + (i + 1));
     }
     if (isParallel) {
       List<String> offered =
@@ -192,7 +204,7 @@ final class ToolSteps {
       try {
         startTurn(request, context);
         Started early = started.remove(request);
-        return await(early == null ? start(request, context, true) : early, request, context);
+        return await(early == null ? start(request, context, true) : early, request);
       } catch (Error e) {
         if (mustShield.getAsBoolean()) {
           throw new ControlFlow.Shielded(e);
@@ -201,16 +213,22 @@ final class ToolSteps {
       }
     }
 
-    private ToolExecutionResult await(
-        Started step, ToolExecutionRequest request, InvocationContext context) {
-      StoredForms.Result stored = StoredForms.readResult(StepWork.await(step.step()), resultType);
+    private ToolExecutionResult await(Started step, ToolExecutionRequest request) {
+      StoredForms.Result stored;
+      try {
+        stored = StoredForms.readResult(StepWork.await(step.step()), resultType);
+      } catch (RuntimeException e) {
+        StoredForms.changesIn(e).filter(it -> !step.hasRun().get()).ifPresent(step.state()::replay);
+        throw e;
+      }
       if (!stored.origin().call().equals(step.call())) {
         throw new WrongVersion(
             "the call %s of the tool '%s' would get the result of the call %s; let older tasks keep their tools (steps.version tells them apart)"
                 .formatted(step.call(), request.name(), stored.origin().call()));
       } else if (stored.origin().changes() != null && !step.hasRun().get()) {
-        new ToolState(request.name(), executor, context, steps).replay(stored.origin().changes());
+        step.state().replay(stored.origin().changes());
       }
+      step.state().checkVariables();
       return stored.result();
     }
 
@@ -221,17 +239,37 @@ final class ToolSteps {
                   Objects.requireNonNullElse(places.remove(request), ""),
                   Objects.hash(request.name(), request.arguments()));
       AtomicBoolean hasRun = new AtomicBoolean();
+      Optional<ChatMemory> memory =
+          Optional.ofNullable(owner.chatMemoryService)
+              .map(it -> it.getChatMemory(context.chatMemoryId()));
+      ToolState state =
+          new ToolState(
+              request.name(),
+              executor,
+              List.of(onFailure, onBadArguments),
+              memory,
+              context,
+              steps,
+              isParallel);
       if (isHandlerCode) {
         byte[] outcome = HandlerTool.run(() -> run(request, context, call, Optional::empty));
-        return new Started(steps.start(StepWork.step(stepName, () -> outcome)), call, hasRun);
+        return new Started(
+            steps.start(StepWork.step(stepName, () -> outcome)), call, hasRun, state);
       }
-      ToolState state = new ToolState(request.name(), executor, context, steps);
       Callable<byte[]> work =
           () -> {
             hasRun.set(true);
-            return run(request, context, call, state.watch(isAlone));
+            Supplier<Optional<ToolState.Changes>> changes = state.watch(isAlone);
+            try {
+              return run(request, context, call, changes);
+            } catch (RuntimeException e) {
+              changes.get().ifPresent(it -> StoredForms.attach(it, e));
+              throw e;
+            }
           };
-      return new Started(steps.start(StepWork.step(stepName, work)), call, hasRun);
+      // A tool may have had its effect before it has thrown.
+      return new Started(
+          steps.start(StepWork.step(stepName, work).finalFailure()), call, hasRun, state);
     }
 
     private byte[] run(
@@ -254,8 +292,9 @@ final class ToolSteps {
       ToolExecutionResult result =
           ToolService.executeWithErrorHandling(request, executor, context, onBadArguments, guarded);
       ControlFlow.checkRunGoesOn(steps); // an executor may have turned an interrupt into a text
+      String type = resultType.map(it -> StoredForms.classOf(result.result(), it)).orElse(null);
       return StoredForms.writeResult(
-          request, result, new StoredForms.Origin(call, changes.get().orElse(null)));
+          request, result, new StoredForms.Origin(call, changes.get().orElse(null), type));
     }
   }
 

@@ -67,6 +67,23 @@ class ModelCallsTest extends AgentFixture {
   }
 
   @Test
+  void aHandlerCatchesTheFrameworksOwnException() throws Exception {
+    serve(request -> request.status(400, "bad", Map.of()));
+    TaskHandle<String> task =
+        start(
+            (it, steps) -> {
+              try {
+                return ask(agent(steps), false);
+              } catch (InvalidRequestException e) {
+                replay(steps);
+                return "fallback";
+              }
+            });
+
+    assertEquals("fallback", resultOf(task));
+  }
+
+  @Test
   void onlyTheStepRetriesAndOnlyTenTimes() throws Exception {
     serve(
         request ->
@@ -171,8 +188,8 @@ class ModelCallsTest extends AgentFixture {
   }
 
   private static AiMessage stored(AiMessage message) {
-    byte[] json = StoredForms.writeResponse(ChatResponse.builder().aiMessage(message).build());
-    return StoredForms.readResponse(json).aiMessage();
+    byte[] json = StoredForms.writeResponse(ChatResponse.builder().aiMessage(message).build(), "");
+    return StoredForms.readResponse(json).response().aiMessage();
   }
 
   @Test

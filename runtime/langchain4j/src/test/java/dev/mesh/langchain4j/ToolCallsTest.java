@@ -19,6 +19,7 @@ import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -84,7 +85,7 @@ class ToolCallsTest extends AgentFixture {
     }
 
     @Tool(returnBehavior = ReturnBehavior.IMMEDIATE)
-    Receipt sell(String input) {
+    Object sell(String input) {
       return new Receipt(echo(input));
     }
 
@@ -211,6 +212,36 @@ class ToolCallsTest extends AgentFixture {
     caught.get(1, TimeUnit.MINUTES);
     assertEquals(List.of(), told);
     assertEquals(1, provider.requests.size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"passes", "replaces", "catches"})
+  void aToolThatHasThrownNeverRunsAgainByItself(String handler) throws Exception {
+    serveCalls(new Call("fail", "charged"));
+    Kind<String, String> kind =
+        Kind.of("throwing-" + handler, String.class, String.class)
+            .retries(2)
+            .backoff(Duration.ofMillis(1), Duration.ofMillis(1));
+    workflows.handle(
+        kind,
+        (it, steps) -> {
+          try {
+            return ask(
+                agent(steps)
+                    .tools(new Tools(steps))
+                    .toolExecutionErrorHandler(
+                        ToolExecutionErrorHandler.failInvocationUnlessVisibleToLlm()),
+                false);
+          } catch (IllegalStateException e) {
+            if (handler.equals("catches")) {
+              replay(steps);
+            }
+            throw handler.equals("passes") ? e : new IllegalArgumentException(e.getMessage());
+          }
+        });
+
+    assertFailsWith("charged", workflows.start(kind.task("hello")));
+    assertEquals(List.of("charged"), log);
   }
 
   @Test

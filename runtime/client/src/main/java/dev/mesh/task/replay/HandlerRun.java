@@ -118,7 +118,7 @@ public final class HandlerRun implements KindHandler.Run {
     warnings = new RunWarnings(task.kind(), host, unsent);
     failures = new StoredFailures(end, host, present, warnings);
     FailureLog log = new FailureLog(host, history, unsent);
-    context = new ThreadContext(task.id(), task.kind());
+    context = new ThreadContext(task.id(), task.kind(), warnings::add);
     threads = new RunThreads(end, warnings, context);
     steps = new StepRunner(history, unsent, host, failures, end, values, log, threads);
     intercepted =

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -33,9 +34,11 @@ public final class ThreadContext {
   private record Noted(LogFields fields, ThreadGuard state) {}
 
   private final Map<String, String> ofTask;
+  private final Consumer<String> warnings;
   private volatile Optional<Noted> ofHandler = Optional.empty();
 
-  public ThreadContext(String task, String kind) {
+  public ThreadContext(String task, String kind, Consumer<String> warnings) {
+    this.warnings = warnings;
     ofTask = Map.of(LogFields.TASK, task, LogFields.KIND, kind);
   }
 
@@ -105,11 +108,17 @@ public final class ThreadContext {
     }
   }
 
-  private static Callable<byte[]> within(Binding<?> binding, Callable<byte[]> work) {
+  private Callable<byte[]> within(Binding<?> binding, Callable<byte[]> work) {
     return () -> {
       Runnable restore = binding.set();
       try {
-        return work.call();
+        byte[] result = work.call();
+        Object left = binding.variable().get();
+        if (left != null && !left.equals(binding.value())) {
+          warnings.accept(
+              "a step has set a carried ThreadLocal, and that value ends with the step; let the step return the value, and set it in the handler");
+        }
+        return result;
       } finally {
         restore.run();
       }

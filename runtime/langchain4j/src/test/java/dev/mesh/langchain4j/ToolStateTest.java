@@ -1,0 +1,142 @@
+package dev.mesh.langchain4j;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.langchain4j.agent.tool.Tool;
+import dev.langchain4j.data.message.SystemMessage;
+import dev.langchain4j.memory.ChatMemory;
+import dev.langchain4j.memory.chat.MessageWindowChatMemory;
+import dev.langchain4j.service.tool.ToolErrorHandlerResult;
+import dev.langchain4j.service.tool.ToolExecutionErrorHandler;
+import dev.mesh.langchain4j.ScriptedProvider.Call;
+import dev.mesh.workflow.TaskHandle;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("lane2")
+class ToolStateTest extends AgentFixture {
+  private static final ThreadLocal<String> ACCOUNT = new ThreadLocal<>();
+
+  record Box<T>(T content) {}
+
+  static final class Desk {
+    final ObjectMapper mapper = new ObjectMapper();
+    final ObjectNode order = mapper.createObjectNode();
+    final Box<List<Box<Map<String, Box<int[]>>>>> deep =
+        new Box<>(List.of(new Box<>(Map.of("a", new Box<>(new int[1])))));
+    final ChatMemory memory = MessageWindowChatMemory.withMaxMessages(20);
+
+    @Tool
+    String act(String input) throws IOException {
+      switch (input) {
+        case "json" -> order.put("count", 5);
+        case "deep" -> deep.content().get(0).content().get("a").content()[0]++;
+        case "local" -> ACCOUNT.set(input);
+        case "note" -> memory.add(SystemMessage.from("vegan"));
+        case "write" -> mapper.writeValueAsString(new Box<>(input));
+        default -> {
+          order.put(input, true);
+          throw new IllegalStateException(input);
+        }
+      }
+      return input;
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"json,Desk.order", "deep,Desk.deep", "local,ACCOUNT", "throw,Desk.order"})
+  void aLostChangeFailsTheTask(String input, String path) throws Exception {
+    serveCalls(new Call("act", input));
+
+    assertFailsWith(
+        path,
+        start(
+            (it, steps) -> {
+              steps.carry(ACCOUNT);
+              String answer;
+              try {
+                answer =
+                    ask(
+                        agent(steps)
+                            .tools(new Desk())
+                            .toolExecutionErrorHandler(ToolExecutionErrorHandler.failInvocation()),
+                        false);
+              } catch (IllegalStateException e) {
+                answer = "caught";
+              }
+              replay(steps);
+              return answer;
+            }));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplayRestoresANoteAndAllowsACache(boolean isParallel) throws Exception {
+    serveCalls(new Call("act", "note"), new Call("act", "write"));
+    TaskHandle<String> task =
+        start(
+            (it, steps) -> {
+              Desk desk = new Desk();
+              var agent = agent(steps).tools(desk).chatMemory(desk.memory);
+              ask(isParallel ? agent.executeToolsConcurrently() : agent, false);
+              replay(steps);
+              List<?> messages = desk.memory.messages();
+              return Collections.frequency(messages, SystemMessage.from("vegan"))
+                  + " of "
+                  + messages.size();
+            });
+
+    assertEquals("1 of 6", resultOf(task));
+  }
+
+  @Test
+  void aCounterInAnErrorHandlerIsStateToo() throws Exception {
+    serveCalls(new Call("act", "throw"));
+    Desk shared = new Desk();
+
+    assertFailsWith(
+        "afterToolExecution",
+        start(
+            (it, steps) -> {
+              AtomicInteger count = new AtomicInteger();
+              ToolExecutionErrorHandler counting =
+                  (error, context) -> ToolErrorHandlerResult.text("" + count.incrementAndGet());
+              ask(agent(steps).tools(shared).toolExecutionErrorHandler(counting), false);
+              replay(steps);
+              return it;
+            }));
+  }
+
+  @Test
+  void theTaskWarnsOfACarriedVariableThatNoFieldLeadsTo() throws Exception {
+    TaskHandle<String> task =
+        start(
+            (it, steps) -> {
+              steps.carry(ACCOUNT);
+              steps.step("use", () -> ACCOUNT.set(it));
+              return it;
+            });
+    resultOf(task);
+
+    assertTrue(task.view().warnings().toString().contains("carried ThreadLocal"));
+  }
+
+  @Test
+  void aSnapshotKnowsThatItsBudgetHasEnded() {
+    Map<String, Object> roots = Map.of("large", new long[Holders.MAX_VALUES + 1]);
+
+    assertFalse(new Holders(roots, null).isWhole());
+  }
+}
