@@ -1,6 +1,5 @@
 package dev.mesh.langchain4j;
 
-
 import dev.langchain4j.memory.ChatMemory;
 import dev.langchain4j.memory.chat.ChatMemoryProvider;
 import dev.langchain4j.model.chat.StreamingChatModel;
