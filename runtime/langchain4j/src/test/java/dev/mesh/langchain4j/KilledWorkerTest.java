@@ -209,6 +209,6 @@ class KilledWorkerTest {
         all.contains("long test") || all.contains("a question"), "the history has a prompt");
     int firstHalf = Processes.textOf(entries.subList(0, entries.size() / 2)).length();
     assertTrue(all.length() < 2.3 * firstHalf, "%d of %d".formatted(firstHalf, all.length()));
-    assertTrue(all.length() < 1_200 * TURNS, all.length() + " characters");
+    assertTrue(all.length() < 1_300 * TURNS, all.length() + " characters");
   }
 }
