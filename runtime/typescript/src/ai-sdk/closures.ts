@@ -4,7 +4,7 @@ import type { Task } from "../index.js";
 
 const SLOT = "mesh.inspected";
 
-/** The only run that has used a function, or "shared". */
+/** The only run that has used a function or an object, or "shared". */
 const users = new WeakMap<object, WeakRef<Task> | "shared">();
 const inspected = new WeakMap<object, boolean>();
 
@@ -14,9 +14,18 @@ export function noteUse(task: Task, work: object): void {
   else if (user !== "shared" && user.deref() !== task) users.set(work, "shared");
 }
 
+export function isShared(it: object): boolean {
+  return users.get(it) === "shared";
+}
+
+/** Returns whether a function's own source reads an AsyncLocalStorage, whose stores the adapter cannot see. */
+export function readsStore(work: object): boolean {
+  return Function.prototype.toString.call(work).includes(".getStore(");
+}
+
 /** Returns false for a function that another run has used, or that stands at the top of an ES module. */
 export function mayBelongToRun(work: object): boolean {
-  if (users.get(work) === "shared") return false;
+  if (isShared(work)) return false;
   if (!inspected.has(work)) inspected.set(work, isAtTop(work));
   return !inspected.get(work);
 }

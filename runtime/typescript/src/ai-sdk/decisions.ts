@@ -1,6 +1,7 @@
 /** Stores the answers of the callbacks that steer the SDK's loop, so that a replay takes the same way. */
 
-import { mayBelongToRun, noteUse } from "./closures.js";
+import { type Changes, checkChanges, type Roots, watch } from "./changes.js";
+import { mayBelongToRun, noteUse, readsStore } from "./closures.js";
 import { Ids } from "./ids.js";
 import type { Agent } from "./options.js";
 import { type Approval, type Callback, hasToolCall, type Settings, stepCountIs, type ToolCall } from "./sdk.js";
@@ -29,27 +30,46 @@ export function asHandlerCode(callback: object): object {
  *
  * If the callback calls its task, each replay must repeat that call. So it starts again as handler code, and a second step keeps its first answer.
  */
-export function decision<A extends unknown[]>({ task }: Agent, what: string, callback: Callback<A>, stepOf: (...args: A) => string): Callback<A> {
+export function decision<A extends unknown[]>(agent: Agent, what: string, callback: Callback<A>, stepOf: (...args: A) => string): Callback<A> {
+  const { task } = agent;
   noteUse(task, callback);
   return async (...args) => {
     const name = stepOf(...args);
     if (!handlerCode.has(callback)) {
+      const roots = rootsIn(args);
       let isAsked = false;
       let onTaskCall = (): void => undefined;
-      const ask = (): Promise<{ answer?: unknown; usesTask?: true }> => new Promise((resolve, reject) => {
+      const ask = (): Promise<{ answer?: unknown; usesTask?: true; changes?: Changes }> => new Promise((resolve, reject) => {
         isAsked = true;
-        onTaskCall = () => resolve({ usesTask: true });
-        Ids.apart(async () => ({ answer: await callback(...args) })).then(resolve, reject);
+        const changesOf = watch(task, roots);
+        onTaskCall = () => {
+          const path = changesOf()?.places[0]?.path.join(".");
+          if (path) task.warn(`${what} has changed '${path}' before it used its task, and starts again, so that change is made twice; wrap that callback in inHandler`);
+          resolve({ usesTask: true });
+        };
+        Ids.apart(async () => {
+          const answer = await callback(...args);
+          const changes = changesOf();
+          return { answer, ...(changes && { changes }) };
+        }).then(resolve, reject);
       });
-      const { answer, usesTask } = await task.step(name, ask, { finalFailure: true, onTaskCall: () => onTaskCall() });
-      if (!usesTask && !isAsked && WRITES.test(String(callback)) && mayBelongToRun(callback)) {
-        task.warn(`a replay skips ${what}, so its changes to the handler's variables are lost; wrap that callback in inHandler, or define it outside the handler`);
+      const { answer, usesTask, changes } = await task.step(name, ask, { finalFailure: true, onTaskCall: () => onTaskCall() });
+      if (!isAsked) checkChanges(agent, what, roots, changes);
+      if (!usesTask && !isAsked && WRITES.test(String(callback)) && (readsStore(callback) || mayBelongToRun(callback))) {
+        task.warn(`a replay skips ${what}, so its changes to the handler's variables are lost; wrap that callback in inHandler, and put its effects and other I/O into steps`);
       }
       if (!usesTask) return answer;
     }
     const answer = await callback(...args);
     return (await task.step(name, () => ({ answer }))).answer;
   };
+}
+
+/** Finds the input and the contexts in the arguments of a callback. Only the approval of one tool has two arguments. */
+function rootsIn(args: unknown[]): Roots {
+  const about = Object(args.at(-1)) as Roots & { readonly toolCall?: Roots; readonly steps?: readonly Roots[] };
+  const { context, toolContext, toolsContext, runtimeContext } = about.steps?.at(-1) ?? about;
+  return { input: args.length > 1 ? args[0] : about.toolCall?.input, context, toolContext, toolsContext, runtimeContext };
 }
 
 /** Returns the approval of one tool, which may also be a fixed value. */

@@ -1,8 +1,9 @@
 /** Translates between the SDK's errors and the failures of steps. The SDK's own errors hold the whole request, so no step throws them. */
 
 import { Cancelled, MeshError, OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
+import type { Changes } from "./changes.js";
 import { Copy } from "./copies.js";
-import { APICallError } from "./sdk.js";
+import { APICallError, RetryError } from "./sdk.js";
 
 const PASSING_STATUSES = [408, 409, 429];
 const WRONG_USE = /^AI_(LoadAPIKey|LoadSetting|InvalidArgument|InvalidPrompt|NoSuchModel|UnsupportedFunctionality)Error$/;
@@ -64,7 +65,7 @@ function passingFailure(message: string, error: ProviderError): Error {
 }
 
 /** Returns the error that an agent's code expects of a failed request. Its cause tells the library which step has failed. */
-export function sdkError(failure: unknown): unknown {
+export function sdkError(failure: unknown, retries: number): unknown {
   const { request, message, isCarrier, cause } = failure as Error & { request?: FailedRequest; isCarrier?: true };
   if (isCarrier && cause instanceof Error) {
     (failure as Error).cause = cause.cause;
@@ -73,7 +74,10 @@ export function sdkError(failure: unknown): unknown {
   if (!request) return failure;
   const { url, statusCode, code } = request;
   const data = code === undefined ? undefined : { error: { code } };
-  return new APICallError({ message, url, statusCode, data, requestBodyValues: undefined, isRetryable: false, cause: failure });
+  const isRetryable = !(failure instanceof PermanentFailure);
+  const last = new APICallError({ message, url, statusCode, data, requestBodyValues: undefined, isRetryable, cause: failure });
+  if (!isRetryable || retries === 0) return last;
+  return Object.assign(new RetryError({ message: `Failed after ${retries + 1} attempts. Last error: ${message}`, reason: "maxRetriesExceeded", errors: [last] }), { cause: last });
 }
 
 /** Returns the text that the SDK shows a model for a thrown value. */
@@ -82,13 +86,13 @@ export function textOf(thrown: unknown): string {
   return typeof thrown === "string" || thrown instanceof Error ? thrown.toString() : JSON.stringify(thrown);
 }
 
-/** Returns the failure of a tool's step. A carrier keeps what the copy of an error would lose: its own text, or a value that is no error. */
-export function toolFailure(thrown: unknown): Error {
-  if (!(thrown instanceof Error)) return Object.assign(new Error(textOf(thrown)), { carried: { value: new Copy(thrown).data } });
+/** Returns the failure of a tool's step. A carrier keeps what the copy of an error would lose: its own text, a value that is no error, or the tool's changes. */
+export function toolFailure(thrown: unknown, changes: Changes | undefined): Error {
+  if (!(thrown instanceof Error)) return Object.assign(new Error(textOf(thrown)), { carried: { value: new Copy(thrown).data, changes } });
   if (thrown instanceof WrongVersion || thrown instanceof RetryAfter) return thrown;
   if (causesOf(thrown).some(isOutcomeUnknown)) return Object.assign(new OutcomeUnknown(thrown.message), { stack: thrown.stack });
-  if (textOf(thrown) === Error.prototype.toString.call(thrown)) return thrown;
-  return Object.assign(new (thrown instanceof PermanentFailure ? PermanentFailure : Error)(textOf(thrown), { cause: thrown }), { carried: {} });
+  if (!changes && textOf(thrown) === Error.prototype.toString.call(thrown)) return thrown;
+  return Object.assign(new (thrown instanceof PermanentFailure ? PermanentFailure : Error)(textOf(thrown), { cause: thrown }), { carried: { changes } });
 }
 
 /** Returns whether an error is for the handler. A model would answer an unknown outcome with a second call. A wait and a lost lease throw nothing. */
@@ -106,6 +110,10 @@ function causesOf(error: unknown): Error[] {
   const chain: Error[] = [];
   for (let it = error; it instanceof Error && !chain.includes(it); it = it.cause) chain.push(it);
   return chain;
+}
+
+export function changesIn(failure: unknown): Changes | undefined {
+  return (failure as { carried?: { changes?: Changes } }).carried?.changes;
 }
 
 /** Returns the copy of a tool's error, for which the SDK shows the model the same text as for the original. */

@@ -68,7 +68,7 @@ async function step<T extends Answer | Part[]>(agent: Agent, call: ModelCall, wo
     calls.begin(turn, partsOf(answer), inputs);
     return answer;
   } catch (error) {
-    throw sdkError(error);
+    throw sdkError(error, retries);
   }
 }
 

@@ -1,8 +1,10 @@
 /** Makes a tool's result storable. The tool has had its effect by then, so nothing here throws. */
 
+import type { Changes } from "./changes.js";
 import { Copy } from "./copies.js";
 
 const FOR_MODEL = "mesh.modelOutput";
+const CHANGES = "mesh.changes";
 
 /** A result that has lost a part. The library stores its JSON, and names this class in its warning on the task. */
 class ResultWithoutMethods {
@@ -25,7 +27,12 @@ export async function pack(output: unknown, hasSchema: boolean, toModelOutput: (
   }
 }
 
-export function unpack(stored: unknown): { output: unknown; modelOutput?: unknown } {
+export function withChanges(packed: unknown, changes: Changes | undefined): unknown {
+  return changes ? { packed, [CHANGES]: changes } : packed;
+}
+
+export function unpack(stored: unknown): { output: unknown; modelOutput?: unknown; changes?: Changes } {
   const fields = Object(stored) as Record<string, unknown>;
+  if (CHANGES in fields) return { ...unpack(fields.packed), changes: fields[CHANGES] as Changes };
   return FOR_MODEL in fields ? { output: fields.output, modelOutput: fields[FOR_MODEL] } : { output: stored };
 }

@@ -6,7 +6,7 @@
 
 // eslint-disable-next-line @typescript-eslint/ban-ts-comment
 // @ts-ignore: see above
-export { APICallError, asSchema, createDownload, gateway, hasToolCall, jsonSchema, stepCountIs, ToolLoopAgent, TypeValidationError, wrapLanguageModel } from "ai";
+export { APICallError, asSchema, createDownload, gateway, hasToolCall, jsonSchema, RetryError, stepCountIs, ToolLoopAgent, TypeValidationError, wrapLanguageModel } from "ai";
 
 /** A part of a model's answer or stream. Its other fields are stored as they are. */
 export interface Part {
@@ -43,6 +43,7 @@ export interface Model {
 }
 
 export interface ToolCall {
+  readonly context?: unknown;
   readonly toolCallId: string;
   readonly messages?: readonly { readonly content: string | readonly Part[] }[];
   readonly abortSignal?: AbortSignal;
@@ -84,6 +85,8 @@ export type Download = (requests: { url: URL; isUrlSupportedByModel: boolean; ab
 export interface Settings {
   readonly model?: unknown;
   readonly tools?: Readonly<Record<string, Tool>>;
+  readonly toolsContext?: unknown;
+  readonly runtimeContext?: unknown;
   readonly maxRetries?: number;
   readonly streamRetries?: number;
   readonly timeout?: unknown;

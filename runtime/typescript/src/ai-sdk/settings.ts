@@ -2,6 +2,7 @@
 
 import { PermanentFailure, type TaskContext } from "../index.js";
 import { Calls } from "./calls.js";
+import { placesIn } from "./changes.js";
 import { approvalsOf, decision, stopOf } from "./decisions.js";
 import { providerFailure } from "./failures.js";
 import type { Halt } from "./halts.js";
@@ -21,6 +22,8 @@ export function durableSettings(task: TaskContext, halt: Halt, settings: Setting
   const name = options.name ?? "agent";
   const calls = new Calls(task, name, tools ?? {});
   const agent: Agent = { ...options, task, name, calls, halt, retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
+  // One run notes all shared objects, so that the next run in this process knows them.
+  placesIn(task, { toolsContext: settings.toolsContext, runtimeContext: settings.runtimeContext });
   const { next } = Ids.of(task);
   const prepare = async (step: unknown): Promise<Settings | undefined> => {
     const changes = await prepareStep?.(step);

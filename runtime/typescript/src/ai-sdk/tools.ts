@@ -1,11 +1,13 @@
 /** Runs each tool as a step or as handler code. */
 
 import { PermanentFailure, type StepContext, type StepOptions, type Task, type TaskContext, WrongVersion } from "../index.js";
-import { mayBelongToRun, noteUse } from "./closures.js";
+import { type Changes, checkChanges, lostChange, warnOfHidden, watch } from "./changes.js";
+import { mayBelongToRun, noteUse, readsStore } from "./closures.js";
 import { approvalOf, asHandlerCode } from "./decisions.js";
-import { isForHandler, toolError, toolFailure } from "./failures.js";
+import { changesIn, isForHandler, toolError, toolFailure } from "./failures.js";
+import { guardOnce, startsOnce } from "./once.js";
 import { type Agent, refusalOf } from "./options.js";
-import { pack, unpack } from "./results.js";
+import { pack, unpack, withChanges } from "./results.js";
 import type { Tool, ToolCall } from "./sdk.js";
 
 /** A tool has no retries by default, because the model is told of its failure. */
@@ -26,7 +28,8 @@ export function inHandler<T extends object>(tool: T): T {
 
 /** Returns a copy of a tool whose step has these options. */
 export function asStep<T extends object>(tool: T, options: ToolStepOptions): T {
-  return { ...tool, [PLACE]: options };
+  const { execute } = tool as Tool;
+  return { ...tool, ...(options.atMostOnce && execute && { execute: guardOnce(execute) }), [PLACE]: options };
 }
 
 /** Returns the task of a tool's call, which is the second argument of `execute`. A step may use only what `task.step` allows. */
@@ -42,6 +45,7 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
   const checked = { ...tool, inputSchema: calls.schemaOf(name), needsApproval: approvalOf(agent, name, tool.needsApproval) };
   if (!execute) return checked;
   noteUse(task, execute);
+  const what = `the tool '${name}'`;
   /** The stored results of `toModelOutput`, by the id of the call. */
   const modelOutputs = new Map<string, unknown>();
   const run = async (input: unknown, call: ToolCall): Promise<unknown> => {
@@ -50,22 +54,38 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
   };
   const step = async (input: unknown, call: ToolCall, options: ToolStepOptions): Promise<unknown> => {
     const { toolCallId } = call;
+    const roots = { input, context: call.context };
+    const hasSchema = options.result !== undefined;
     let hasRun = false;
     const work = async ({ signal }: StepContext): Promise<unknown> => {
       hasRun = true;
-      const output = await run(input, { ...call, abortSignal: signal }).catch(fail);
-      return pack(output, options.result !== undefined, tool.toModelOutput && (() => tool.toModelOutput?.({ toolCallId, input, output })));
+      const changesOf = watch(task, roots);
+      const output = await startsOnce.run(options.atMostOnce === true, run, input, { ...call, abortSignal: signal }).catch((thrown: unknown) => {
+        throw toolFailure(thrown, changesOf());
+      });
+      const changes = changesOf();
+      const packed = await pack(output, hasSchema, tool.toModelOutput && (() => tool.toModelOutput?.({ toolCallId, input, output })));
+      if (!hasSchema) return withChanges(packed, changes);
+      // The schema leaves no room for the changes in the result.
+      if (changes) task.warn(lostChange(what, changes.places[0]?.path ?? ["input"]));
+      return packed;
     };
-    try {
-      const { output, modelOutput } = unpack(await task.step(calls.stepOf("tool", name, call), work, { ...options, finalFailure: true }));
-      modelOutputs.set(toolCallId, modelOutput);
-      return output;
-    } catch (error) {
-      hasRun ||= isForHandler(error);
-      throw isForHandler(error) ? error : toolError(error);
-    } finally {
-      if (!hasRun && !place && mayBelongToRun(execute)) task.warn(skipped(name));
-    }
+    const checkIfSkipped = (changes: Changes | undefined): void => {
+      if (hasRun) return;
+      checkChanges(agent, what, roots, changes);
+      if (place) return;
+      if (readsStore(execute)) task.warn(skipped(name, "which uses an AsyncLocalStorage, so its changes to the store"));
+      else if (mayBelongToRun(execute)) task.warn(skipped(name, "which seems to be made inside the handler, so its changes to the handler's variables"));
+      else warnOfHidden(task, what, { context: call.context });
+    };
+    const { output, modelOutput, changes } = unpack(await task.step(calls.stepOf("tool", name, call), work, { ...options, finalFailure: true }).catch((error: unknown) => {
+      if (isForHandler(error)) throw error;
+      checkIfSkipped(changesIn(error));
+      throw toolError(error);
+    }));
+    checkIfSkipped(changes);
+    modelOutputs.set(toolCallId, modelOutput);
+    return output;
   };
   return {
     ...checked,
@@ -87,17 +107,13 @@ function withTask(call: ToolCall, task: Task): ToolCall {
   return Object.assign({ [TASK]: task }, call);
 }
 
-function fail(thrown: unknown): never {
-  throw toolFailure(thrown);
-}
-
 function incompleteInput(name: string): Error {
   return new WrongVersion(`the schema of the tool '${name}' now refuses a stored input, whose objects only that schema can create; accept that input again, and create them in 'execute'`);
 }
 
-function skipped(name: string): string {
-  return `a replay skips the tool '${name}', which seems to be made inside the handler, so its changes to the handler's variables are lost;` +
-    " if it makes such changes, wrap it in inHandler and put its I/O into steps, and otherwise mark it with asStep(tool, {})";
+function skipped(name: string, changes: string): string {
+  return `a replay skips the tool '${name}', ${changes} are lost;` +
+    " if it makes such changes, wrap it in inHandler and put its effects and other I/O into steps, and otherwise mark it with asStep(tool, {})";
 }
 
 /** Returns a tool's result. That is the last value if the tool yields preliminary ones. */

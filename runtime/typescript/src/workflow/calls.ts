@@ -16,6 +16,7 @@ import { checkPolicy } from "./policies.js";
 import { scopes } from "./scope.js";
 import { NextSignal, signalEntry, Source, Step } from "./sources.js";
 import type { Child, ChildOptions, Pending, Request, ResumableStep, StepOptions, TaskContext, Verdict, Vote } from "./task.js";
+import { nextLoop } from "./turns.js";
 import { AllWait, FirstWait, MAX_AWAITED } from "./waits.js";
 
 const MAX_STATE_BYTES = 32 * 1024;
@@ -289,6 +290,8 @@ export class Calls implements TaskContext {
       this.#flow.beginNew("continueAsNew:");
       if (history.has("cancel:")) throw cancels.cancel();
       return door.turns.chore(async () => {
+        await new Promise((resolve) => nextLoop(resolve)); // Node reports unhandled rejections before that
+        for (const error of host.unhandled.values()) throw error;
         await values.finishKeyState(cancels);
         const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));
         throw host.leave({ continueAsNew: { ...field("payload", await host.upload("the new payload", data)), taken } });

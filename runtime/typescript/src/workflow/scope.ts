@@ -2,6 +2,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Branches } from "./branches.js";
+import { PermanentFailure } from "./errors.js";
 import type { StepContext } from "./task.js";
 
 /** The run that owns a scope. */
@@ -9,6 +10,8 @@ export interface Owner {
   readonly branches: Branches;
   readonly unhandled: Map<object, unknown>;
   noteRejection(promise: object, reason: unknown, step?: string): void;
+  /** Fails the task for good. */
+  refuse(why: string): Error;
 }
 
 export interface Scope {
@@ -19,6 +22,18 @@ export interface Scope {
 }
 
 export const scopes = new AsyncLocalStorage<Scope | undefined>();
+
+/**
+ * Fails the calling task for good, and throws PermanentFailure. Does nothing outside of handlers and steps.
+ *
+ * This is for a library whose code must not run in a task, and whose errors a caller may swallow.
+ */
+export function refuseInTask(why: string): void {
+  const owner = scopes.getStore()?.owner;
+  if (!owner) return;
+  owner.refuse(why);
+  throw new PermanentFailure(why);
+}
 
 let isWatching = false;
 

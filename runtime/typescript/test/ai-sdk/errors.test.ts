@@ -1,7 +1,7 @@
 /** Errors reach the code that waits for them, however a result is consumed. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { APICallError, createUIMessageStream, generateText, isStepCount, streamText, tool, wrapLanguageModel } from "ai";
+import { APICallError, createUIMessageStream, generateText, isStepCount, RetryError, streamText, tool, wrapLanguageModel } from "ai";
 import { asStep, durable } from "../../src/ai-sdk/index.js";
 import { OutcomeUnknown } from "../../src/index.js";
 import { all } from "../peer.js";
@@ -83,4 +83,22 @@ test("a middleware's own error is not retried, and keeps its class", limit, asyn
 test("a wrong backoff is refused by its name", limit, async (t) => {
   const { model } = await provider(t, () => ({}));
   await assert.rejects(resultOf((_, task) => WAYS[0]![1](task, { model }, { backoff: 100 as never })), /'backoff' of step 'agent.model' cannot be 100/);
+});
+
+test("an unknown outcome that a stream drops keeps the task from continuing as new", limit, async (t) => {
+  const { model } = await provider(t, payThenRefuse);
+  await assert.rejects(resultOf(async (payload, task) => {
+    if (payload === "next") return;
+    await all(createUIMessageStream({ execute: ({ writer }) => writer.merge(durable(task, streamText)({ ...chat, model, tools: unknown }).toUIMessageStream()) }));
+    await task.continueAsNew("next");
+  }), /OutcomeUnknown/);
+});
+
+test("a passing failure ends in the error of a plain run", limit, async (t) => {
+  const { model } = await provider(t, () => ({ status: 429, text: "busy", headers: { "retry-after-ms": "1" } }));
+  const shapeOf = (it: unknown): unknown => (RetryError.isInstance(it) ? [it.reason, shapeOf(it.lastError)] : APICallError.isInstance(it) && [it.statusCode, it.isRetryable]);
+  for (const maxRetries of [0, 1]) {
+    const settings = { ...chat, model, maxRetries };
+    assert.deepEqual(await resultOf((_, task) => durable(task, generateText)(settings).catch(shapeOf)), await generateText(settings).catch(shapeOf));
+  }
 });

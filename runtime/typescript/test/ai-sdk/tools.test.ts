@@ -158,3 +158,18 @@ test("one agent serves many tasks, side by side and inside its own tool", limit,
   }));
   assert.equal(requests.length, 24);
 });
+
+test("a tool with atMostOnce fails its task before it runs outside such a step", limit, async (t) => {
+  const { model } = await provider(t, calling("pay"));
+  const charge = t.mock.fn(() => "paid");
+  const pay = asStep(tool({ inputSchema, execute: charge }), { atMostOnce: true });
+  const execute: typeof pay.execute = (input, call) => pay.execute(input, { ...call });
+  const inner = async (): Promise<string> => (await new ToolLoopAgent({ model, tools: { pay } }).generate({ prompt: "go" })).text;
+  for (const outer of [tool({ inputSchema, execute }), tool({ inputSchema, execute: inner }), inHandler(pay)]) {
+    await assert.rejects(resultOf((_, task) => WAYS[0]![1](task, { model, tools: { pay: outer } })), /atMostOnce.*durable/);
+  }
+  await assert.rejects(resultOf(inner), /atMostOnce.*durable/);
+  assert.equal(charge.mock.callCount(), 0);
+  assert.equal(await resultOf((_, task) => WAYS[0]![1](task, { model, tools: { pay: { ...pay, execute } } })), "paid");
+  assert.equal(await inner(), "paid");
+});
