@@ -11,7 +11,7 @@ import { PermanentFailure, type TaskContext } from "../../src/index.js";
 import { inputSchema, limit, start } from "./kit.js";
 import { provider, resultsIn, turnOf } from "./provider.js";
 
-interface Shop { readonly cart: { push(cents: number): unknown }; readonly cache?: Map<number, number>; readonly stats?: { calls: number } }
+interface Shop extends Record<string, unknown> { readonly cart: { push(cents: number): unknown }; readonly cache?: Map<number, number>; readonly stats?: { calls: number } }
 
 class Cart {
   readonly items: number[] = [];
