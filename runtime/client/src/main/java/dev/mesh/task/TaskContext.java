@@ -59,6 +59,14 @@ public interface TaskContext extends DurableSteps {
   void progress(String note);
 
   /**
+   * Adds a line to the task's {@linkplain TaskView#warnings warnings}, which stay after its end,
+   * and logs it. A line that the task has already is not added again. Steps may call this, too.
+   */
+  default void warn(String warning) {
+    progress(warning);
+  }
+
+  /**
    * Adds text to the output that operators see while the handler runs. The peer keeps the last
    * 16,000 characters until the run ends.
    */

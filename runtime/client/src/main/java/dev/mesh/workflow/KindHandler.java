@@ -20,9 +20,6 @@ public record KindHandler<P, R>(Kind<P, R> kind, Handler<P, R> handler) implemen
 
     /** Awaits the work that the handler has returned, and returns its value. */
     Object valueOf(Object returned) throws Exception;
-
-    /** Shows a warning on the task, and logs it. */
-    void warn(String warning);
   }
 
   public KindHandler {

@@ -92,6 +92,14 @@ final class Contents {
         || (value instanceof Number && value instanceof Comparable && isOfJdk(value.getClass()));
   }
 
+  /** Returns whether an object is a date, a path or the like, whose text shows its value. */
+  static boolean isValueOfJdk(Object value) {
+    return isOfJdk(value.getClass())
+        && !(value instanceof Collection || value instanceof Map || isContainer(value))
+        && overrides(value.getClass(), "equals", Object.class)
+        && overrides(value.getClass(), "toString");
+  }
+
   /** Returns false for the collections of other libraries, which may load their elements. */
   static boolean isContainer(Object value) {
     Class<?> base = lineOf(value.getClass()).filter(Contents::isOfJdk).findFirst().orElseThrow();
@@ -150,19 +158,6 @@ final class Contents {
     for (Field field : FIELDS.get(value.getClass())) {
       if (!Modifier.isStatic(field.getModifiers())) {
         read(field, value).ifPresent(it -> values.putIfAbsent(field.getName(), it));
-      }
-    }
-    return values;
-  }
-
-  /** Returns the final fields that have a plain value or a record of such values. */
-  static Map<String, Object> constantsOf(Object value) {
-    Map<String, Object> values = new TreeMap<>();
-    for (Field field : FIELDS.get(value.getClass())) {
-      if (Modifier.isFinal(field.getModifiers()) && !Modifier.isStatic(field.getModifiers())) {
-        read(field, value)
-            .filter(it -> isPlain(it) || it instanceof Record)
-            .ifPresent(it -> values.put(field.getName(), isPlain(it) ? it : constantsOf(it)));
       }
     }
     return values;

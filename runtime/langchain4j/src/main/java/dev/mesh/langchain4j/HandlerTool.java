@@ -31,6 +31,14 @@ final class HandlerTool {
     }
   }
 
+  /** Returns whether the mesh has refused a call, as it does inside a step. */
+  static boolean isRefusal(Throwable failure) {
+    return failure instanceof PermanentFailure
+        && Stream.of(failure.getStackTrace())
+            .limit(1)
+            .anyMatch(it -> it.getClassName().startsWith(STEPS_PACKAGE));
+  }
+
   private static boolean repeats(Throwable cause) {
     return cause instanceof PermanentFailure
         || cause instanceof GuardrailException

@@ -42,6 +42,9 @@ final class Holders {
    */
   record Holder(String path, int hash, boolean isData, boolean isOfRun) {}
 
+  /** A value without parts. */
+  record Leaf(String path, Object value, boolean isData) {}
+
   /** An object that has yet to be read, and the package of the application that holds it. */
   private record Found(
       String path, Object value, String application, boolean isInData, boolean isInRunsObject) {}
@@ -71,7 +74,12 @@ final class Holders {
   final Map<String, ChatMemory> memories = new TreeMap<>();
   final Map<String, ThreadLocal<?>> variables = new TreeMap<>();
 
+  /** The values of a snapshot {@linkplain #withShared with shared objects}. */
+  final List<Leaf> leaves = new ArrayList<>();
+
+  /** Null in a snapshot with shared objects. */
   private final Steps run;
+
   private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
   private final Queue<Found> inData = new ArrayDeque<>();
   private final Queue<Found> inLibraries = new ArrayDeque<>();
@@ -84,9 +92,27 @@ final class Holders {
       RUNS.remove(gone);
       SHARED.remove(gone);
     }
+    roots.forEach((name, it) -> addLeaf(name, it, true));
     roots.forEach((name, it) -> inData.add(new Found(name, it, ownerOf(it), true, false)));
     while (isWhole() && !(inData.isEmpty() && inLibraries.isEmpty())) {
       visit(inData.isEmpty() ? inLibraries.remove() : inData.remove());
+    }
+  }
+
+  /** Takes a snapshot that does not depend on what other runs have seen, and lists its values. */
+  static Holders withShared(Map<String, Object> roots) {
+    Holders holders = new Holders(roots, null);
+    holders.variables.forEach((path, it) -> holders.addLeaf(path, it.get(), true));
+    return holders;
+  }
+
+  private void addLeaf(String path, Object value, boolean isData) {
+    if (run != null || value == null) {
+      return;
+    } else if (Contents.isPlain(value) || Contents.isValueOfJdk(value)) {
+      leaves.add(new Leaf(path, value, isData));
+    } else if (Contents.stateOf(value) != 0) {
+      leaves.add(new Leaf(path, Contents.stateOf(value), false));
     }
   }
 
@@ -122,7 +148,7 @@ final class Holders {
     if (isOwn) {
       variables.putAll(Contents.variablesOf(value.getClass()));
     }
-    if (!isShared(value)) {
+    if (run == null || !isShared(value)) {
       read(found, application, isOwn || Contents.isOfJdk(value.getClass()));
     }
   }
@@ -142,6 +168,9 @@ final class Holders {
       Object it = part.getValue();
       hash = 31 * hash + part.getKey().hashCode();
       hash = 31 * hash + (Contents.isPlain(it) ? it.hashCode() : System.identityHashCode(it));
+      if (run == null) {
+        addLeaf(pathOf(found, part.getKey()), it, holdsData);
+      }
       if (!Contents.isPlain(it)) {
         (holdsData ? inData : inLibraries)
             .add(new Found(pathOf(found, part.getKey()), it, application, holdsData, hasSteps));

@@ -4,23 +4,27 @@ import dev.langchain4j.invocation.InvocationParameters;
 import dev.langchain4j.service.tool.BeforeToolExecution;
 import java.lang.reflect.Method;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * A call of a service's method that runs on the handler's thread. A tool or a guardrail may make
  * further calls inside it.
  *
  * @param question see {@link Question}
- * @param parameters a hash of the plain {@code InvocationParameters}
+ * @param arguments the arguments of the method
+ * @param provided the objects of the tools that providers have given to this call, by tool
  * @param isGuarded whether the method has output guardrails
  * @param isEnclosed whether a method with output guardrails runs around this call
  * @param beforeTool the hook of the call's {@code TokenStream}
  */
 record Invocation(
     String question,
-    String parameters,
+    List<Object> arguments,
+    Map<String, Object> provided,
     boolean isGuarded,
     boolean isEnclosed,
     Consumer<BeforeToolExecution> beforeTool) {
@@ -35,28 +39,36 @@ record Invocation(
   }
 
   static Invocation of(Class<?> service, Method method, Object[] args, boolean isGuarded) {
-    Map<String, Object> plain = new HashMap<>();
-    for (Object argument : args == null ? new Object[0] : args) {
+    List<Object> arguments = Stream.of(args == null ? new Object[0] : args).toList();
+    return new Invocation(
+        Question.of(service, method, args), arguments, new HashMap<>(), isGuarded, false, it -> {});
+  }
+
+  /** Returns the objects that this call brings to its tools, by names that each run repeats. */
+  Map<String, Object> roots() {
+    Map<String, Object> roots = new HashMap<>(provided);
+    roots.put("the arguments", ownArguments());
+    for (Object argument : arguments) {
       if (argument instanceof InvocationParameters given) {
-        given
-            .asMap()
-            .forEach(
-                (name, it) ->
-                    plain.put(name, Contents.isPlain(it) ? it : Contents.constantsOf(it)));
+        given.asMap().forEach((name, it) -> roots.put("the parameter " + name, it));
       }
     }
-    return new Invocation(
-        Question.of(service, method, args), Question.hashOf(plain), isGuarded, false, it -> {});
+    return roots;
+  }
+
+  /** Returns the arguments without the {@code InvocationParameters}. */
+  List<Object> ownArguments() {
+    return arguments.stream().filter(it -> !(it instanceof InvocationParameters)).toList();
   }
 
   Invocation withHook(Consumer<BeforeToolExecution> hook) {
-    return new Invocation(question, parameters, isGuarded, isEnclosed, hook);
+    return new Invocation(question, arguments, provided, isGuarded, isEnclosed, hook);
   }
 
   Object run(Work work) throws Throwable {
     Optional<Invocation> outer = current();
     boolean isInGuarded = outer.filter(Invocation::withholdsText).isPresent();
-    CURRENT.set(new Invocation(question, parameters, isGuarded, isInGuarded, beforeTool));
+    CURRENT.set(new Invocation(question, arguments, provided, isGuarded, isInGuarded, beforeTool));
     try {
       return work.run();
     } finally {

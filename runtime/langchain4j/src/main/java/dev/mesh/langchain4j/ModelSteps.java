@@ -6,6 +6,7 @@ import dev.langchain4j.exception.UnsupportedFeatureException;
 import dev.langchain4j.model.chat.ChatModel;
 import dev.langchain4j.model.chat.ChatRequestOptions;
 import dev.langchain4j.model.chat.StreamingChatModel;
+import dev.langchain4j.model.chat.listener.ChatModelListener;
 import dev.langchain4j.model.chat.request.ChatRequest;
 import dev.langchain4j.model.chat.response.ChatResponse;
 import dev.langchain4j.model.chat.response.PartialResponse;
@@ -17,12 +18,17 @@ import dev.mesh.workflow.Steps;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Makes each call of a model a step, which emits the text and stores the response. */
 final class ModelSteps {
@@ -50,6 +56,7 @@ final class ModelSteps {
   ChatResponse ask(ChatModel model, ChatRequest request, ChatRequestOptions options) {
     return step(
         request,
+        model.listeners(),
         readers -> {
           ChatResponse response = model.chat(request, options);
           readers.accept(Objects.requireNonNullElse(response.aiMessage().text(), ""));
@@ -60,6 +67,7 @@ final class ModelSteps {
   ChatResponse stream(StreamingChatModel model, ChatRequest request, ChatRequestOptions options) {
     return step(
         request,
+        model.listeners(),
         readers -> {
           Collector collector = new Collector(readers);
           try {
@@ -71,15 +79,24 @@ final class ModelSteps {
         });
   }
 
-  private ChatResponse step(ChatRequest request, Call call) {
+  private ChatResponse step(ChatRequest request, List<ChatModelListener> listeners, Call call) {
     boolean isWithheld = withholdsText.getAsBoolean();
-    List<ChatMessage> messages = request.messages();
-    boolean isLaterTurn = messages.get(messages.size() - 1) instanceof ToolExecutionResultMessage;
-    String setting = isLaterTurn ? "" : Settings.hashOf(request, tools.objects());
-    Settings settings = Settings.of(steps);
-    settings.checkUnclaimed(setting);
+    Optional<Setting> setting = settingOf(request);
+    Swaps swaps = Swaps.of(steps, Invocation.current().map(Invocation::question).orElse(""));
+    setting.ifPresent(swaps::checkUnclaimed);
+    ToolState state = ToolState.ofListeners(listeners, steps);
+    AtomicBoolean hasRun = new AtomicBoolean();
+    Callable<byte[]> work =
+        () -> {
+          hasRun.set(true);
+          Supplier<Optional<ToolState.Changes>> changes = state.watch(true);
+          ChatResponse response = tryOnce(call, isWithheld);
+          return StoredForms.writeResponse(
+              new StoredForms.Answer(response, setting.orElse(null), changes.get().orElse(null)),
+              steps::warn);
+        };
     Step<byte[]> step =
-        StepWork.step("model", () -> StoredForms.writeResponse(tryOnce(call, isWithheld), setting))
+        StepWork.step("model", work)
             .retries(RETRIES)
             .backoff(FIRST_PAUSE, LONGEST_PAUSE)
             .finalFailure(); // a retry of the task would not wait as the provider asks
@@ -89,11 +106,25 @@ final class ModelSteps {
     } catch (RuntimeException e) {
       throw ProviderFailure.forCaller(e);
     }
-    if (!isLaterTurn && !answer.setting().isEmpty()) {
-      settings.claim(setting, answer.setting());
+    if (setting.isPresent() && answer.setting() != null) {
+      swaps.claim(setting.get(), answer.setting(), steps);
+    }
+    if (answer.changes() != null && !hasRun.get()) {
+      state.replay(answer.changes());
     }
     tools.expect(request, answer.response());
     return answer.response();
+  }
+
+  /** Returns the setting of a call in its first turn. */
+  private Optional<Setting> settingOf(ChatRequest request) {
+    List<ChatMessage> messages = request.messages();
+    if (messages.get(messages.size() - 1) instanceof ToolExecutionResultMessage) {
+      return Optional.empty();
+    }
+    Map<String, Object> roots = new TreeMap<>(tools.objects());
+    Invocation.current().ifPresent(it -> roots.putAll(it.roots()));
+    return Optional.of(Setting.of(request, roots));
   }
 
   private ChatResponse tryOnce(Call call, boolean isWithheld) throws InterruptedException {

@@ -2,6 +2,7 @@ package dev.mesh.langchain4j;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -41,7 +43,6 @@ import java.util.stream.Stream;
  * can differ from that run.
  */
 final class StoredForms {
-  private static final System.Logger LOG = System.getLogger(StoredForms.class.getName());
   private static final String ORIGIN = "mesh.origin";
   private static final ObjectMapper JSON =
       JacksonChatMessageJsonCodec.chatMessageJsonMapperBuilder()
@@ -93,10 +94,16 @@ final class StoredForms {
       String model,
       FinishReason finish,
       Usage usage,
-      String setting) {}
+      @JsonInclude(JsonInclude.Include.NON_NULL) Setting setting,
+      @JsonInclude(JsonInclude.Include.NON_NULL) ToolState.Changes changes) {}
 
-  /** A response, and the hash of its call's {@linkplain Settings setting}; empty in later turns. */
-  record Answer(ChatResponse response, String setting) {}
+  /**
+   * A response with the adapter's notes.
+   *
+   * @param setting null in the later turns of a call
+   * @param changes null if the model's listeners have changed no state in memory
+   */
+  record Answer(ChatResponse response, Setting setting, ToolState.Changes changes) {}
 
   /**
    * The adapter's part of a tool's result.
@@ -119,7 +126,8 @@ final class StoredForms {
 
   private StoredForms() {}
 
-  static byte[] writeResponse(ChatResponse response, String setting) {
+  static byte[] writeResponse(Answer answer, Consumer<String> warnings) {
+    ChatResponse response = answer.response();
     TokenUsage used = response.tokenUsage();
     Usage usage =
         used == null
@@ -144,10 +152,13 @@ final class StoredForms {
                   response.modelName(),
                   response.finishReason(),
                   usage,
-                  setting));
+                  answer.setting(),
+                  answer.changes()));
       if (!message.attributes().isEmpty()) {
         warnOfChanges(
-            message.attributes(), readResponse(stored).response().aiMessage().attributes());
+            message.attributes(),
+            readResponse(stored).response().aiMessage().attributes(),
+            warnings);
       }
       return stored;
     } catch (IOException e) {
@@ -155,11 +166,11 @@ final class StoredForms {
     }
   }
 
-  private static void warnOfChanges(Map<String, Object> given, Map<String, Object> read) {
+  private static void warnOfChanges(
+      Map<String, Object> given, Map<String, Object> read, Consumer<String> warnings) {
     for (Map.Entry<String, Object> attribute : given.entrySet()) {
       if (!Objects.deepEquals(attribute.getValue(), read.get(attribute.getKey()))) {
-        LOG.log(
-            System.Logger.Level.WARNING,
+        warnings.accept(
             "the attribute '%s' of a response loses its class in the history; read it as plain JSON values"
                 .formatted(attribute.getKey()));
       }
@@ -183,7 +194,7 @@ final class StoredForms {
                       ? null
                       : new TokenUsage(usage.input(), usage.output(), usage.total()))
               .build();
-      return new Answer(response, Objects.requireNonNullElse(it.setting(), ""));
+      return new Answer(response, it.setting(), it.changes());
     } catch (IOException | RuntimeException e) {
       throw unreadable("response of the model", e);
     }
@@ -228,6 +239,17 @@ final class StoredForms {
       return new Result(result, origin);
     } catch (RuntimeException e) {
       throw unreadable("result of a tool", e);
+    }
+  }
+
+  /** Returns whether the object of a result differs from the one that its stored form gives. */
+  static boolean changesObject(ToolExecutionResult result, byte[] stored, Type type) {
+    try {
+      return type != String.class
+          && !Question.hashOf(result.result())
+              .equals(Question.hashOf(readResult(stored, Optional.of(type)).result().result()));
+    } catch (WrongVersion unreadable) {
+      return true;
     }
   }
 

@@ -3,6 +3,7 @@ package dev.mesh.langchain4j;
 import dev.langchain4j.data.message.ChatMessage;
 import dev.langchain4j.invocation.InvocationContext;
 import dev.langchain4j.memory.ChatMemory;
+import dev.langchain4j.model.chat.listener.ChatModelListener;
 import dev.langchain4j.service.tool.DefaultToolExecutor;
 import dev.langchain4j.service.tool.ToolExecutor;
 import dev.mesh.langchain4j.Holders.Holder;
@@ -24,12 +25,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The state in memory that a tool's step may change, and that a replay would lose, because it skips
- * the step. A replay restores plain invocation parameters and chat memories. It fails the task if
- * it lacks other state of the run, and warns if the object may also be a shared one or a cache.
+ * The state in memory that a tool or a model's listener may change in its step, and that a replay
+ * would lose, because it skips the step. A replay restores plain invocation parameters and chat
+ * memories. It fails the task if it lacks other state of the run, and warns if the object may also
+ * be a shared one or a cache.
  */
 final class ToolState {
-  private static final System.Logger LOG = System.getLogger(ToolState.class.getName());
   private static final String PROCESS = UUID.randomUUID().toString();
   private static final int MAX_PATHS = 20;
   private static final String ERROR_HANDLER = "the error handler";
@@ -63,8 +64,11 @@ final class ToolState {
       boolean isWhole,
       boolean isAlone) {}
 
-  private final String tool;
-  private final Map<String, Object> roots = new TreeMap<>();
+  /** The code whose state this is, as messages name it. */
+  private final String subject;
+
+  private final String remedy;
+  private final Map<String, Object> roots;
   private final Map<String, Object> parameters;
   private final Steps steps;
   private final boolean isParallel;
@@ -72,8 +76,23 @@ final class ToolState {
   /** The values that the step has left in {@code ThreadLocal}s, if it has run in this run. */
   private final Map<String, Object> leftInThread = new ConcurrentHashMap<>();
 
-  /** Takes all that the step's code starts from, apart from static fields. */
-  ToolState(
+  private ToolState(
+      String subject,
+      String remedy,
+      Map<String, Object> roots,
+      Map<String, Object> parameters,
+      Steps steps,
+      boolean isParallel) {
+    this.subject = subject;
+    this.remedy = remedy;
+    this.roots = roots;
+    this.parameters = parameters;
+    this.steps = steps;
+    this.isParallel = isParallel;
+  }
+
+  /** Takes all that a tool's code starts from, apart from static fields. */
+  static ToolState ofTool(
       String tool,
       ToolExecutor executor,
       List<Object> errorHandlers,
@@ -81,18 +100,34 @@ final class ToolState {
       InvocationContext context,
       Steps steps,
       boolean isParallel) {
-    this.tool = tool;
-    this.isParallel = isParallel;
+    Map<String, Object> roots = new HashMap<>();
     // The name of a lambda's class differs between processes.
     objectOf(executor)
         .ifPresent(it -> roots.put(it.getClass().getSimpleName().replaceAll("\\$.*", ""), it));
     roots.put(ERROR_HANDLER, errorHandlers);
     memory.ifPresent(it -> roots.put("the chat memory", it));
-    this.parameters =
+    Optional.ofNullable(context.chatMemoryId()).ifPresent(it -> roots.put("the memory id", it));
+    Invocation.current().ifPresent(it -> roots.put("the arguments", it.ownArguments()));
+    return new ToolState(
+        "the tool '%s'".formatted(tool),
+        "give the tool @HandlerCode and put its effects into steps",
+        roots,
         context.invocationParameters() == null
             ? new HashMap<>()
-            : context.invocationParameters().asMap();
-    this.steps = steps;
+            : context.invocationParameters().asMap(),
+        steps,
+        isParallel);
+  }
+
+  /** Takes the listeners of a model. They count as parallel, because any thread may call them. */
+  static ToolState ofListeners(List<ChatModelListener> listeners, Steps steps) {
+    return new ToolState(
+        "a ChatModelListener",
+        "sum the usage from Result.tokenUsage() or in an AiServiceResponseReceivedListener, which each replay calls",
+        Map.of("the listeners", new ArrayList<>(listeners)),
+        new HashMap<>(),
+        steps,
+        true);
   }
 
   static Optional<Object> objectOf(ToolExecutor executor) {
@@ -211,8 +246,8 @@ final class ToolState {
   private RuntimeException lostVariable(String path) {
     return ControlFlow.forHandler(
         new PermanentFailure(
-            "the tool '%s' has set the ThreadLocal %s in its step, and the handler lacks that value; give the tool @HandlerCode and put its effects into steps, or let it remove the value before it returns"
-                .formatted(tool, path)));
+            "%s has set the ThreadLocal %s in its step, and the handler lacks that value; %s, or let it remove the value before it returns"
+                .formatted(subject, path, remedy)));
   }
 
   /** Deals with the changes of a step that this run has skipped. */
@@ -232,9 +267,9 @@ final class ToolState {
     }
     Holders holders = holders();
     if (!changes.isWhole() && !holders.isWhole()) {
-      warn(
-          "the tool '%s' holds more than %d values, so a replay may lack a change among the others; mark large fields that it only reads as transient, or give it @HandlerCode"
-              .formatted(tool, Holders.MAX_VALUES));
+      steps.warn(
+          "%s holds more than %d values, so a replay may lack a change among the others; mark large fields that it only reads as transient, or %s"
+              .formatted(subject, Holders.MAX_VALUES, remedy));
     }
     changes
         .memories()
@@ -261,21 +296,16 @@ final class ToolState {
     if (isCertain && path.startsWith(ERROR_HANDLER)) {
       throw ControlFlow.forHandler(
           new PermanentFailure(
-              "the error handler has changed its state in the step of the tool '%s', and this replay lacks that change; keep such state in afterToolExecution, which each replay calls"
-                  .formatted(tool)));
+              "the error handler has changed its state in the step of %s, and this replay lacks that change; keep such state in afterToolExecution, which each replay calls"
+                  .formatted(subject)));
     } else if (isCertain) {
       throw ControlFlow.forHandler(
           new PermanentFailure(
-              "the tool '%s' has changed %s in its step, and this replay lacks that change; give the tool @HandlerCode and put its effects into steps, or mark a field that may be lost as transient"
-                  .formatted(tool, path)));
+              "%s has changed %s in its step, and this replay lacks that change; %s, or mark a field that may be lost as transient"
+                  .formatted(subject, path, remedy)));
     }
-    warn(
-        "a replay may lack the change of %s by the tool '%s'; unless that object is shared or only a cache, give the tool @HandlerCode"
-            .formatted(path, tool));
-  }
-
-  private void warn(String warning) {
-    LOG.log(System.Logger.Level.WARNING, "task '%s': %s".formatted(steps.id(), warning));
-    steps.progress(warning);
+    steps.warn(
+        "a replay may lack the change of %s by %s; unless that object is shared or only a cache, %s"
+            .formatted(path, subject, remedy));
   }
 }

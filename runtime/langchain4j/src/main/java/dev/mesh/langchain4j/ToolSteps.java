@@ -122,9 +122,11 @@ final class ToolSteps {
     mustShield = condition;
   }
 
-  /** Returns the objects of the service's own tools. */
-  List<Object> objects() {
-    return fixed.values().stream().flatMap(it -> ToolState.objectOf(it.executor).stream()).toList();
+  /** Returns the objects of the service's own tools, by tool. */
+  Map<String, Object> objects() {
+    Map<String, Object> objects = new HashMap<>();
+    fixed.forEach((name, it) -> it.addObjectTo(objects));
+    return objects;
   }
 
   /** Notes the tools that a response asks for, as far as the request has offered them. */
@@ -192,6 +194,10 @@ final class ToolSteps {
               .filter(it -> it == String.class || behavior != ReturnBehavior.TO_LLM);
     }
 
+    void addObjectTo(Map<String, Object> objects) {
+      ToolState.objectOf(executor).ifPresent(it -> objects.putIfAbsent(stepName, it));
+    }
+
     @Override
     public String execute(ToolExecutionRequest request, Object memoryId) {
       InvocationContext context = InvocationContext.builder().chatMemoryId(memoryId).build();
@@ -243,7 +249,7 @@ final class ToolSteps {
           Optional.ofNullable(owner.chatMemoryService)
               .map(it -> it.getChatMemory(context.chatMemoryId()));
       ToolState state =
-          new ToolState(
+          ToolState.ofTool(
               request.name(),
               executor,
               List.of(onFailure, onBadArguments),
@@ -261,7 +267,7 @@ final class ToolSteps {
             hasRun.set(true);
             Supplier<Optional<ToolState.Changes>> changes = state.watch(isAlone);
             try {
-              return run(request, context, call, changes);
+              return StepWork.ofTool(request.name(), () -> run(request, context, call, changes));
             } catch (RuntimeException e) {
               changes.get().ifPresent(it -> StoredForms.attach(it, e));
               throw e;
@@ -279,6 +285,9 @@ final class ToolSteps {
         Supplier<Optional<ToolState.Changes>> changes) {
       ToolExecutionErrorHandler guarded =
           (cause, details) -> {
+            if (!isHandlerCode && HandlerTool.isRefusal(cause)) {
+              steps.warn(StepWork.misplacedCall(request.name()));
+            }
             ControlFlow.passOn(details.rawError(), steps);
             if (isHandlerCode) {
               HandlerTool.checkRepeats(
@@ -293,8 +302,15 @@ final class ToolSteps {
           ToolService.executeWithErrorHandling(request, executor, context, onBadArguments, guarded);
       ControlFlow.checkRunGoesOn(steps); // an executor may have turned an interrupt into a text
       String type = resultType.map(it -> StoredForms.classOf(result.result(), it)).orElse(null);
-      return StoredForms.writeResult(
-          request, result, new StoredForms.Origin(call, changes.get().orElse(null), type));
+      byte[] stored =
+          StoredForms.writeResult(
+              request, result, new StoredForms.Origin(call, changes.get().orElse(null), type));
+      if (resultType.filter(it -> StoredForms.changesObject(result, stored, it)).isPresent()) {
+        steps.warn(
+            "the result of the tool '%s' has other types or values after it is read from JSON; declare a return type that names them, such as a record"
+                .formatted(request.name()));
+      }
+      return stored;
     }
   }
 
@@ -326,6 +342,7 @@ final class ToolSteps {
       DurableTool executor =
           new DurableTool(tool.name(), tool.toolExecutor(), tool.returnBehavior());
       tools.putIfAbsent(tool.name(), executor);
+      Invocation.current().ifPresent(it -> executor.addObjectTo(it.provided()));
       return tool.toBuilder().toolExecutor(executor).build();
     }
 

@@ -91,6 +91,11 @@ abstract class AgentFixture {
     assertTrue(message.contains(words), message);
   }
 
+  static void assertWarnsOf(String words, TaskHandle<String> task) {
+    String warnings = task.view().warnings().toString();
+    assertTrue(warnings.contains(words), warnings);
+  }
+
   /** Ends the run, so that all calls before are replayed. */
   static void replay(Steps steps) {
     steps.sleep(Duration.ofMillis(200));

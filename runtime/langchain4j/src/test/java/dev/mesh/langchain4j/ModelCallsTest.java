@@ -188,7 +188,8 @@ class ModelCallsTest extends AgentFixture {
   }
 
   private static AiMessage stored(AiMessage message) {
-    byte[] json = StoredForms.writeResponse(ChatResponse.builder().aiMessage(message).build(), "");
+    ChatResponse response = ChatResponse.builder().aiMessage(message).build();
+    byte[] json = StoredForms.writeResponse(new StoredForms.Answer(response, null, null), it -> {});
     return StoredForms.readResponse(json).response().aiMessage();
   }
 

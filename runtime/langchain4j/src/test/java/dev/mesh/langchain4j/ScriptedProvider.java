@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.langchain4j.model.chat.ChatModel;
 import dev.langchain4j.model.chat.StreamingChatModel;
+import dev.langchain4j.model.chat.listener.ChatModelListener;
 import dev.langchain4j.model.openai.OpenAiChatModel;
 import dev.langchain4j.model.openai.OpenAiStreamingChatModel;
 import java.io.IOException;
@@ -60,8 +61,9 @@ final class ScriptedProvider implements AutoCloseable {
     return "http://127.0.0.1:" + server.getAddress().getPort();
   }
 
-  static ChatModel blocking(String url) {
+  static ChatModel blocking(String url, ChatModelListener... listeners) {
     return OpenAiChatModel.builder()
+        .listeners(List.of(listeners))
         .baseUrl(url)
         .apiKey(KEY)
         .modelName("scripted")

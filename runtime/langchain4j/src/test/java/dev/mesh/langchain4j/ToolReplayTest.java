@@ -3,9 +3,11 @@ package dev.mesh.langchain4j;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.langchain4j.agent.tool.ReturnBehavior;
 import dev.langchain4j.agent.tool.Tool;
 import dev.langchain4j.data.message.ToolExecutionResultMessage;
 import dev.langchain4j.invocation.InvocationParameters;
+import dev.langchain4j.service.Result;
 import dev.langchain4j.service.UserMessage;
 import dev.mesh.langchain4j.ScriptedProvider.Call;
 import dev.mesh.task.steps.OutcomeUnknown;
@@ -15,9 +17,11 @@ import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Steps;
 import dev.mesh.workflow.TaskHandle;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -94,6 +98,63 @@ class ToolReplayTest extends AgentFixture {
                   .timeout(Duration.ofMillis(100)))
           .toString();
     }
+  }
+
+  record Office(Steps steps, LongConversation.Assistant colleague) {
+    @Tool
+    String delegate(String input) {
+      return colleague.chat(input);
+    }
+
+    @Tool
+    String pause(String input) {
+      replay(steps);
+      return input;
+    }
+
+    @Tool(returnBehavior = ReturnBehavior.IMMEDIATE)
+    Map<String, Object> quote(String input) {
+      return Map.of("amount", new BigDecimal(input));
+    }
+  }
+
+  interface Quotes {
+    Result<String> chat(String question);
+  }
+
+  private TaskHandle<String> startOffice(String tool) throws IOException {
+    serveCalls(new Call(tool, "10.10"));
+    return start(
+        (it, steps) -> {
+          Office office = new Office(steps, agent(steps).build());
+          DurableAgents.builder(Quotes.class, steps)
+              .chatModel(model)
+              .tools(office)
+              .build()
+              .chat(it);
+          return it;
+        });
+  }
+
+  @Test
+  void anAgentInAStepNamesTheTool() throws Exception {
+    assertFailsWith("give the tool 'delegate' @HandlerCode", startOffice("delegate"));
+  }
+
+  @Test
+  void aWaitInAStepNamesTheTool() throws Exception {
+    TaskHandle<String> task = startOffice("pause");
+
+    assertFailsWith("inside a step", task);
+    assertWarnsOf("give the tool 'pause' @HandlerCode", task);
+  }
+
+  @Test
+  void anImmediateResultThatJsonChangesHasAWarning() throws Exception {
+    TaskHandle<String> task = startOffice("quote");
+    resultOf(task);
+
+    assertWarnsOf("the tool 'quote'", task);
   }
 
   private String askAndReplay(Steps steps, Object tools, boolean streams) {

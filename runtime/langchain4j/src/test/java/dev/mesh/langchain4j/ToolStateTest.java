@@ -2,14 +2,19 @@ package dev.mesh.langchain4j;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.langchain4j.agent.tool.Tool;
+import dev.langchain4j.agent.tool.ToolMemoryId;
 import dev.langchain4j.data.message.SystemMessage;
 import dev.langchain4j.memory.ChatMemory;
 import dev.langchain4j.memory.chat.MessageWindowChatMemory;
+import dev.langchain4j.model.chat.listener.ChatModelListener;
+import dev.langchain4j.model.chat.listener.ChatModelResponseContext;
+import dev.langchain4j.observability.api.listener.AiServiceResponseReceivedListener;
+import dev.langchain4j.service.MemoryId;
+import dev.langchain4j.service.UserMessage;
 import dev.langchain4j.service.tool.ToolErrorHandlerResult;
 import dev.langchain4j.service.tool.ToolExecutionErrorHandler;
 import dev.mesh.langchain4j.ScriptedProvider.Call;
@@ -19,6 +24,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,6 +105,103 @@ class ToolStateTest extends AgentFixture {
             });
 
     assertEquals("1 of 6", resultOf(task));
+    assertWarnsOf("Desk.mapper", task);
+  }
+
+  static final class Session {
+    int total;
+
+    @Override
+    public String toString() {
+      return "session";
+    }
+  }
+
+  interface Chat {
+    String chat(@MemoryId Session session, @UserMessage String question);
+  }
+
+  static final class Till {
+    @Tool
+    String add(@ToolMemoryId Session session, String input) {
+      return input + session.total++;
+    }
+  }
+
+  @Test
+  void aMemoryIdIsStateToo() throws Exception {
+    serveCalls(new Call("add", "tea"));
+
+    assertFailsWith(
+        "the memory id",
+        start(
+            (it, steps) -> {
+              DurableAgents.builder(Chat.class, steps)
+                  .chatModel(model)
+                  .chatMemoryProvider(id -> MessageWindowChatMemory.withMaxMessages(9))
+                  .tools(new Till())
+                  .build()
+                  .chat(new Session(), it);
+              replay(steps);
+              return it;
+            }));
+  }
+
+  record Meter(AtomicInteger responses) implements ChatModelListener {
+    @Override
+    public void onResponse(ChatModelResponseContext context) {
+      responses.incrementAndGet();
+    }
+  }
+
+  private TaskHandle<String> startWithMeter(Supplier<AtomicInteger> counter) {
+    return start(
+        (it, steps) -> {
+          Meter meter = new Meter(counter.get());
+          ask(agent(steps).chatModel(ScriptedProvider.blocking(provider.url(), meter)), false);
+          replay(steps);
+          return meter.responses().toString();
+        });
+  }
+
+  @Test
+  void aListenerOfTheModelMayCountOnlyInSharedObjects() throws Exception {
+    serve(request -> request.say("hi"));
+    AtomicInteger shared = new AtomicInteger();
+
+    assertEquals("1", resultOf(startWithMeter(() -> shared)));
+    assertFailsWith("AiServiceResponseReceivedListener", startWithMeter(AtomicInteger::new));
+  }
+
+  @Test
+  void aListenerOfTheServiceCountsInEachRun() throws Exception {
+    serveCalls(new Call("act", "write"));
+    TaskHandle<String> task =
+        start(
+            (it, steps) -> {
+              AtomicInteger responses = new AtomicInteger();
+              AiServiceResponseReceivedListener meter = event -> responses.incrementAndGet();
+              ask(agent(steps).tools(new Desk()).registerListener(meter), false);
+              replay(steps);
+              return responses.toString();
+            });
+
+    assertEquals("2", resultOf(task));
+  }
+
+  @Test
+  void aHandlersWarningStandsOnceAfterTheEnd() throws Exception {
+    TaskHandle<String> task =
+        start(
+            (it, steps) -> {
+              steps.warn("outside");
+              steps.step("warn", () -> steps.warn("inside"));
+              replay(steps);
+              return it;
+            });
+    resultOf(task);
+
+    assertEquals(List.of("outside", "inside"), task.view().warnings());
   }
 
   @Test
@@ -130,13 +233,13 @@ class ToolStateTest extends AgentFixture {
             });
     resultOf(task);
 
-    assertTrue(task.view().warnings().toString().contains("carried ThreadLocal"));
+    assertWarnsOf("carried ThreadLocal", task);
   }
 
   @Test
   void aSnapshotKnowsThatItsBudgetHasEnded() {
     Map<String, Object> roots = Map.of("large", new long[Holders.MAX_VALUES + 1]);
 
-    assertFalse(new Holders(roots, null).isWhole());
+    assertFalse(Holders.withShared(roots).isWhole());
   }
 }

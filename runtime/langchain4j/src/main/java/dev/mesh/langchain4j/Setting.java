@@ -1,0 +1,79 @@
+package dev.mesh.langchain4j;
+
+import dev.langchain4j.data.message.SystemMessage;
+import dev.langchain4j.data.message.UserMessage;
+import dev.langchain4j.model.chat.request.ChatRequest;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * The hashes of all that may tell calls with one {@link Question} apart: prompts, earlier messages,
+ * and the values in arguments, parameters and tools. Each of the nearest values has its own hash,
+ * so that a value that differs in each run hides no other one.
+ *
+ * @param values the application's texts, numbers and the like
+ * @param flags its booleans and enums, which many calls have in common
+ * @param rest counters and the insides of libraries, which prove nothing
+ */
+record Setting(Set<String> values, Set<String> flags, String rest) {
+  private static final int MAX_SINGLE_VALUES = 24;
+
+  static Setting of(ChatRequest request, Map<String, Object> roots) {
+    List<?> prompts =
+        request.messages().stream()
+            .filter(it -> it instanceof SystemMessage || it instanceof UserMessage)
+            .toList();
+    Holders holders = Holders.withShared(roots);
+    holders.leaves.sort(
+        Comparator.comparing((Holders.Leaf it) -> it.path().length())
+            .thenComparing(Holders.Leaf::path)
+            .thenComparing(it -> it.value().toString()));
+    Set<String> values = new TreeSet<>(Set.of(hashOf(prompts)));
+    Set<String> flags = new TreeSet<>();
+    List<String> further = new ArrayList<>();
+    List<String> rest = new ArrayList<>();
+    for (Holders.Leaf leaf : holders.leaves) {
+      String text = leaf.path() + "=" + leaf.value();
+      if (!leaf.isData()) {
+        rest.add(text);
+      } else if (values.size() + flags.size() >= MAX_SINGLE_VALUES) {
+        further.add(text);
+      } else {
+        boolean isFlag = leaf.value() instanceof Boolean || leaf.value() instanceof Enum;
+        (isFlag ? flags : values).add(hashOf(text));
+      }
+    }
+    if (!further.isEmpty()) {
+      values.add(hashOf(further));
+    }
+    // Values beyond the budget may differ, so no other setting equals this one.
+    return new Setting(values, flags, hashOf(holders.isWhole() ? rest : UUID.randomUUID()));
+  }
+
+  private static String hashOf(Object value) {
+    return Question.hashOf(value).substring(0, 8);
+  }
+
+  /** Returns whether one call has all of this setting that another call has, and more. */
+  boolean fitsBetter(Setting one, Setting other) {
+    Set<String> ofOne = common(values, one.values);
+    Set<String> ofOther = common(values, other.values);
+    return ofOne.equals(ofOther)
+        ? hasMore(common(flags, one.flags), common(flags, other.flags))
+        : hasMore(ofOne, ofOther);
+  }
+
+  private static Set<String> common(Set<String> one, Set<String> other) {
+    return one.stream().filter(other::contains).collect(Collectors.toSet());
+  }
+
+  private static boolean hasMore(Set<String> one, Set<String> other) {
+    return one.size() > other.size() && one.containsAll(other);
+  }
+}
