@@ -92,9 +92,7 @@ class Case(unittest.TestCase):
 
     def start(self, body: Callable[[mesh.AsyncTask], Awaitable[Any]], **options: Any) -> str:
         kind = mesh.Kind(f"agent-{uuid.uuid4().hex}", retries=self.retries)
-        self.worker = mesh.Worker(lease=3, grace=0)
 
-        @self.worker.handle(kind)
         async def handle(task: mesh.AsyncTask) -> Any:
             with durable(task, **{"backoff": (0.01, 0.01), **options}):
                 result = await body(task)
@@ -102,10 +100,19 @@ class Case(unittest.TestCase):
                 await task.timer("replay", 0.01)
             return getattr(result, "final_output", result)
 
+        self.kind, self.handle = kind, handle
+        self.start_worker()
+        return self.client.submit(kind)
+
+    def start_worker(self) -> None:
+        self.worker = mesh.Worker(lease=3, grace=0)
+        self.worker.handle(self.kind)(self.handle)
         self.worker.start()
         self.addCleanup(self.worker.stop)
-        self.kind = kind
-        return self.client.submit(kind)
+
+    def restart(self) -> None:
+        self.worker.stop()
+        self.start_worker()
 
     def result(self, task: str) -> Any:
         result = self.client.result(task, timeout=PATIENCE)

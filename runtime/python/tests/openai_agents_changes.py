@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 import collections
+import contextvars
 import dataclasses
 import decimal
+import functools
+import io
+import itertools
 import threading
 from typing import Any, Callable
 
@@ -15,8 +20,11 @@ from agents import function_tool
 import mesh
 from openai_agents_cases import Case, Number, calling, plain, streamed
 from scripted_openai import Answer
+from test_processes import until
 
 CACHE: dict[str, Any] = {}
+STOCK = {"books": 10}
+NOTES: contextvars.ContextVar[list[str]] = contextvars.ContextVar("notes")
 
 
 class Order(pydantic.BaseModel, validate_assignment=True):
@@ -38,6 +46,11 @@ class SlottedBasket:
     __slots__ = ("items", "last")
 
 
+@dataclasses.dataclass
+class Gift:
+    order: Order
+
+
 class Service(Basket):
     def __deepcopy__(self, memo: Any) -> Service:
         return self
@@ -51,6 +64,7 @@ class Shop:
     seen: set[str] = dataclasses.field(default_factory=lambda: {"old"})
     recent: Any = dataclasses.field(default_factory=lambda: collections.deque([1, 2], 2))
     counts: dict[Any, Any] = dataclasses.field(default_factory=lambda: {"a": 1, "b": 2, "c": 3})
+    extras: Any = dataclasses.field(default_factory=collections.UserDict)
 
 
 class Contexts(Case):
@@ -84,10 +98,12 @@ class Contexts(Case):
             shop.seen ^= {"old", "new"}
             shop.recent.append(3)
             shop.counts["a"] = shop.counts.pop("a") + shop.counts.pop("b")
+            shop.extras["gift"] = Gift(shop.order)
 
         def show(shop: Shop) -> Any:
             return (repr((shop.order, shop.basket.items, shop.slotted.items[1:], shop.seen, shop.recent, shop.counts)),
-                    shop.slotted.items[0] is shop.basket, shop.slotted.last is shop.order.lines[0])
+                    shop.slotted.items[0] is shop.basket, shop.slotted.last is shop.order.lines[0],
+                    shop.extras["gift"].order is shop.order)
 
         change(expected := Shop())
         self.assertEqual(show(expected), self.changed(Shop, show, change))
@@ -100,19 +116,91 @@ class Contexts(Case):
         self.assertEqual({"log": ["a", "b"], "a": 1, "b": 1, "paid": True}, {**found, "log": sorted(found["log"])})
 
     def test_a_change_that_cannot_be_repeated_fails_the_task(self) -> None:
-        lasting: list[int] = []
-        for why, make, changes in (
-                ("'context.n', which other code", lambda: {"n": 0}, [lambda it: it.update(n=it["n"] + 1)] * 2),
-                ("'context', which other code", lambda: [1, 2], [list.pop] * 2),
-                ("'context.b' with a Basket", dict, [lambda it: it.update(b=Basket())]),
-                ("outlasts the run", lambda: lasting, [lambda it: it.append(1)])):
+        for why, make, change in (("'context.b' with a Basket", dict, lambda it: it.update(b=Basket())),
+                                  ("'context', a count", itertools.count, next),
+                                  ("'context', a generator", lambda: (it for it in "ab"), next),
+                                  ("'context.0', a StringIO", lambda: [io.StringIO()], lambda it: it[0].write("a"))):
             with self.assertRaisesRegex(mesh.NotCompleted, f"{why}.*has already run.*each effect into"):
-                self.changed(make, repr, *changes)
+                self.changed(make, repr, change)
+
+    def test_a_replay_leaves_data_that_outlast_the_run(self) -> None:
+        def sell(context: agents.RunContextWrapper[Any]) -> None:
+            context.context["stock"]["books"] -= 1
+
+        async def body(task: mesh.AsyncTask) -> None:
+            await plain(agent, context={"stock": STOCK})
+            await task.step("other", STOCK.update, {"books": STOCK["books"] - 5})
+
+        agent = self.agent("ann", calling("sell"), tools=[function_tool(sell)])
+        self.run_handler(body)
+        self.assertEqual({"books": 4}, STOCK)
 
     def test_a_service_is_shared(self) -> None:
         service = Service()
         self.assertEqual(["book"], self.changed(lambda: Basket(service), lambda it: it.inner.items,
                                                 lambda it: it.inner.add()))
+
+
+class Overlaps(Case):
+    def test_a_crash_between_parallel_steps_fails_the_task_only_after_a_change(self) -> None:
+        async def slow(context: agents.RunContextWrapper[Any]) -> str:
+            self.ran.append("slow")
+            if self.ran.count("slow") == 1:
+                context.context.extend(changes)
+                await asyncio.Event().wait()
+            return "slow"
+
+        for changes in ([], ["reserved"]):
+            self.ran.clear()
+            agent = self.agent("ann", calling("slow", "fast"), tools=[function_tool(slow), self.tool("fast")])
+            self.retries = 1
+            task = self.start(lambda _, it=agent: plain(it, context=[]))
+            until(lambda task=task: "ann.1-2-fast" in str(list(self.client.history(task))) and "fast" in self.ran)
+            self.restart()
+            if changes:
+                self.assertRaisesRegex(mesh.NotCompleted, "were never stored", self.result, task)
+            else:
+                self.assertEqual("slow fast", self.result(task))
+            self.assertEqual(["fast", "slow", "slow"][:3 - len(changes)], sorted(self.ran))
+
+    def test_a_retry_in_a_later_run_sees_the_changes_of_a_finished_step(self) -> None:
+        async def note(context: agents.RunContextWrapper[Any]) -> None:
+            context.context.append("noted")
+
+        async def send(context: agents.RunContextWrapper[Any]) -> None:
+            self.ran.append("tried")
+            if len(self.ran) == 1:
+                raise mesh.RetryAfter("away", 1.5)
+            context.context.append(f"sent {context.context}")
+
+        async def body(task: mesh.AsyncTask) -> Any:
+            runs.append(task.attempt)
+            await plain(agent, context=(log := []))
+            return log
+
+        runs: list[int] = []
+        self.retries = 1
+        agent = self.agent("ann", calling("send", "note"),
+                           tools=[function_tool(note), function_tool(send, failure_error_function=None)])
+        self.assertEqual((["noted", "sent ['noted']"], 3), (self.run_handler(body), len(runs)))
+
+    def test_a_cancelled_call_that_has_changed_its_data_fails_the_task(self) -> None:
+        async def body(task: mesh.AsyncTask) -> None:
+            run = asyncio.ensure_future(plain(agent, context=[]))
+            await task.signal("stop")
+            run.cancel()
+            await asyncio.wait([run])
+
+        async def hang(context: agents.RunContextWrapper[Any]) -> None:
+            context.context.append("reserved")
+            self.ran.append("reserved")
+            await asyncio.Event().wait()
+
+        agent = self.agent("ann", calling("hang"), tools=[function_tool(hang)])
+        task = self.start(body)
+        until(lambda: self.ran)
+        self.client.signal(task, "stop")
+        self.assertRaisesRegex(mesh.NotCompleted, "has cancelled its call", self.result, task)
 
 
 class Closures(Case):
@@ -144,6 +232,31 @@ class Closures(Case):
             agent = self.agent("ann", calling("add", "put"), Answer(calls=[("again", "add", {})]))
             self.assertEqual([["book", "book", "checked"], 2, ["book"]], self.run_handler(body))
             self.assertEqual((2, ["client"]), (len(calls), list(CACHE)))
+
+    def test_changes_of_bound_and_default_arguments_are_replayed(self) -> None:
+        async def body(task: mesh.AsyncTask) -> Any:
+            async def put(basket: Basket, *_: Any) -> None:
+                basket.add()
+
+            async def put_into(*_: Any, basket: Basket = Basket()) -> None:  # noqa: B008
+                basket.add()
+
+            baskets = [Basket(), Basket(), put_into.__kwdefaults__["basket"]]
+            functions = functools.partial(put, baskets[0]), functools.partial(put_into, basket=baskets[1]), put_into
+            await plain(agent.clone(tools=[agents.FunctionTool(name, "", {}, it)
+                                           for name, it in zip("abc", functions, strict=True)]))
+            return [it.items for it in baskets]
+
+        agent = self.agent("ann", calling(*"abc"))
+        self.assertEqual([["book"]] * 3, self.run_handler(body))
+
+    def test_a_change_through_a_context_variable_fails_the_task(self) -> None:
+        async def body(task: mesh.AsyncTask) -> Any:
+            NOTES.set([])
+            return await plain(agent)
+
+        agent = self.agent("ann", calling("t"), tools=[function_tool(lambda: NOTES.get().append(""), name_override="t")])
+        self.assertRaisesRegex(mesh.NotCompleted, "the ContextVar 'notes'", self.run_handler, body)
 
     def test_a_step_that_changes_its_agent_fails_the_task(self) -> None:
         def revoke(context: agents.RunContextWrapper[Any]) -> None:

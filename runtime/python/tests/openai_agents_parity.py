@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import decimal
 from typing import Any
 from unittest import mock
@@ -109,6 +110,66 @@ class Objects(Case):
         with mock.patch.object(_seams, "_is_installed", False), mock.patch.dict(vars(agents.tool)):
             del agents.tool.invoke_function_tool
             self.assertRaisesRegex(RuntimeError, "invoke_function_tool", _seams.install)
+
+
+class Changes(Case):
+    def compare(self, make: Any, *tools: Any, **options: Any) -> None:
+        """Calls the tools in parallel, and compares the effects, the outputs and the context with the plain SDK's."""
+        async def body(_: Any = None) -> None:
+            context, output = make(), None
+            with contextlib.suppress(agents.UserError, agents.ToolTimeoutError):
+                output = (await plain(agent, context=context, **options)).final_output
+            seen.append(repr((self.ran, output, {key: it for key, it in context.items() if key != "lock"})))
+
+        seen: list[str] = []
+        for run in (lambda: asyncio.run(body()), lambda: self.run_handler(body)):
+            self.ran.clear()
+            agent = self.agent("ann", calling(*[it.name for it in tools]),
+                               tools=list({it.name: it for it in tools}.values()))
+            run()
+        self.assertEqual(seen[:1] * 3, seen)
+
+    def test_parallel_tools_see_the_changes_of_each_other(self) -> None:
+        @function_tool
+        async def book(context: agents.RunContextWrapper[Any]) -> str:
+            async with context.context["lock"]:
+                if not context.context["seats"]:
+                    return "sold out"
+                await asyncio.sleep(0)
+                self.ran.append(context.context["seats"].pop())
+                context.context["sold"] += 1
+                return "booked"
+
+        self.compare(lambda: {"lock": asyncio.Lock(), "seats": ["a", "b"], "sold": 0}, book, book, book)
+
+    def test_hooks_change_the_data_of_parallel_tools(self) -> None:
+        class Counts(agents.RunHooks[Any]):
+            async def on_tool_start(self, context: Any, *_: Any) -> None:
+                context.context["log"].append({"paid": 0})
+
+            async def on_tool_end(self, context: Any, *_: Any) -> None:
+                context.context["n"] += 10
+
+        @function_tool
+        async def pay(context: agents.RunContextWrapper[Any]) -> None:
+            context.context["n"] += 1
+            context.context["log"][-1]["paid"] += 1
+
+        self.compare(lambda: {"n": 0, "log": []}, self.tool("look"), pay, pay, hooks=Counts())
+
+    def test_a_tool_that_fails_or_times_out_keeps_its_changes(self) -> None:
+        async def fail(context: agents.RunContextWrapper[Any]) -> None:
+            context.context["reserved"] = [Quote(price=decimal.Decimal("1.50"))]
+            raise KeyError("no funds")
+
+        async def hang(context: agents.RunContextWrapper[Any]) -> None:
+            context.context["reserved"] = True
+            await asyncio.Event().wait()
+
+        for tool in (function_tool(fail, failure_error_function=None), function_tool(hang, timeout=0.05),
+                     function_tool(hang, timeout=0.05, timeout_behavior="raise_exception")):
+            with self.subTest(tool=tool.name, behavior=tool.timeout_behavior):
+                self.compare(dict, tool)
 
 
 class Usages(Case):

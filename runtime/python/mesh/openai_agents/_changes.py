@@ -1,205 +1,183 @@
-"""Gives a step a copy of its run's data, finds the step's changes, and makes these in the data themselves.
+"""Finds the changes that steps have made in the data of their run, and makes these again in a replay.
 
-A change names its object by the path that this object has had at the call of the step, which each replay repeats.
+A change names its object by the path that this object has had at the call of a step, which each replay repeats.
 """
 
 from __future__ import annotations
 
 import copy
-import functools
-import types
-from typing import Any, NamedTuple
+from typing import Any, Callable, Iterator, NamedTuple
 
-import agents
-
-from ._data import SEQUENCES, Program, put, remove, with_cells
+from ._data import FIXED, SEQUENCES, Program, put, remove, state_of
 from ._outputs import comes_back, is_scalar
 from ._places import Stored
 
+Path = tuple[Any, ...]
+
 _MISSING = object()
+_LATER = "mesh.later"  # in a path: the handler has added the rest between the call of the step and its work
 
 
 class NotRepeatable(Exception):
     """A change that a replay cannot make. The message continues "the step has changed"."""
 
 
-class _Part(NamedTuple):
+class Part(NamedTuple):
     value: Any
-    path: tuple[Any, ...]
-    members: dict[Any, Any] | None  # None if steps share the value
+    path: Path
+    members: dict[Any, Any] | None  # None if the value is no data of the run
+    state: object  # of data that have no members
+
+    def may_change(self) -> bool:
+        is_fixed = isinstance(self.value, FIXED)
+        return self.state is not None or not (self.members is None or is_fixed)
+
+
+def parts_of(program: Program, root: Any, path: Path, is_known: Callable[[int], bool]) -> Iterator[Part]:
+    """Yields the objects that a root leads to, without entering those that are known or outlast the run."""
+    found, seen = [(root, path)], set()
+    for value, at in found:  # the list grows
+        if not (is_scalar(value) or id(value) in seen or is_known(id(value))):
+            seen.add(id(value))
+            is_own = not program.outlasts_run(value)
+            members = program.members_of(value) if is_own else None
+            yield Part(value, at, members, state_of(value) if is_own and members is None else None)
+            found += [(it, (*at, key)) for key, it in (members or {}).items()]
+
+
+def is_changed(program: Program, part: Part) -> bool:
+    if part.members is None:
+        return part.state is not None and part.state != state_of(part.value)
+    now = program.members_of(part.value) or {}
+    if isinstance(part.value, set):
+        return now.keys() != part.members.keys()
+    return not (_are_same(list(now), list(part.members)) and _are_same([*now.values()], [*part.members.values()]))
 
 
 class Snapshot:
-    """The data at the call of a step: the context, and those in a function's closure that belong to this run."""
+    """The data of some steps: the context, and those in a function's closure and arguments that belong to this run."""
 
-    def __init__(self, program: Program, roots: dict[str, Any]) -> None:
-        self.program, self.roots = program, roots
-        self.parts: dict[int, _Part] = {}
-        for name, root in roots.items():
-            found: list[tuple[Any, tuple[Any, ...], bool]] = [(root, (name,), name == "function")]
-            for value, path, is_captured in found:  # the list grows
-                if is_scalar(value) or id(value) in self.parts:
-                    continue
-                members, is_captured = program.members_of(value), is_captured or callable(value)
-                if members is not None and is_captured and program.outlasts_run(value):
-                    members = None
-                self.parts[id(value)] = _Part(value, path, members)
-                found += [(it, (*path, key), is_captured) for key, it in (members or {}).items()]
+    def __init__(self, program: Program) -> None:
+        self.program = program
+        self.roots: dict[tuple[str, str], Any] = {}  # by the step and the role
+        self.parts: dict[int, Part] = {}  # at the calls
+        self.bases: dict[int, Part] = {}  # before the work
 
-    def agents(self) -> list[Any]:
-        return [it.value for it in self.parts.values() if issubclass(type(it.value), agents.AgentBase)]
-
-    def apply(self, changes: list[Stored]) -> None:
-        """Raises NotRepeatable if other code has changed the same member since the call."""
-        made: list[Any] = []
-        for change in changes:
-            if not (part := self.parts.get(id(self._at(change["at"])))) or part.members is None:
-                raise NotRepeatable(f"{_text_of(change['at'])}, which is no longer data of this run")
-            if "items" in change:
-                self._apply_items(part, change["keeps"], [self._read(it, made) for it in change["items"]])
+    def begin(self) -> None:
+        """Notes the data before a step's work, because the handler has gone on since the call."""
+        for key, part in self.parts.items():
+            if key in self.bases:
                 continue
-            present = self.program.members_of(part.value) or {}
-            pairs = [(it, _MISSING) for it in change["remove"]] + [(k, self._read(it, made)) for k, it in change["put"]]
-            for key, new in pairs:
-                old, now = part.members.get(key, _MISSING), present.get(key, _MISSING)
-                is_agreed = _is_same(now, new) and (isinstance(part.value, set) or type(new) in (bool, type(None)))
-                if not (_is_same(old, now) or is_agreed or new is now is _MISSING):  # equal numbers may be two counts
-                    raise _conflict((*part.path, key))
-                if new is not _MISSING:
-                    put(part.value, key, new)
-                elif now is not _MISSING:
-                    remove(part.value, key)
+            members = None if part.members is None else self.program.members_of(part.value)
+            self.bases[key] = Part(part.value, part.path, members, part.state and state_of(part.value))
+            for name, member in (members or {}).items():
+                self.bases.update((id(it.value), it) for it in parts_of(
+                    self.program, member, (*part.path, _LATER, name), lambda it: it in self.parts or it in self.bases))
 
-    def _apply_items(self, part: _Part, keeps: bool, items: list[Any]) -> None:
-        if not keeps:
-            if not _are_same(list((part.members or {}).values()), list(part.value)):
-                raise _conflict(part.path)
-            part.value.clear()
-        part.value.extend(items)
-
-    def _at(self, path: list[Any]) -> Any:
-        try:
-            value = self.roots[path[0]]
-            for key in path[1:]:
-                value = (self.parts[id(value)].members or {})[key]
-        except KeyError:
-            raise NotRepeatable(f"{_text_of(path)}, which this run of the handler lacks") from None
-        return value
-
-    def _read(self, form: list[Any], made: list[Any]) -> Any:
-        """made: the new objects so far, in the order in which Copy has written them"""
-        kind, content = form
-        if kind in ("scalar", "old", "again"):
-            return content if kind == "scalar" else self._at(content) if kind == "old" else made[content]
-        made.append(value := content if kind == "record" else {"list": list, "dict": dict, "set": set}[kind]())
-        if kind == "list":
-            value += [self._read(it, made) for it in content]
-        elif kind != "record":
-            for key, it in content:
-                put(value, key, self._read(it, made))
-        return value
-
-
-class Copy:
-    """The data of one try of a step."""
-
-    def __init__(self, snapshot: Snapshot) -> None:
-        self._snapshot = snapshot
-        self._copies: dict[int, Any] = {}  # by the id of the original
-        self._written: dict[int, int] = {}  # the number of each new object
-        self.roots = {name: self._copy(it) for name, it in snapshot.roots.items()}
-        self._origins = {id(self._copy(it.value)): it for it in snapshot.parts.values()}
-
-    def _copy(self, value: Any) -> Any:
-        part = self._snapshot.parts.get(id(value))
-        if not part or part.members is None or id(value) in self._copies:
-            return self._copies.get(id(value), value)
-        if isinstance(value, (tuple, types.FunctionType, types.MethodType, types.BuiltinMethodType, functools.partial)):
-            members = {key: self._copy(it) for key, it in part.members.items()}
-            return self._copies.setdefault(id(value), _built_like(value, members))
-        made = self._copies[id(value)] = types.CellType() if isinstance(value, types.CellType) else copy.copy(value)
-        if isinstance(made, SEQUENCES):
-            made.clear()
-            made.extend(map(self._copy, part.members.values()))
-            return made
-        for key in self._snapshot.program.members_of(made) or ():
-            if isinstance(made, (dict, set)) or key not in part.members:
-                remove(made, key)
-        for key, it in part.members.items():
-            put(made, self._copy(key), self._copy(it))
-        return made
+    def changed(self) -> list[Part]:
+        return [it for it in self.bases.values() if is_changed(self.program, it)]
 
     def changes(self) -> list[Stored]:
         """Raises NotRepeatable."""
-        found = []
-        for part in self._snapshot.parts.values():
-            if part.members is not None:
-                before = {self._copy(key): self._copy(it) for key, it in part.members.items()}
-                if change := self._change_of(part, before, self._snapshot.program.members_of(self._copy(part.value))):
-                    found.append({"at": _keys(part.path, part.path), **change})
-        return found
+        written: dict[int, int] = {}
+        return [{"at": _keys(it.path, it.path), **self._change_of(it, written)} for it in self.changed()]
 
-    def _change_of(self, part: _Part, before: dict[Any, Any], after: Any) -> Stored:
+    def _change_of(self, part: Part, written: dict[int, int]) -> Stored:
+        if (before := part.members) is None:
+            raise NotRepeatable(f"{text_of(part.path)}, a {type(part.value).__name__} that cannot be stored")
+        after = self.program.members_of(part.value) or {}
         if isinstance(part.value, SEQUENCES):
             old, new = list(before.values()), list(after.values())
-            if (keeps := _are_same(old, new[:len(old)])) and len(old) == len(new):
-                return {}
-            if self._snapshot.program.outlasts_run(part.value):
-                raise NotRepeatable(f"{_text_of(part.path)}, which outlasts the run, so each replay would change it"
-                                    " again")
-            return {"keeps": keeps, "items": [self._write(it, part.path) for it in new[len(old) * keeps:]]}
+            kept = len(old) if _are_same(old, new[:len(old)]) else 0
+            return {"kept": kept, "items": [self._write(it, part.path, written) for it in new[kept:]]}
         gone = [it for it in before if it not in after]
         changed = [key for key, it in after.items() if not _is_same(before.get(key, _MISSING), it)]
         if isinstance(part.value, dict) and [*(it for it in before if it in after),
                                              *(it for it in after if it not in before)] != list(after):
             gone, changed = list(before), list(after)  # the order has changed
-        pairs = [[key, self._write(after[key], (*part.path, key))] for key in _keys(changed, part.path)]
-        return {"remove": _keys(gone, part.path), "put": pairs} if gone or pairs else {}
+        pairs = [[key, self._write(after[key], (*part.path, key), written)] for key in _keys(changed, part.path)]
+        return {"remove": _keys(gone, part.path), "put": pairs}
 
-    def _write(self, value: Any, path: tuple[Any, ...]) -> list[Any]:
-        """Keeps the identity of objects, because the data may hold one in several places."""
+    def _write(self, value: Any, path: Path, written: dict[int, int]) -> list[Any]:
+        """Keeps the identity of objects, because the data may hold one in several places.
+
+        written: the number of each new object so far
+        """
         if is_scalar(value):
             return ["scalar", value]
-        if origin := self._origins.get(id(value)):
+        if origin := self.bases.get(id(value)):
             return ["old", _keys(origin.path, path)]
-        if id(value) in self._written:
-            return ["again", self._written[id(value)]]
-        self._written[id(value)] = len(self._written)
+        if id(value) in written:
+            return ["again", written[id(value)]]
+        written[id(value)] = len(written)
         if type(value) is list:
-            return ["list", [self._write(it, path) for it in value]]
+            return ["list", [self._write(it, path, written) for it in value]]
+        members = self.program.members_of(value) or {}
         if type(value) in (dict, set):
-            members = self._snapshot.program.members_of(value) or {}
-            return [type(value).__name__, [[key, self._write(members[key], path)] for key in _keys(members, path)]]
+            return [type(value).__name__, [[it, self._write(members[it], path, written)] for it in _keys(members, path)]]
         if not comes_back(value):
-            raise NotRepeatable(f"{_text_of(path)} with a {type(value).__name__} that cannot be stored")
-        return ["record", value]
+            raise NotRepeatable(f"{text_of(path)} with a {type(value).__name__} that cannot be stored")
+        links = [[key, self._write(it, path, written)] for key, it in members.items()
+                 if not isinstance(value, tuple) and self._leads_to_known(it, written)]
+        return ["record", [copy.deepcopy(value), links]]
+
+    def _leads_to_known(self, value: Any, written: dict[int, int]) -> bool:
+        return any(it.may_change() and (id(it.value) in self.bases or id(it.value) in written)
+                   for it in parts_of(self.program, value, (), lambda _: False))
+
+    def apply(self, changes: list[Stored]) -> None:
+        """Raises NotRepeatable. Follows all paths first, because a change may alter them."""
+        made: list[Any] = []
+        found = [(it, self._at(it["at"]), [self._read(item, made) for item in it.get("items", ())],
+                  [(key, self._read(item, made)) for key, item in it.get("put", ())]) for it in changes]
+        for change, value, items, pairs in found:
+            present = None if self.program.outlasts_run(value) else self.program.members_of(value)
+            if present is None or len(present) < change.get("kept", 0):
+                raise NotRepeatable(f"{text_of(change['at'])}, which differs in this run of the handler")
+            if "items" in change:
+                value.clear()
+                value.extend([*present.values()][:change["kept"]] + items)
+            for key in change.get("remove", ()):
+                if key in present:
+                    remove(value, key)
+            for key, it in pairs:
+                put(value, key, it)
+
+    def _at(self, path: list[Any]) -> Any:
+        try:
+            value, is_later = self.roots[path[0], path[1]], False
+            for key in path[2:]:
+                if key == _LATER:
+                    is_later = True
+                else:
+                    value = ((self.program.members_of(value) if is_later else self.parts[id(value)].members) or {})[key]
+        except KeyError:
+            raise NotRepeatable(f"{text_of(path)}, which this run of the handler lacks") from None
+        return value
+
+    def _read(self, form: list[Any], made: list[Any]) -> Any:
+        """made: the new objects so far, in the order of _write()"""
+        kind, content = form
+        if kind in ("scalar", "old", "again"):
+            return content if kind == "scalar" else self._at(content) if kind == "old" else made[content]
+        value, content = content if kind == "record" else ({"list": list, "dict": dict, "set": set}[kind](), content)
+        made.append(value)
+        if kind == "list":
+            value += [self._read(it, made) for it in content]
+        else:
+            for key, it in content:
+                put(value, key, self._read(it, made))
+        return value
 
 
-def _built_like(value: Any, members: dict[Any, Any]) -> Any:
-    if isinstance(value, tuple):
-        return getattr(value, "_make", tuple)(members.values())
-    if isinstance(value, functools.partial):
-        return functools.partial(members["func"], *members["args"], **members["keywords"])
-    if isinstance(value, types.MethodType):
-        return types.MethodType(value.__func__, members["self"])
-    if isinstance(value, types.BuiltinMethodType):
-        return getattr(members["self"], value.__name__)
-    return with_cells(value, members)
-
-
-def _keys(keys: Any, path: tuple[Any, ...]) -> list[Any]:
+def _keys(keys: Any, path: Path) -> list[Any]:
     if not all(map(comes_back, keys)):
-        raise NotRepeatable(f"{_text_of(path)} under a key that cannot be stored")
+        raise NotRepeatable(f"{text_of(path)} under a key that cannot be stored")
     return list(keys)
 
 
-def _conflict(path: tuple[Any, ...]) -> NotRepeatable:
-    return NotRepeatable(f"{_text_of(path)}, which other code has changed at the same time (parallel tools may only"
-                         " append to a list or set different keys; ModelSettings has parallel_tool_calls=False)")
-
-
-def _text_of(path: Any) -> str:
-    return "'" + ".".join(str(it) for it in path if it not in ("function", "cell_contents")) + "'"
+def text_of(path: Any) -> str:
+    return "'" + ".".join(str(it) for it in path[1:] if it not in ("function", "cell_contents", _LATER)) + "'"
 
 
 def _is_same(one: Any, other: Any) -> bool:

@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
+import contextvars
 import copy
 import dataclasses
+import json
+import sys
 from typing import Any, Awaitable, Callable
 
 import agents
@@ -11,53 +16,119 @@ from agents.usage import deserialize_usage, serialize_usage
 
 import mesh
 
-from ._changes import Copy, NotRepeatable, Snapshot
+from ._changes import NotRepeatable, Part, is_changed, parts_of
+from ._groups import Member
+from ._outputs import as_json, from_json
 from ._places import Place, Stored
 
 _COUNTS = ("requests", "input_tokens", "output_tokens", "total_tokens")
+_NOTE = "mesh_changes"  # a field of a step's result, or an attribute of its exception
 
 
 async def step_with_context(call: Place, wrapper: Any, function: Any,
-                            work: Callable[[Any, Any], Awaitable[Stored]]) -> Stored:
-    """Runs work as a step, with copies of the SDK's wrapper and of the program's function, and applies its changes.
+                            work: Callable[[Any], Awaitable[Stored]]) -> Stored:
+    """Runs work as a step on the run's own data. Returns when the steps that share these data have ended, too.
 
+    function: the program's function that work calls
+    work: gets a copy of the SDK's wrapper, which has a usage of its own
     Raises PermanentFailure for a change that a replay cannot repeat.
     """
-    snapshot = Snapshot(call.names.program, {"context": wrapper.context, "approvals": wrapper._approvals,
-                                             "agent": getattr(wrapper, "agent", None), "function": function})
-    at_call, has_run = _fields_of_agents(snapshot), False
-
-    async def guarded() -> Stored:
-        nonlocal has_run
-        given, data, has_run = copy.copy(wrapper), Copy(snapshot), True
-        given.context, given._approvals = data.roots["context"], data.roots["approvals"]
-        usage_before, agents_before = _copy_of(wrapper.usage), _fields_of_agents(snapshot)
-        usage = given.usage = _copy_of(usage_before)
-        stored = await work(given, data.roots["function"])
-        try:
-            fields = _changed_fields(agents_before, snapshot)
-            if fields and call.run and len(call.run.calls) == 1:  # beside other tools, a hook may have done it
-                raise NotRepeatable(fields[0])
-            changes = {"changes": data.changes(), "agents": fields,
-                       "usage": usage != usage_before and _difference(usage, usage_before)}
-        except NotRepeatable as error:
-            raise _failure(call, error, "a retry runs it again") from None
-        return {**stored, **{name: it for name, it in changes.items() if it}}
-
-    result = dict(await call.step(guarded))
+    member = Member(call.names, call.name, {"context": wrapper.context, "function": function,
+                                            "agent": getattr(wrapper, "agent", None), "approvals": wrapper._approvals})
+    found = [it.value for it in member.group.data.parts.values() if issubclass(type(it.value), agents.AgentBase)]
+    at_call = _fields_of_agents(found)
     try:
-        snapshot.apply(result.pop("changes", []))
-        for field in result.pop("agents", []):
-            if not (has_run or field in _changed_fields(at_call, snapshot)):
-                raise NotRepeatable(field)
-    except NotRepeatable as error:
-        raise _failure(call, error, "its result is stored") from None
+        result = dict(await call.step(lambda: _try(call, member, wrapper, found, work)))
+    except BaseException as error:
+        await _leave(call, member, _note_in(error), error)
+        raise
+    await _leave(call, member, result.pop(_NOTE, None), None)
+    for field in result.pop("agents", []):
+        if not (member.has_run or field in _changed_fields(at_call, found)):
+            raise _failure(call, NotRepeatable(field), "its result is stored")
     if added := result.pop("usage", None):
         usage = deserialize_usage(added)
         entries = [*wrapper.usage.request_usage_entries, *usage.request_usage_entries]
         wrapper.usage.add(usage)
         wrapper.usage.request_usage_entries[:] = entries  # add() makes up an entry for a single request
     return result
+
+
+async def _try(call: Place, member: Member, wrapper: Any, found: list[Any],
+               work: Callable[[Any], Awaitable[Stored]]) -> Stored:
+    """found: the agents in the step's data"""
+    member.group.data.begin()
+    try:
+        member.group.catch_up()
+    except NotRepeatable as error:
+        raise _failure(call, error, "it has not run again") from None
+    given, usage_before = copy.copy(wrapper), _copy_of(wrapper.usage)
+    usage = given.usage = _copy_of(usage_before)
+    agents_before, variables = _fields_of_agents(found), _parts_in_variables(member)
+
+    def note() -> Stored | None:
+        member.is_running = False
+        try:
+            for part in variables:
+                if is_changed(call.names.program, part):
+                    raise NotRepeatable(f"the value of the ContextVar '{part.path[0]}', which is not in the context")
+            member.note = member.group.note()
+        except NotRepeatable as error:
+            raise _failure(call, error, "a retry runs it again") from None
+        return member.note
+
+    member.is_running = member.has_run = True
+    try:
+        stored = await work(given)
+    except Exception as error:
+        vars(error).pop(_NOTE, None)
+        if note():
+            vars(error)[_NOTE] = json.dumps(as_json(member.note))
+        raise
+    finally:
+        member.is_running = False
+    fields = _changed_fields(agents_before, found)
+    if fields and call.run and len(call.run.calls) == 1:  # beside other tools, a hook may have done it
+        raise _failure(call, NotRepeatable(fields[0]), "a retry runs it again")
+    changes = {_NOTE: note(), "agents": fields, "usage": usage != usage_before and _difference(usage, usage_before)}
+    return {**stored, **{name: it for name, it in changes.items() if it}}
+
+
+async def _leave(call: Place, member: Member, note: Stored | None, error: BaseException | None) -> None:
+    """Waits for the end of the step's group, unless the task or the call is cancelled."""
+    try:
+        if member.leave(note):
+            member.group.close()
+    except NotRepeatable as refusal:
+        member.group.failure = _failure(call, refusal, "a result that it has stored stays")
+    if isinstance(error, asyncio.CancelledError) and member.has_run and member.group.data.changed():
+        failure = _failure(call, NotRepeatable("its data, and the handler has cancelled its call"), "it has no result")
+
+        async def fail() -> None:
+            raise failure
+
+        with contextlib.suppress(BaseException):  # the run may be over
+            call.task.step(call.call("cancelled").name, fail)  # the SDK drops the exception of a cancelled tool
+    if error is None or (isinstance(error, Exception) and not isinstance(error, mesh.Cancelled)):
+        await asyncio.shield(member.released)  # the mesh takes a bare future or a package's event for outside work
+        if member.group.failure and not isinstance(error, mesh.PermanentFailure):
+            raise member.group.failure
+
+
+def _note_in(error: BaseException) -> Stored | None:
+    try:
+        note: Stored | None = from_json(json.loads(vars(error).get(_NOTE, "null")))
+        return note
+    except (ValueError, KeyError):  # the mesh has cut a long text, or a class is gone
+        return {"number": sys.maxsize, "steps": [], "changes": None}
+
+
+def _parts_in_variables(member: Member) -> list[Part]:
+    """Returns the data that only the program's ContextVars lead to. Nothing tells whether they outlast the run."""
+    data = member.group.data
+    return [part for variable, value in contextvars.copy_context().items()
+            if id(variable) in data.bases or data.program.outlasts_run(variable)
+            for part in parts_of(data.program, value, (variable.name,), data.bases.__contains__)]
 
 
 def _failure(call: Place, error: NotRepeatable, fate: str) -> mesh.PermanentFailure:
@@ -68,17 +139,17 @@ def _failure(call: Place, error: NotRepeatable, fate: str) -> mesh.PermanentFail
         " class a __deepcopy__ that returns self")
 
 
-def _fields_of_agents(snapshot: Snapshot) -> dict[str, list[Any]]:
-    def parts_of(value: Any) -> list[Any]:
+def _fields_of_agents(found: list[Any]) -> dict[str, list[Any]]:
+    def values_in(value: Any) -> list[Any]:
         is_settings = isinstance(value, agents.ModelSettings)
         return list(vars(value).values()) if is_settings else list(value) if isinstance(value, list) else [value]
 
-    return {f"'{name}' of the agent '{agent.name}'": parts_of(it)
-            for agent in snapshot.agents() for name, it in vars(agent).items() if not name.startswith("_")}
+    return {f"'{name}' of the agent '{agent.name}'": values_in(it)
+            for agent in found for name, it in vars(agent).items() if not name.startswith("_")}
 
 
-def _changed_fields(before: dict[str, list[Any]], snapshot: Snapshot) -> list[str]:
-    return [name for name, parts in _fields_of_agents(snapshot).items()
+def _changed_fields(before: dict[str, list[Any]], found: list[Any]) -> list[str]:
+    return [name for name, parts in _fields_of_agents(found).items()
             if name not in before or list(map(id, parts)) != list(map(id, before[name]))]
 
 

@@ -1,27 +1,34 @@
-"""Says which objects are the data of a handler's run, and reads, writes and copies their members."""
+"""Says which objects are the data of a handler's run, and reads and writes their members."""
 
 from __future__ import annotations
 
+import argparse
+import asyncio
 import collections
 import contextlib
 import dataclasses
 import functools
 import gc
+import io
+import itertools
 import os
+import pickle
+import queue
+import random
 import sys
 import types
-from typing import Any
+from typing import Any, Collection, Iterator
 
 import agents
 import pydantic
 
 SEQUENCES = (list, collections.deque, bytearray)
+FIXED = (tuple, types.FunctionType, types.MethodType, types.BuiltinMethodType, functools.partial)  # only lead to data
 
 _ATOMS = (str, int, float, bool, bytes, type(None))
 _NEUTRAL_BASES = ("object", "ABC", "Generic", "Protocol")
-# A class with one of these manages a resource or stands for another object, so a copy could do harm.
-_NO_COPY = {"__copy__", "__deepcopy__", "__del__", "__getattr__", "__getstate__", "__new__", "__reduce__",
-            "__reduce_ex__"}
+_RECORDS = (pydantic.BaseModel, types.SimpleNamespace, argparse.Namespace, collections.UserDict, collections.UserList,
+            collections.UserString, collections.ChainMap)
 _OF_SDK = (agents.AgentBase, agents.FunctionTool, agents.RunConfig, agents.RunContextWrapper, agents.RunResult,
            agents.RunResultStreaming)
 # These lead to running handlers, or to the whole process.
@@ -81,14 +88,16 @@ class Program:
         if kind in _ATOMS or issubclass(kind, _OF_SDK):
             return None
         if issubclass(kind, dict):
-            return dict(value.items())
+            return dict(list(value.items()))  # list() is atomic, and a tool may run on a thread
         if issubclass(kind, SEQUENCES) or kind is tuple or (issubclass(kind, tuple) and hasattr(kind, "_make")):
-            return dict(enumerate(value))
+            return dict(enumerate(list(value)))
         if issubclass(kind, set):
-            return {it: it for it in value}
+            return {it: it for it in list(value)}
         if kind is types.FunctionType:
-            is_open = value.__closure__ and _package(value.__globals__.get("__name__")) not in ("agents", "mesh")
-            return dict(zip(value.__code__.co_freevars, value.__closure__, strict=True)) if is_open else None
+            if _package(value.__globals__.get("__name__")) in ("agents", "mesh"):
+                return None
+            return {**dict(zip(value.__code__.co_freevars, value.__closure__ or (), strict=True)),
+                    "__defaults__": value.__defaults__, "__kwdefaults__": value.__kwdefaults__}
         if kind is types.MethodType or (kind is types.BuiltinMethodType and type(value.__self__) in (list, dict, set)):
             return {"self": value.__self__}
         if kind is functools.partial:
@@ -104,13 +113,11 @@ class Program:
         return {**getattr(value, "__dict__", {}), **{it: getattr(value, it) for it in slots}}
 
     def _is_record(self, kind: type) -> bool:
-        if issubclass(kind, (pydantic.BaseModel, types.SimpleNamespace)):
+        if issubclass(kind, _RECORDS):
             return True
-        if dataclasses.is_dataclass(kind):
-            return not (hasattr(kind, "__deepcopy__") or hasattr(kind, "__copy__"))
         classes = [it for it in kind.__mro__ if it.__name__ not in _NEUTRAL_BASES]
-        return bool(classes) and all(self._has_module(it.__module__) and _NO_COPY.isdisjoint(vars(it))
-                                     for it in classes)
+        is_own = bool(classes) and all(self._has_module(it.__module__) for it in classes)
+        return (is_own or dataclasses.is_dataclass(kind)) and not hasattr(kind, "__deepcopy__")
 
 
 def _package(module: object) -> str:
@@ -138,10 +145,18 @@ def remove(value: Any, key: Any) -> None:
         object.__delattr__(value, key)
 
 
-def with_cells(function: Any, cells: dict[str, Any]) -> Any:
-    """Returns a copy of a function in whose closure some variables have other cells."""
-    own = dict(zip(function.__code__.co_freevars, function.__closure__, strict=True))
-    made = types.FunctionType(function.__code__, function.__globals__, None, function.__defaults__,
-                              tuple({**own, **cells}.values()))
-    made.__kwdefaults__ = function.__kwdefaults__
-    return functools.update_wrapper(made, function)
+def state_of(value: Any) -> object:
+    """Returns a value that changes with data of the standard library that have no members; None for other objects."""
+    kind = type(value)
+    if kind is types.GeneratorType:
+        frame = value.gi_frame
+        return repr(frame and (frame.f_lasti, [it for it in frame.f_locals.values() if type(it) in _ATOMS]))
+    if issubclass(kind, (queue.Queue, queue.SimpleQueue, asyncio.Queue)):
+        return str(value.qsize())
+    if kind is itertools.count:
+        return repr(value)
+    if issubclass(kind, (io.StringIO, io.BytesIO, random.Random)) or (
+            _package(kind.__module__) in sys.stdlib_module_names and issubclass(kind, (Iterator, Collection))):
+        with contextlib.suppress(Exception):  # a file, for example
+            return pickle.dumps(value)
+    return None

@@ -19,10 +19,8 @@ async def needs_approval(ask: Callable[..., Any], tool: Any, context: Any, tool_
     if not (place and place.run and callable(tool.needs_approval)):
         return await ask(tool, context, tool_call)
 
-    async def work(given: Any, function: Any) -> Stored:
-        made = copy.copy(tool)
-        made.needs_approval = function
-        return {"needs_approval": await ask(made, given, tool_call)}
+    async def work(given: Any) -> Stored:
+        return {"needs_approval": await ask(tool, given, tool_call)}
 
     with passing_control_flow():
         call = await place.keyed_call(f"{place.run.part_of(tool_call)}-needs_approval")
@@ -51,16 +49,16 @@ async def _check(place: Place, guardrail: Any, first: Any, *others: Any) -> Any:
     is_of_tool = isinstance(guardrail, (agents.ToolInputGuardrail, agents.ToolOutputGuardrail))
     verdict: Callable[..., Any] = agents.ToolGuardrailFunctionOutput if is_of_tool else agents.GuardrailFunctionOutput
 
-    async def ask(given: Any, function: Any) -> Any:
+    async def ask(given: Any) -> Any:
         answer = function(given, *others)
         return await answer if inspect.isawaitable(answer) else answer
 
-    async def work(context: Any, function: Any) -> Stored:
+    async def work(context: Any) -> Stored:
         if not is_of_tool:
-            return dict(vars(await ask(context, function)))
+            return dict(vars(await ask(context)))
         data = copy.copy(first)
         data.context = context
-        return dict(vars(await ask(data, function)))
+        return dict(vars(await ask(data)))
 
     name, function = guardrail.get_name(), guardrail.guardrail_function
     name = f"{place.run.part_of(first.context.tool_call)}-{name}" if is_of_tool and place.run else name
@@ -69,5 +67,5 @@ async def _check(place: Place, guardrail: Any, first: Any, *others: Any) -> Any:
         call = place.call(name) if isinstance(guardrail, agents.InputGuardrail) else await place.keyed_call(name)
         with inside(call):
             if is_in_handler(guardrail):
-                return await ask(first, function)
+                return await ask(first)
             return verdict(**await step_with_context(call, first.context if is_of_tool else first, function, work))

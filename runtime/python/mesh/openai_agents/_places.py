@@ -31,6 +31,8 @@ class Names:
         self.inputs: set[str] = set()  # the digests of the inputs of its agents' runs
         self.cache_scope = uuid.uuid4().hex
         self.program = Program()
+        self.groups: list[Any] = []  # the open ones
+        self.notes = 0  # the highest number of a group's note
         self._uses: collections.Counter[str] = collections.Counter()
 
     def new(self, parent: str, part: str) -> str:

@@ -12,7 +12,6 @@ import agents
 import mesh
 
 from ._contexts import step_with_context
-from ._data import with_cells
 from ._outputs import output_in, stored_form
 from ._places import Stored, handler_place, inside, is_in_block
 from ._provider import ModelFailure
@@ -126,20 +125,26 @@ async def invoke_tool(invoke: Callable[..., Any], *, function_tool: Any, context
         call = await place.keyed_call(place.run.part_of(context.tool_call))
     needs_object = context.agent.tool_use_behavior != "run_llm_again" or bool(function_tool.tool_output_guardrails)
 
-    async def work(given: Any, function: Any) -> Stored:
-        output = await _invoker_of(function, function_tool.on_invoke_tool)(given, arguments)
+    async def work(given: Any) -> Stored:
+        try:  # the SDK's time-out runs inside the step, which so stores the changes until then
+            output = await invoke(function_tool=function_tool, context=given, arguments=arguments)
+        except agents.ToolTimeoutError as error:
+            return {"timeout": [error.tool_name, error.timeout_seconds]}
         return stored_form(output, context.tool_call, needs_object)
 
     async def on_invoke(*_: Any) -> Any:
         with passing_control_flow(), inside(call):
-            if is_in_handler(function_tool) or function_tool._is_agent_tool:
-                return await function_tool.on_invoke_tool(context, arguments)
-            function = _function_in(function_tool.on_invoke_tool)
-            return output_in(await step_with_context(call, context, function, work), call.name)
+            return await function_tool.on_invoke_tool(context, arguments)
 
-    made = copy.copy(function_tool)  # only the SDK's time-out sees this copy
-    made.on_invoke_tool = on_invoke
-    return await invoke(function_tool=made, context=context, arguments=arguments)
+    if is_in_handler(function_tool) or function_tool._is_agent_tool:
+        made = copy.copy(function_tool)  # only the SDK's time-out sees this copy
+        made.on_invoke_tool = on_invoke
+        return await invoke(function_tool=made, context=context, arguments=arguments)
+    with passing_control_flow():
+        stored = await step_with_context(call, context, _function_in(function_tool.on_invoke_tool), work)
+    if "timeout" in stored:
+        raise agents.ToolTimeoutError(*stored["timeout"])
+    return output_in(stored, call.name)
 
 
 def _function_in(invoker: Any) -> Any:
@@ -148,11 +153,3 @@ def _function_in(invoker: Any) -> Any:
     if isinstance(inner, types.FunctionType) and inner.__closure__ and "the_func" in inner.__code__.co_freevars:
         return inner.__closure__[inner.__code__.co_freevars.index("the_func")].cell_contents
     return invoker
-
-
-def _invoker_of(function: Any, like: Any) -> Any:
-    if _function_in(like) is like:
-        return function
-    made = copy.copy(like)
-    made._invoke_tool_impl = with_cells(like._invoke_tool_impl, {"the_func": types.CellType(function)})
-    return made
