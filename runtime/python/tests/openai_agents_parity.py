@@ -147,15 +147,16 @@ class Changes(Case):
             async def on_tool_start(self, context: Any, *_: Any) -> None:
                 context.context["log"].append({"paid": 0})
 
-            async def on_tool_end(self, context: Any, *_: Any) -> None:
+            async def on_tool_end(self, context: Any, agent: Any, tool: Any, *_: Any) -> None:
                 context.context["n"] += 10
+                context.context["ends"].append(tool.name)
 
         @function_tool
         async def pay(context: agents.RunContextWrapper[Any]) -> None:
             context.context["n"] += 1
             context.context["log"][-1]["paid"] += 1
 
-        self.compare(lambda: {"n": 0, "log": []}, self.tool("look"), pay, pay, hooks=Counts())
+        self.compare(lambda: {"n": 0, "log": [], "ends": []}, self.tool("look"), pay, pay, hooks=Counts())
 
     def test_a_tool_that_fails_or_times_out_keeps_its_changes(self) -> None:
         async def fail(context: agents.RunContextWrapper[Any]) -> None:

@@ -110,7 +110,7 @@ async def _leave(call: Place, member: Member, note: Stored | None, error: BaseEx
         with contextlib.suppress(BaseException):  # the run may be over
             call.task.step(call.call("cancelled").name, fail)  # the SDK drops the exception of a cancelled tool
     if error is None or (isinstance(error, Exception) and not isinstance(error, mesh.Cancelled)):
-        await asyncio.shield(member.released)  # the mesh takes a bare future or a package's event for outside work
+        await member.released
         if member.group.failure and not isinstance(error, mesh.PermanentFailure):
             raise member.group.failure
 

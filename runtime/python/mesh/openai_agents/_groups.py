@@ -77,7 +77,8 @@ class Member:
         self.name, self.group = name, Group(names)
         self.note: Stored | None = None
         self.is_running = self.has_run = self.is_applied = self.has_left = False
-        self.released: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._release: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self.released = asyncio.shield(self._release)  # the mesh takes a bare future or a package's event for a lookup
         self._names = names
         self.group.members.append(self)
         for role, root in roots.items():
@@ -99,11 +100,12 @@ class Member:
     def leave(self, note: Stored | None) -> bool:
         """Takes the note of the step's outcome. Returns whether the step is the last one, which ends the group."""
         self.has_left = True
+        self.group.members.sort(key=lambda it: it is self)  # the calls return in the order of their ends
         if note and not self.has_run:
             self.note = note
             self._names.notes = max(self._names.notes, note["number"])
         if is_last := all(it.has_left for it in self.group.members):
             self._names.groups.remove(self.group)
             for member in self.group.members:
-                member.released.set_result(None)
+                member._release.set_result(None)
         return is_last
