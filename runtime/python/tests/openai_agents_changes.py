@@ -255,7 +255,8 @@ class Closures(Case):
             NOTES.set([])
             return await plain(agent)
 
-        agent = self.agent("ann", calling("t"), tools=[function_tool(lambda: NOTES.get().append(""), name_override="t")])
+        tool = function_tool(lambda: NOTES.get().append(""), name_override="t")
+        agent = self.agent("ann", calling("t"), tools=[tool])
         self.assertRaisesRegex(mesh.NotCompleted, "the ContextVar 'notes'", self.run_handler, body)
 
     def test_a_step_that_changes_its_agent_fails_the_task(self) -> None:

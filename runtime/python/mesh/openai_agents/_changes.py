@@ -114,7 +114,8 @@ class Snapshot:
             return ["list", [self._write(it, path, written) for it in value]]
         members = self.program.members_of(value) or {}
         if type(value) in (dict, set):
-            return [type(value).__name__, [[it, self._write(members[it], path, written)] for it in _keys(members, path)]]
+            pairs = [[it, self._write(members[it], path, written)] for it in _keys(members, path)]
+            return [type(value).__name__, pairs]
         if not comes_back(value):
             raise NotRepeatable(f"{text_of(path)} with a {type(value).__name__} that cannot be stored")
         links = [[key, self._write(it, path, written)] for key, it in members.items()

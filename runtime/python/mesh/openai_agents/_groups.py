@@ -52,8 +52,8 @@ class Group:
         for member, note in self._latest():
             if not (member.has_run or member.is_applied):
                 if note["changes"] is None or any(it.has_run for it in self.members if it.name in note["steps"]):
-                    raise NotRepeatable("data whose changes were never stored in full, as when a worker dies between the"
-                                        f" end of '{member.name}' and that of a parallel step")
+                    raise NotRepeatable("data whose changes were never stored in full, as when a worker dies between"
+                                        f" the end of '{member.name}' and that of a parallel step")
                 self.data.apply(note["changes"])
                 member.is_applied = True
 
