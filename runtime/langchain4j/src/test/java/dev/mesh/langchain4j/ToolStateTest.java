@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.langchain4j.agent.tool.Tool;
 import dev.langchain4j.agent.tool.ToolMemoryId;
@@ -19,7 +20,6 @@ import dev.langchain4j.service.tool.ToolErrorHandlerResult;
 import dev.langchain4j.service.tool.ToolExecutionErrorHandler;
 import dev.mesh.langchain4j.ScriptedProvider.Call;
 import dev.mesh.workflow.TaskHandle;
-import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -45,13 +45,13 @@ class ToolStateTest extends AgentFixture {
     final ChatMemory memory = MessageWindowChatMemory.withMaxMessages(20);
 
     @Tool
-    String act(String input) throws IOException {
+    String act(String input) {
       switch (input) {
         case "json" -> order.put("count", 5);
         case "deep" -> deep.content().get(0).content().get("a").content()[0]++;
         case "local" -> ACCOUNT.set(input);
         case "note" -> memory.add(SystemMessage.from("vegan"));
-        case "write" -> mapper.writeValueAsString(new Box<>(input));
+        case "indent" -> mapper.enable(SerializationFeature.INDENT_OUTPUT);
         default -> {
           order.put(input, true);
           throw new IllegalStateException(input);
@@ -89,8 +89,8 @@ class ToolStateTest extends AgentFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aReplayRestoresANoteAndAllowsACache(boolean isParallel) throws Exception {
-    serveCalls(new Call("act", "note"), new Call("act", "write"));
+  void aReplayRestoresANoteAndWarnsOfALibrarysObject(boolean isParallel) throws Exception {
+    serveCalls(new Call("act", "note"), new Call("act", "indent"));
     TaskHandle<String> task =
         start(
             (it, steps) -> {
@@ -175,7 +175,7 @@ class ToolStateTest extends AgentFixture {
 
   @Test
   void aListenerOfTheServiceCountsInEachRun() throws Exception {
-    serveCalls(new Call("act", "write"));
+    serveCalls(new Call("act", "indent"));
     TaskHandle<String> task =
         start(
             (it, steps) -> {
