@@ -38,7 +38,7 @@ class FanOutIT {
   private int otherTasks;
 
   @MeshTest
-  @Timeout(value = 90, unit = TimeUnit.MINUTES)
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void otherTasksRunMeanwhileAndTheLeadersStay(MeshCluster mesh) {
     client = mesh.client(0);
     client.submit(List.of(TestClient.task("gate", "gate", ""), TestClient.task("p", "parent", "")));
@@ -95,7 +95,7 @@ class FanOutIT {
     long startNanos = System.nanoTime();
     int before = otherTasks;
     await(what)
-        .atMost(Duration.ofMinutes(45))
+        .atMost(Duration.ofMinutes(10))
         .pollInSameThread()
         .until(
             () -> {
