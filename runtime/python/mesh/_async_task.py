@@ -103,6 +103,10 @@ class AsyncTask(_BaseTask):
         self._plain.progress(note)
         return _Rest()
 
+    def refuse(self, why: str) -> NoReturn:
+        """Fails the task like Task.refuse()."""
+        raise self._driver.refuse(why)
+
     def emit(self, chunk: str | bytes) -> Awaitable[None]:
         """Adds a chunk like Task.emit(). The await lasts while too much is unsent; plain work needs none."""
         self._plain.emit(chunk)

@@ -190,6 +190,7 @@ class Overlaps(Case):
             await task.signal("stop")
             run.cancel()
             await asyncio.wait([run])
+            await task.signal("never")
 
         async def hang(context: agents.RunContextWrapper[Any]) -> None:
             context.context.append("reserved")

@@ -268,6 +268,14 @@ class Asyncio(unittest.TestCase):
 
             self.assertIn("inside a step or on another thread", Mesh().run(handler)["error"])
 
+    def test_a_step_that_nobody_awaits_can_refuse_the_task(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            task.step("a", task.refuse, "out of order")
+            await task.signal("go")
+
+        end = Mesh().run(handler)
+        self.assertEqual(("out of order", True), (end["error"], end["permanent"]))
+
     def test_a_forgotten_wait_swallows_no_signal(self) -> None:
         self.assert_refused("twice at the same time",
                             lambda task: asyncio.wait([asyncio.ensure_future(task.signal("a")) for _ in range(2)]))

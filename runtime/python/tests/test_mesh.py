@@ -223,6 +223,7 @@ class Steps(Case):
             "twice": lambda task: [task.step("a", int), task.step("a", int)],
             "inside a step": lambda task: task.step("a", task.step, "b", int),
             "another thread": on_own_thread,
+            "out of order": lambda task: task.step("a", task.refuse, "out of order"),
             "not 1 to 100 letters": lambda task: task.step("a:b", int),
             "is not JSON": lambda task: task.step("a", object),
             "more than 16777216": lambda task: task.step("a", lambda: "a" * 2 ** 24),

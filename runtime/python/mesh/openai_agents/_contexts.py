@@ -105,7 +105,7 @@ async def _leave(call: Place, member: Member, note: Stored | None, error: BaseEx
         failure = _failure(call, NotRepeatable("its data, and the handler has cancelled its call"), "it has no result")
 
         async def fail() -> None:
-            raise failure
+            call.task.refuse(str(failure))  # at once, because a replay would not come to this step
 
         with contextlib.suppress(BaseException):  # the run may be over
             call.task.step(call.call("cancelled").name, fail)  # the SDK drops the exception of a cancelled tool
