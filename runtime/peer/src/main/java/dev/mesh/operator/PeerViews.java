@@ -7,11 +7,15 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.FeatureLevels;
+import dev.mesh.protocols.gossip.Load;
 import dev.mesh.protocols.gossip.PeerFacts;
+import dev.mesh.protocols.gossip.Version;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.heartbeat.PeerObservation;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -23,9 +27,32 @@ public final class PeerViews {
 
   private PeerViews() {}
 
-  /** Returns all peers that a peer knows, including itself, ordered by id. */
+  /**
+   * Returns all peers that a peer knows, including itself, ordered by id. A registered peer that is
+   * down is listed even if its gossip has never arrived, as after a restart of this peer.
+   */
   public static List<PeerInfo> peers(PeerState state) {
-    return state.facts().stream().map(facts -> peer(facts, state)).toList();
+    SortedMap<PeerId, PeerInfo> peers = new TreeMap<>();
+    state.facts().forEach(facts -> peers.put(facts.peer(), peer(facts, state)));
+    state.directory().peers().entrySet().stream()
+        .filter(it -> !peers.containsKey(it.getKey()))
+        .map(it -> peer(factsOf(it.getKey(), it.getValue()), state))
+        .filter(it -> !it.status().equals(PeerInfo.UP))
+        .forEach(it -> peers.put(new PeerId(it.id()), it));
+    return List.copyOf(peers.values());
+  }
+
+  private static PeerFacts factsOf(PeerId peer, Directory.PeerEntry entry) {
+    Load none = new Load(0, 0, 0, OptionalDouble.empty(), 0);
+    return new PeerFacts(
+        peer,
+        new Version(0, 0),
+        entry.address(),
+        entry.zone(),
+        Set.of(),
+        none,
+        List.of(),
+        Map.of());
   }
 
   private static PeerInfo peer(PeerFacts facts, PeerState state) {
