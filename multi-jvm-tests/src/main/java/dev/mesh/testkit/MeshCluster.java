@@ -32,6 +32,7 @@ import java.util.stream.IntStream;
  */
 public final class MeshCluster {
   private static final int MAX_PEERS = 9;
+  private static final String TRUST_LIST = "mesh.pbft.trust-list";
 
   private final Path folder;
   private final ProxyNetwork network;
@@ -69,10 +70,13 @@ public final class MeshCluster {
     own.put("mesh.data-dir", folder.resolve(name).toString());
     own.put("mesh.tasks.execution-log", executions.toString());
     if (wanted.pbft()) {
-      own.put("mesh.pbft.trust-list", addToTrustList(name, index).toString());
+      own.put(TRUST_LIST, addToTrustList(name, index).toString());
     }
-    Config settings =
-        ConfigFactory.parseMap(own).withFallback(network.settings(index)).withFallback(common);
+    Config addresses = network.settings(index);
+    if (!wanted.pbft() && !common.hasPath(TRUST_LIST)) {
+      addresses = addresses.withoutPath("mesh.pbft"); // the peer would warn of an unused setting
+    }
+    Config settings = ConfigFactory.parseMap(own).withFallback(addresses).withFallback(common);
     peerSettings.add(settings);
     if (wanted.mode() == MeshTest.Mode.ONE_JVM) {
       return new InJvmPeer(settings, unplugged -> network.setUnplugged(index, unplugged));
