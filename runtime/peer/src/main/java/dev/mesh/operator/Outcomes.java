@@ -14,6 +14,8 @@ import java.util.Set;
 final class Outcomes {
   private static final String MAY_MOVE_BACK =
       "; the mesh will undo this if its ring assigns the Raft group otherwise";
+  private static final String REPEATED_TOKENS =
+      "; fencing tokens and versions may repeat; to raise them, make a backup and restore it";
 
   private Outcomes() {}
 
@@ -43,7 +45,8 @@ final class Outcomes {
         "the mesh continues without "
             + String.join(", ", peers.stream().map(PeerId::value).sorted().toList())
             + (incomplete.isEmpty() ? "" : "; the last writes may be lost in " + named(incomplete))
-            + (empty.isEmpty() ? "" : "; all data is lost in " + named(empty)));
+            + (empty.isEmpty() ? "" : "; all data is lost in " + named(empty))
+            + (incomplete.isEmpty() && empty.isEmpty() ? "" : REPEATED_TOKENS));
   }
 
   private static String named(List<String> groups) {
