@@ -249,7 +249,7 @@ final class HistoryTrials {
   private static void queueSignals(TrialPeer peer, String id, int count) {
     List<CompletionStage<?>> sent = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      sent.add(peer.tasks().queueSignal(id, name("s", i, 100), name("id", i, 100), new byte[1]));
+      sent.add(peer.tasks().postSignal(id, name("s", i, 100), name("id", i, 100), new byte[1]));
       join(sent.get(Math.max(0, i - SENT_AT_ONCE)));
     }
     sent.forEach(TrialPeer::join);
