@@ -60,7 +60,7 @@ record OutputOracle(Story story, Promises promises) {
                             .anyMatch(
                                 it ->
                                     it.step.id().equals(step)
-                                        && Collections.indexOfSubList(it.chunks, text) == 0),
+                                        && Collections.indexOfSubList(it.text(), text) == 0),
                     "a reader shows a text twice, or with a hole",
                     screen));
     for (Work work : works) {
@@ -75,13 +75,30 @@ record OutputOracle(Story story, Promises promises) {
         require(
             Collections.disjoint(text, work.chunks), "a rerun has left the old text", work, screen);
       } else if (work.code == 0 && !work.isInDoubt && hasGoneOn(work.run, screen)) {
-        require(text.equals(work.chunks), "a finished step has lost text", work, screen);
+        require(text.equals(work.text()), "a finished step has lost text", work, screen);
       }
     }
     checkTextOutsideSteps(screen);
+    checkTextBeforeCleanup(screen);
     if (promises.hasExactStreams()
         && endsBefore(screen).stream().anyMatch(it -> it.hasEnded(End.COMPLETED))) {
       checkFinalText(screen, works);
+    }
+  }
+
+  /** A clean-up that resumes a step leaves the earlier text in the task's stream. */
+  private void checkTextBeforeCleanup(Screen screen) {
+    for (Work work : story.works) {
+      if (work.run.streamOfTask().equals(screen.stream())
+          && work.at.isBefore(screen.at())
+          && !isAfterRerun(screen.at())) {
+        List<String> text = screen.texts().getOrDefault(work.step.id(), List.of());
+        require(
+            Collections.indexOfSubList(text, work.beforeCleanup) == 0,
+            "a clean-up has taken text from its task",
+            work,
+            screen);
+      }
     }
   }
 
@@ -92,7 +109,7 @@ record OutputOracle(Story story, Promises promises) {
             (step, text) ->
                 require(
                     step.isEmpty()
-                        || works.stream().anyMatch(it -> it.code == 0 && it.chunks.equals(text)),
+                        || works.stream().anyMatch(it -> it.code == 0 && it.text().equals(text)),
                     "a completed task shows the text of a step without a result",
                     step,
                     screen));

@@ -378,8 +378,8 @@ final class Play extends KitLedger {
       int loaded = checkpoint.load(Integer.class).orElse(0);
       int emitted = loaded / PER_CHUNK;
       work.resumesFrom = loaded % PER_CHUNK;
-      for (int i = 0; i < emitted; i++) {
-        work.chunks.set(i, tries.get(work.resumesFrom - 1).chunks.get(i));
+      if (emitted > 0) {
+        work.resume(tries.get(work.resumesFrom - 1), emitted);
       }
       int number = tries.size();
       try {
@@ -518,6 +518,9 @@ final class Play extends KitLedger {
     }
     if (plan.level() > 1) {
       audience.read(run.id(), run.stream());
+      if (run.all(Work.class).anyMatch(it -> !it.beforeCleanup.isEmpty())) {
+        audience.read(run.task, run.streamOfTask());
+      }
     }
     if (run.hasEnded(End.WAITS, End.COMPLETED, End.CONTINUED)) {
       audience.list(run);

@@ -1,6 +1,7 @@
 package dev.mesh.testkit.workflow;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +68,9 @@ final class Story {
     /** The chunks that the work wants to emit, behind those from before its checkpoint. */
     final List<String> chunks = new ArrayList<>();
 
+    /** The first chunks, if a clean-up has resumed the step. They stay in the task's stream. */
+    List<String> beforeCleanup = List.of();
+
     /** The number of the try whose checkpoint this one has loaded, or 0. */
     int resumesFrom;
 
@@ -81,6 +85,18 @@ final class Story {
       this.step = step;
       this.at = at;
       this.code = code;
+    }
+
+    /** Takes over the chunks that an earlier try has emitted before its checkpoint. */
+    void resume(Work earlier, int emitted) {
+      List<String> kept = List.copyOf(earlier.chunks.subList(0, emitted));
+      Collections.copy(chunks, kept);
+      beforeCleanup = earlier.run.isCleanup == run.isCleanup ? earlier.beforeCleanup : kept;
+    }
+
+    /** Returns the chunks that belong in the stream of this work's run. */
+    List<String> text() {
+      return chunks.subList(beforeCleanup.size(), chunks.size());
     }
 
     @Override
@@ -128,7 +144,16 @@ final class Story {
 
     /** Names its stream. Another child may get the id of one that the mesh has forgotten. */
     String stream() {
-      return task.equals(Play.TASK) ? id() : id() + " " + part;
+      return streamOf(id());
+    }
+
+    /** Returns the stream of the task, also if this run is its clean-up. */
+    String streamOfTask() {
+      return streamOf(task);
+    }
+
+    private String streamOf(String id) {
+      return task.equals(Play.TASK) ? id : id + " " + part;
     }
 
     /** Returns the id under which the mesh has this run. */

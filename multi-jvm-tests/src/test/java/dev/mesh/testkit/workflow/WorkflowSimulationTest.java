@@ -70,9 +70,9 @@ class WorkflowSimulationTest {
     }
   }
 
-  /** Each of these seeds draws what fewer than one in a thousand do. */
+  /** Each of these seeds draws something that the usual seeds miss. */
   @ParameterizedTest
-  @ValueSource(longs = {12_709, 13_574, 13_592, 14_423, 15_480, 17_949})
+  @ValueSource(longs = {138, 12_709, 13_574, 13_592, 14_423, 15_480, 17_949})
   void rareSeedsPass(long seed) {
     assertEquals(1 + PLAYS, plays(seed, true).size());
   }
