@@ -21,6 +21,7 @@ public final class Builds {
 
   static final String RELEASE_0_3 = "9199b788";
   static final String RELEASE_0_4 = "dc99c2f7";
+  static final String RELEASE_0_5 = "62b0f2dd";
 
   private static final Path RELEASES = Path.of("target", "releases").toAbsolutePath();
 

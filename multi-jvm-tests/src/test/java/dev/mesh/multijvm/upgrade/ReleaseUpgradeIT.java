@@ -47,7 +47,7 @@ class ReleaseUpgradeIT {
     Stream<String> releases =
         Builds.NAMED.isPresent()
             ? Stream.of("named")
-            : Stream.of(Builds.RELEASE_0_3, Builds.RELEASE_0_4);
+            : Stream.of(Builds.RELEASE_0_3, Builds.RELEASE_0_4, Builds.RELEASE_0_5);
     return releases.flatMap(it -> Stream.of(Arguments.of(it, 1), Arguments.of(it, 3)));
   }
 

@@ -3,6 +3,7 @@ package dev.mesh.protocols.directory;
 import static dev.mesh.protocols.directory.Build.BASE_LEVEL;
 import static dev.mesh.protocols.directory.Build.LEVEL_2;
 import static dev.mesh.protocols.directory.Build.LEVEL_3;
+import static dev.mesh.protocols.directory.Build.LEVEL_4;
 
 /**
  * A behaviour that a mesh has only from some feature level on. Each constant says what happens
@@ -181,7 +182,12 @@ public enum Behaviour {
   /** A task shows who has cancelled or retried it. Before, it shows no name. */
   NAMED_CALLERS(LEVEL_3),
   /** Tokens can have scopes, and callers can make passes. Before, both are refused. */
-  SCOPES(LEVEL_3);
+  SCOPES(LEVEL_3),
+
+  // ---- level 4, release 0.6
+
+  /** A kind can keep the rules of release 0.4. Before, the level decides for all kinds. */
+  COMPAT_KINDS(LEVEL_4);
 
   private final int level;
 

@@ -36,6 +36,10 @@ final class ConversationRoutes {
 
   private void retention() {
     String kind = "/v1/kinds/{kind=talk}/retention";
+    peer.ok("PUT /v1/work/kinds/{kind=talk}/compat", "{'release':'0.4'}");
+    assertEquals("talk", peer.ok("GET /v1/compat").at("/kinds/0").asText());
+    peer.ok("PUT /v1/work/kinds/{kind=talk}/compat", "{'release':'0.5'}");
+    assertEquals(0, peer.ok("GET /v1/compat").path("kinds").size());
     peer.ok("POST /v1/work/kinds/{kind=talk}");
     assertEquals("typed", peer.ok("GET /v1/retentions").at("/retentions/0/source").asText());
     peer.ok("POST /v1/work/kinds/{kind=talk}", "{'retention':'2h'}");

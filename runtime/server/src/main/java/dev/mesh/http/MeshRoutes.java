@@ -13,6 +13,7 @@ import dev.mesh.http.scope.Admission;
 import dev.mesh.http.values.Inliner;
 import dev.mesh.http.values.Transfers;
 import dev.mesh.http.wire.Exchange;
+import dev.mesh.http.workflows.CompatRoutes;
 import dev.mesh.http.workflows.RepairRoutes;
 import dev.mesh.http.workflows.RetentionRoutes;
 import dev.mesh.http.workflows.SignalRoutes;
@@ -67,6 +68,7 @@ final class MeshRoutes implements AutoCloseable {
                     .routes(),
                 new RepairRoutes(mesh).routes(),
                 new RetentionRoutes(mesh).routes(),
+                new CompatRoutes(mesh).routes(),
                 new FailureRoutes(mesh).routes(),
                 new KindRoutes(mesh).routes(),
                 new TurnRoutes(mesh).routes(),

@@ -112,6 +112,11 @@ final class CallHandler {
     on(Call.GetPiece.class, (caller, it) -> desk.uploads().get(caller, it));
     on(Call.FindValue.class, (caller, it) -> desk.uploads().find(caller, it));
     on(Call.FindTasks.class, replies::list);
+    on(Call.SetCompat.class, operators::setCompat);
+    on(
+        Call.GetCompatKinds.class,
+        (caller, it) ->
+            replies.answer(caller, new Answer.CompatKinds(it.number(), state.compat().all())));
     on(Call.SetRetention.class, operators::setRetention);
     on(
         Call.GetRetentions.class,

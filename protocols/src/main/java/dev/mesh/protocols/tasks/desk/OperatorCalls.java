@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.desk;
 
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
@@ -138,6 +139,24 @@ final class OperatorCalls {
                 Reason.INVALID,
                 "%s kinds have a retention of their own, and kind '%s' cannot get one; remove another first"
                     .formatted(KindRetention.MAX_KINDS, it.kind()));
+          }
+        });
+  }
+
+  void setCompat(PeerId caller, Call.SetCompat call) {
+    Draft draft = desk.draft();
+    draft.entry.add(new Change.SetCompat(call.kind(), call.compat()));
+    draft.then(
+        verdict -> {
+          if (verdict == Verdict.DONE) {
+            replies.answer(caller, new Answer.Taken(call.number()));
+          } else {
+            replies.refuse(
+                caller,
+                call,
+                Reason.INVALID,
+                "%s kinds keep the rules of 0.4, and kind '%s' cannot join them; set another kind to 0.5 first"
+                    .formatted(Compat.MAX_KINDS, call.kind()));
           }
         });
   }

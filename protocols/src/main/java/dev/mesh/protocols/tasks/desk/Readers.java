@@ -137,7 +137,10 @@ final class Readers {
     Optional<TaskRecord> open = state.openTask(id);
     Optional<TaskRecord> cleanup =
         state.has(Behaviour.REPLIES_OF_CLEANUP) && state.findBrief(id).isEmpty()
-            ? state.cleanups().find(id)
+            ? state
+                .cleanups()
+                .find(id)
+                .filter(it -> !state.compat().contains(it.content().readKind()))
             : Optional.empty();
     Optional<TaskRecord> replier =
         open.or(() -> cleanup.filter(it -> it.isOpen() || it.hasFailed()))

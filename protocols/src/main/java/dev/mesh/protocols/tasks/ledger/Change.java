@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.ledger;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
@@ -249,6 +250,9 @@ public sealed interface Change {
 
   @Code(42)
   record SetRetention(KindRetention retention) implements Nameless {}
+
+  @Code(58)
+  record SetCompat(String kind, Compat compat) implements Nameless {}
 
   /** Carries out an operator's repair, once for each {@code call}. */
   @Code(43)

@@ -279,6 +279,10 @@ public sealed interface Answer {
   @Code(36)
   record Retentions(long call, List<KindRetention> kinds) implements Answer {}
 
+  /** The kinds that keep the rules of release 0.4, in alphabetical order. */
+  @Code(53)
+  record CompatKinds(long call, List<String> kinds) implements Answer {}
+
   @Code(37)
   record Planned(long call, RepairPlan plan) implements Answer {}
 

@@ -4,6 +4,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.CapabilityMatch;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair;
@@ -470,6 +471,13 @@ public sealed interface Call {
 
   @Code(43)
   record GetRetentions(long number) implements Read {}
+
+  /** Chooses the rules of a kind in one ledger. The answer is {@link Answer.Taken}. */
+  @Code(67)
+  record SetCompat(long number, String kind, Compat compat) implements SealedChange {}
+
+  @Code(68)
+  record GetCompatKinds(long number) implements Read {}
 
   /**
    * Asks for all entries of any kept task from a position on. The answer is {@link Answer.History}.

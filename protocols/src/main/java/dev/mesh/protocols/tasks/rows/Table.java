@@ -135,7 +135,9 @@ public enum Table {
   /** Like {@link #TAGGED}, by one tag or by two: the tasks that have no rows there. */
   TAG_PAIRS(85),
   /** By id and number: the segments of a long history. */
-  SEGMENTS(90);
+  SEGMENTS(90),
+  /** By name: the kinds that keep the rules of release 0.4. This table needs level 4. */
+  COMPAT_KINDS(91);
 
   private final byte code;
 

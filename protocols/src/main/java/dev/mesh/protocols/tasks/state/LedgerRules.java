@@ -112,6 +112,7 @@ final class LedgerRules {
         .on(Change.DropValue.class, it -> doneIf(state.attachments.values().drop(it.value())))
         .always(Change.BoundResults.class, it -> state.shared.setBound(it.bytes()))
         .on(Change.SetRetention.class, this::setRetention)
+        .on(Change.SetCompat.class, this::setCompat)
         .on(Change.DropArchived.class, it -> doneIf(state.kept.drop(it.id(), it.order())))
         .on(Change.DropFailed.class, this::dropFailed)
         .on(
@@ -355,7 +356,7 @@ final class LedgerRules {
     if (how == Status.COMPLETED) {
       state
           .attachments
-          .chunksOf(task.id())
+          .chunksOf(task.id(), task.kind())
           .ifPresent(it -> it.completed(token, task.record().history()));
     }
     TaskRow last = how == Status.FAILED ? state.shared.withCopies(task) : withTimeOut(task, how);
@@ -533,6 +534,10 @@ final class LedgerRules {
   }
 
   // ---- retention
+
+  private Verdict setCompat(Change.SetCompat change) {
+    return state.compat.set(change.kind(), change.compat()) ? Verdict.DONE : Verdict.TOO_MANY;
+  }
 
   private Verdict setRetention(Change.SetRetention change) {
     return state.kept.retentions().set(change.retention()) ? Verdict.DONE : Verdict.TOO_MANY;

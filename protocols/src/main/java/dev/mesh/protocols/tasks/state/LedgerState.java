@@ -27,6 +27,7 @@ import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Stamp;
+import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.Failures;
 import dev.mesh.protocols.tasks.table.KindTable;
@@ -108,6 +109,7 @@ public final class LedgerState {
   final KindTable kinds = new KindTable();
   final LedgerBounds bounds;
   final BufferedRows rows;
+  final CompatKinds compat;
   final Lines lines;
   final TaskTable table;
   final StoredTasks tasks;
@@ -171,6 +173,7 @@ public final class LedgerState {
             rows.get(COUNTERS).map(this::read).orElse(EndedTasks.Bounds.EMPTY),
             bounds.pageWeight());
     rows.get(LEVEL).ifPresent(it -> entry.raiseLevel(new BinaryReader(it).i32()));
+    compat = new CompatKinds(rows, entry);
     lines = new Lines(rows);
     table = new TaskTable(rows, lines, entry, cacheBytes);
     kinds.load(rows);
@@ -180,7 +183,7 @@ public final class LedgerState {
     rounds = new Rounds(rows, entry);
     tasks = new StoredTasks(this);
 
-    attachments = new Attachments(entry, bounds, rows, kinds);
+    attachments = new Attachments(entry, bounds, rows, kinds, compat);
     shared = new SharedResults(entry, rows, kinds);
 
     mail = new Mail(rows, entry, attachments.values());
@@ -194,7 +197,18 @@ public final class LedgerState {
 
     WorkflowRules rules =
         new WorkflowRules(
-            entry, bounds, rows, tasks, ended, kinds, attachments, shared, keyRows, groups, mail);
+            entry,
+            bounds,
+            rows,
+            tasks,
+            ended,
+            kinds,
+            attachments,
+            shared,
+            keyRows,
+            groups,
+            mail,
+            compat);
     workflows = rules.workflows;
     children = rules.children;
     proxies = rules.proxies;
@@ -370,6 +384,10 @@ public final class LedgerState {
 
   public Attachments attachments() {
     return attachments;
+  }
+
+  public CompatKinds compat() {
+    return compat;
   }
 
   public KeptTasks kept() {

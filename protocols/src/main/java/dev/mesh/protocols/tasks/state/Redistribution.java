@@ -51,6 +51,7 @@ public final class Redistribution {
         sources.stream().flatMap(it -> it.paused.stream()).toList());
     state.entry.begin(state.stamp(), ledger);
     state.raiseLevel((int) greatest(LedgerState::level));
+    sources.forEach(it -> state.compat.copy(it.compat));
     copyDroppedIds();
     copyPages();
     sources.forEach(it -> state.kept.copy(it.kept, it.stamp().offset(), target::storeIfDue));

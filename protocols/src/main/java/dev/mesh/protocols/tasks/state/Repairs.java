@@ -188,7 +188,7 @@ final class Repairs {
     }
     state
         .attachments
-        .chunksOf(id)
+        .chunksOf(id, task.kind())
         .ifPresent(
             it ->
                 it.rerun(

@@ -14,6 +14,7 @@ import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;
+import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -32,16 +33,23 @@ public final class Attachments {
   private final CurrentEntry entry;
   private final LedgerBounds bounds;
   private final BufferedRows rows;
+  private final CompatKinds compat;
 
   private final Space space;
   private final LargeValues values;
   private final Streams streams;
   private final Overflow overflow;
 
-  public Attachments(CurrentEntry entry, LedgerBounds bounds, BufferedRows rows, KindTable kinds) {
+  public Attachments(
+      CurrentEntry entry,
+      LedgerBounds bounds,
+      BufferedRows rows,
+      KindTable kinds,
+      CompatKinds compat) {
     this.entry = entry;
     this.bounds = bounds;
     this.rows = rows;
+    this.compat = compat;
 
     space = new Space(rows, (kind, bytes) -> kinds.add(kind, Counter.OPEN_BYTES, bytes));
     values = new LargeValues(rows, space, entry::steady);
@@ -197,12 +205,12 @@ public final class Attachments {
     streams.of(task.id()).forEach(it -> it.moveTo(accountOf(task)));
   }
 
-  public Optional<Chunks> chunksOf(String id) {
-    return streams.find(id, Channel.CHUNKS).map(this::chunksIn);
+  public Optional<Chunks> chunksOf(String id, String kind) {
+    return streams.find(id, Channel.CHUNKS).map(it -> chunksIn(it, kind));
   }
 
-  private Chunks chunksIn(EventLog log) {
-    return new Chunks(log, entry.has(Behaviour.TEXT_THAT_COUNTS));
+  private Chunks chunksIn(EventLog log, String kind) {
+    return new Chunks(log, compat.has(kind, Behaviour.TEXT_THAT_COUNTS));
   }
 
   /** Adds the chunks and the new replies among the commands of a run to the task's streams. */
@@ -218,8 +226,9 @@ public final class Attachments {
     }
     Optional<Chunks> chunks =
         hasChunk
-            ? Optional.of(chunksIn(streams.open(task.id(), Channel.CHUNKS, task.kind())))
-            : chunksOf(task.id());
+            ? Optional.of(
+                chunksIn(streams.open(task.id(), Channel.CHUNKS, task.kind()), task.kind()))
+            : chunksOf(task.id(), task.kind());
     chunks.ifPresent(it -> it.follow(token, history, commands));
   }
 

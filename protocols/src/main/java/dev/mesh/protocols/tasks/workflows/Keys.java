@@ -160,7 +160,8 @@ public final class Keys {
       keyRows.enqueue(key, row.next(), task.id());
       keyRows.write(key, row, row.joined());
       rules.deadlocks.joined(task, row.head());
-      boolean hasBound = !entry.has(Behaviour.DEADLOCK_PROBES) || serialOf(task).hasOwnWait();
+      boolean hasBound =
+          !rules.compat.has(task.kind(), Behaviour.DEADLOCK_PROBES) || serialOf(task).hasOwnWait();
       return task.with(task.seat().queued(row.next(), hasBound ? entry.steady() : 0));
     }
     boolean isOver = row.isOver(entry.steady());

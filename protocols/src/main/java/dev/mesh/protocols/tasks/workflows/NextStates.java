@@ -7,6 +7,7 @@ import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Notes;
 import dev.mesh.protocols.tasks.queues.KeyRows;
+import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.Optional;
@@ -23,10 +24,12 @@ import java.util.Optional;
 public final class NextStates {
   private final CurrentEntry entry;
   private final KeyRows keyRows;
+  private final CompatKinds compat;
 
-  NextStates(CurrentEntry entry, KeyRows keyRows) {
+  NextStates(CurrentEntry entry, KeyRows keyRows, CompatKinds compat) {
     this.entry = entry;
     this.keyRows = keyRows;
+    this.compat = compat;
   }
 
   private static String keyOf(TaskRow head) {
@@ -50,7 +53,8 @@ public final class NextStates {
         history.has(EntryKind.CANCELLED)
             ? history.has(EntryKind.STATE_COUNTS) && !isUndoneByParent(cleanup)
             : hasChildResult
-                || (entry.has(Behaviour.STATE_OF_CLEANUP) && cleanup.seat().isInherited());
+                || (compat.has(cleanup.kind(), Behaviour.STATE_OF_CLEANUP)
+                    && cleanup.seat().isInherited());
     return isWanted
         && history
             .find(EntryKind.KEY)
@@ -73,7 +77,7 @@ public final class NextStates {
 
   private boolean isCleanupWithState(TaskRow task) {
     History history = task.record().history();
-    return entry.has(Behaviour.STATE_OF_CLEANUP)
+    return compat.has(task.kind(), Behaviour.STATE_OF_CLEANUP)
         && task.isHead()
         && history.has(EntryKind.CANCEL)
         && history.has(EntryKind.NEXT_KEY_STATE);

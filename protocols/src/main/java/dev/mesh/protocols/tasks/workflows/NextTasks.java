@@ -92,12 +92,15 @@ public final class NextTasks {
       TaskContent content,
       History last,
       List<HistoryEntry> signals) {
+    String kind = earlier.map(TaskRecord::content).orElse(content).readKind();
     History before =
-        entry.has(Behaviour.NEXT_TASKS) ? StartingSignals.withoutUnusedIds(last) : last;
+        rules.compat.has(kind, Behaviour.NEXT_TASKS)
+            ? StartingSignals.withoutUnusedIds(last)
+            : last;
     earlier
         .flatMap(TaskRecord::award)
         .ifPresent(
-            run -> attachments.chunksOf(id).ifPresent(it -> it.continued(run.token(), last)));
+            run -> attachments.chunksOf(id, kind).ifPresent(it -> it.continued(run.token(), last)));
     List<HistoryEntry> entries =
         new ArrayList<>(QueuedSignals.latestIds(before, rules.signals.idsInHistory()));
     entries.addAll(signals);
@@ -115,7 +118,8 @@ public final class NextTasks {
 
   /** Does what follows when a task has completed, and all others have been told. */
   public void completed(TaskRow task) {
-    if (!StartingSignals.left(task.record().history()).isEmpty()) {
+    if (!StartingSignals.left(task.record().history()).isEmpty()
+        && !rules.compat.contains(task.kind())) {
       due.put(task.id(), Bytes.EMPTY);
       startIfFree(task.id());
     }

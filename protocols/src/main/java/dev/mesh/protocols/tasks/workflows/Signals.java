@@ -139,6 +139,7 @@ public final class Signals {
     TaskRecord last = cleanupOf(task).orElse(task);
     return !task.isOpen()
         && !task.hasFailed()
+        && !rules.compat.contains(task.content().readKind())
         && !rules.nextTasks.isDue(task.id())
         && StartingSignals.unusedIds(last.history()).contains(sent);
   }

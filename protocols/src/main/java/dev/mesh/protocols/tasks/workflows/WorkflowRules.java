@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.queues.KeyRows;
 import dev.mesh.protocols.tasks.queues.Mail;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
+import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
 import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.table.TaskGroups;
@@ -36,6 +37,7 @@ public final class WorkflowRules {
   public final Release03 release03;
   final Outcomes outcomes;
   final Rivals rivals;
+  final CompatKinds compat;
 
   public WorkflowRules(
       CurrentEntry entry,
@@ -48,7 +50,9 @@ public final class WorkflowRules {
       SharedResults shared,
       KeyRows keyRows,
       TaskGroups groups,
-      Mail mail) {
+      Mail mail,
+      CompatKinds compat) {
+    this.compat = compat;
     workflows = new Workflows(this, entry, bounds, tasks, attachments);
     children = new Children(this, entry, bounds, rows, tasks);
     proxies = new ChildProxies(this, entry, bounds, tasks, ended, keyRows, mail);
@@ -60,7 +64,7 @@ public final class WorkflowRules {
     watchers = new Watchers(this, entry, bounds, rows, tasks, ended, attachments, mail);
     followers = new Followers(this, entry, tasks);
     keys = new Keys(this, entry, bounds, tasks, keyRows, groups);
-    nextStates = new NextStates(entry, keyRows);
+    nextStates = new NextStates(entry, keyRows, compat);
     deadlocks = new Deadlocks(this, entry, tasks, keyRows, mail);
     rivals = new Rivals(this, entry, tasks, keyRows);
     kept = new KeptTasks(this, entry, bounds, rows, tasks, ended, kinds, attachments, shared);

@@ -390,7 +390,7 @@ public final class Workflows {
             QueuedSignals.left(
                 old, lastTaken, entry.has(Behaviour.REQUESTS), rules.signals.idsInHistory()));
     attachments
-        .chunksOf(task.id())
+        .chunksOf(task.id(), task.kind())
         .ifPresent(it -> it.continued(task.record().award().orElseThrow().token(), old));
     old.entries().stream().filter(Workflows::isKept).forEach(kept::add);
     kept.addAll(rules.children.continued(task));

@@ -46,7 +46,7 @@ class EveryCallTest {
   /**
    * The releases, by their feature levels from 1. A form that a release lacks is the one before.
    */
-  private static final List<String> RELEASES = List.of("0.3", "0.4", "0.5");
+  private static final List<String> RELEASES = List.of("0.3", "0.4", "0.5", "0.6");
 
   private final DeskFixture desk = new DeskFixture();
   private final TaskRecord task = submitted();

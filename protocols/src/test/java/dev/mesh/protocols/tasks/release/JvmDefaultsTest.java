@@ -30,7 +30,8 @@ class JvmDefaultsTest {
   @Test
   void replicasWithOtherDefaultsStoreTheSameRows(@TempDir Path folder) throws Exception {
     Path file = folder.resolve("logs.gz");
-    List<LedgerLog> logs = new ArrayList<>(Recording.read(Level2Test.RECORDING).logs());
+    List<LedgerLog> logs =
+        new ArrayList<>(Recording.read(RecordedLevelsTest.recordingOf(2)).logs());
     LongStream.rangeClosed(1, SEEDS).forEach(seed -> logs.addAll(TaskSimulation.logsOf(seed)));
     Recording.of(logs, Recording::applyHere).write(file);
 

@@ -1,5 +1,5 @@
 /**
  * Compares this build's ledger with those of the releases, and with itself in other JVMs. Begin
- * with {@code Level2Test}.
+ * with {@code RecordedLevelsTest}.
  */
 package dev.mesh.protocols.tasks.release;

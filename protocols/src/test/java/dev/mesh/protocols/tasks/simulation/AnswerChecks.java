@@ -72,6 +72,8 @@ final class AnswerChecks {
       new KeySpaceChecks(world, ledger).checkQueue((Call.ListQueue) call, it);
     } else if (answer instanceof Answer.Backlogs it) {
       lists.checkBacklogs(it);
+    } else if (answer instanceof Answer.CompatKinds it) {
+      assertEquals(List.copyOf(ledger.checks.kindsOf04), it.kinds());
     } else if (answer instanceof Answer.Retentions it) {
       assertEquals(List.copyOf(ledger.checks.retentions.byKind().values()), it.kinds());
     } else if (answer instanceof Answer.Paused it) {

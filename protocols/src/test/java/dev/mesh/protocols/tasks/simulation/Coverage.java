@@ -11,14 +11,14 @@ import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.Serial;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What the seeds so far have drawn and met. */
+/** What the seeds so far have drawn and met. Thread-safe. */
 final class Coverage {
   /** The bounds and the rare situations that the default seeds must meet. */
   enum Situation {
@@ -51,6 +51,7 @@ final class Coverage {
     SIGNAL_TO_CLEANUP,
     UNTAKEN_SIGNAL,
     SIGNAL_PASSED_ON,
+    SIGNAL_LEFT_AS_IN_04,
     EARLIER_TASK,
     FORCED_REPAIR,
     REPEATED_NOTIFICATION,
@@ -136,7 +137,7 @@ final class Coverage {
   private static final Set<Object> NOT_OF_LEADERS =
       Set.of(Change.Release02Step.class, Change.Release02Reopen.class, Change.RaiseTokens.class);
 
-  private final Set<Object> seen = new HashSet<>();
+  private final Set<Object> seen = ConcurrentHashMap.newKeySet();
 
   /** Records a class or a constant. */
   void add(Object drawn) {

@@ -201,7 +201,9 @@ final class KeyChecks {
             .filter(
                 it ->
                     !it.heldKeys().isEmpty()
-                        && (it.waitMillis() != 60_000 || !world.scenario.isOfLevel3()))
+                        && (it.waitMillis() != 60_000
+                            || !world.scenario.isOfLevel3()
+                            || model.kindsOnceOf04.contains(task.kind)))
             .isPresent();
   }
 
@@ -314,7 +316,10 @@ final class KeyChecks {
     boolean isFresh = key.state.equals(head.award.history.get("key:"));
     if (head.cleansUpAfter == null) {
       key.store(next);
-    } else if (hasMissedCancel && head.hasInheritedKey && isFresh) {
+    } else if (hasMissedCancel
+        && head.hasInheritedKey
+        && isFresh
+        && world.ledgerOf(head.id).hasRulesOf05(head)) {
       world.coverage.add(Situation.OUTRUN_CANCEL);
       head.cleansUpAfter.endOfCleanup = head.end;
       key.store(next);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
@@ -24,7 +25,9 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
@@ -35,6 +38,7 @@ final class LogChecks implements LedgerEntry.Applier {
   private final World world;
   private final Model model;
   private final SimulatedLedger ledger;
+  final SortedSet<String> kindsOf04 = new TreeSet<>();
   final RetentionChecks retentions;
   private final TaskChecks tasks;
   final SignalChecks signals;
@@ -146,6 +150,7 @@ final class LogChecks implements LedgerEntry.Applier {
       latestToken = Math.max(latestToken, other.latestToken);
       other.paused.forEach(paused::putIfAbsent);
       idleGroups.addAll(other.idleGroups);
+      kindsOf04.addAll(other.kindsOf04);
       retentions.takeOver(other.retentions);
       signals.takeOver(other.signals);
     }
@@ -264,6 +269,7 @@ final class LogChecks implements LedgerEntry.Applier {
     on(
         Change.DropArchived.class,
         it -> ifDone(() -> retentions.dropped(model.find(it.id()).orElseThrow())));
+    on(Change.SetCompat.class, this::setCompat);
     on(Change.SetRetention.class, this::setRetention);
     on(Change.Forget.class, it -> dropped());
     on(Change.Sweep.class, it -> done());
@@ -329,6 +335,17 @@ final class LogChecks implements LedgerEntry.Applier {
   private void dropFailed(String id) {
     change(id, model.find(id).filter(ModelTask::isFailed), retentions::dropped);
     dropped();
+  }
+
+  private void setCompat(Change.SetCompat it) {
+    assertTrue(ledger.isAtLevel4(), "release 0.5 cannot read this change");
+    if (it.compat() == Compat.RELEASE_04) {
+      kindsOf04.add(it.kind());
+      world.model.kindsOnceOf04.add(it.kind());
+    } else {
+      kindsOf04.remove(it.kind());
+    }
+    done();
   }
 
   private void setRetention(Change.SetRetention it) {

@@ -18,6 +18,9 @@ import java.util.stream.Stream;
 
 /** The tasks of all ledgers as they should be. The model uses no rule of the ledger. */
 final class Model {
+  /** The kinds that have had the rules of release 0.4 at any time. */
+  final Set<String> kindsOnceOf04 = new HashSet<>();
+
   /** The number of changes that all ledgers have committed. */
   long time;
 

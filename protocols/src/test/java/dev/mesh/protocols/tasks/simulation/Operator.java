@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.simulation.SeededRandom;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.KindRetention.Source;
 import dev.mesh.protocols.tasks.data.Repair;
@@ -185,6 +186,22 @@ final class Operator {
 
   private void pause(SimulatedLedger ledger, String kind, boolean isPaused) {
     callers.call(ledger, number -> new Call.SetPaused(number, kind, isPaused), answer -> {});
+  }
+
+  void setCompat() {
+    if (!world.ledgers.stream().allMatch(SimulatedLedger::isAtLevel4)) {
+      return;
+    }
+    for (String kind : KINDS) {
+      Compat compat = draws.chance(70) ? Compat.RELEASE_04 : Compat.RELEASE_05;
+      for (SimulatedLedger ledger : world.ledgers) {
+        callers.call(
+            ledger,
+            number -> new Call.SetCompat(number, kind, compat),
+            answer -> assertInstanceOf(Answer.Taken.class, answer));
+      }
+    }
+    callers.call(draws.pick(world.ledgers), Call.GetCompatKinds::new, answer -> {});
   }
 
   void setRetention() {

@@ -145,7 +145,7 @@ final class Readers {
     private Optional<ModelTask> cleanupOf(ModelTask task) {
       return world.model.all.stream()
           .filter(it -> it.cleansUpAfter == task && !it.isDeleted)
-          .filter(any -> world.ledgerOf(task.id).isAtLevel3())
+          .filter(any -> world.ledgerOf(task.id).hasRulesOf05(task))
           .findFirst();
     }
 

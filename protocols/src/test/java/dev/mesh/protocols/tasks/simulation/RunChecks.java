@@ -268,7 +268,7 @@ final class RunChecks {
     world.coverage.add(end.status());
     world.values.used(end.output());
     if (end.status() == Status.COMPLETED && task.award != null) {
-      task.stream.conclude(task.award.token, ledger.isAtLevel3());
+      task.stream.conclude(task.award.token, ledger.hasRulesOf05(task));
     }
     boolean wasHeld = task.isHeld;
     model.end(task, end.status(), end.output());

@@ -44,6 +44,7 @@ record Scenario(
     Set<Feature> features = EnumSet.noneOf(Feature.class);
     int leastPercent = draws.chance(10) ? 60 : 0; // some seeds cross many features
     Stream.of(Feature.values())
+        .filter(it -> it != Feature.COMPAT)
         .filter(it -> draws.chance(Math.max(it.percent, it == Feature.LOOPS ? 0 : leastPercent)))
         .forEach(features::add);
     if (features.contains(Feature.LOOPS)) {
@@ -51,6 +52,10 @@ record Scenario(
     }
     int ledgers = 1 + draws.below(3);
     long faultMillis = draws.between(1_000, 4_000);
+    if (faultMillis % 100
+        < Feature.COMPAT.percent) { // a draw would change the seeds that tests name
+      features.add(Feature.COMPAT);
+    }
     long level2At = draws.chance(80) ? 0 : draws.chance(30) ? NEVER : draws.between(1, faultMillis);
     return new Scenario(
         features,
@@ -61,7 +66,7 @@ record Scenario(
         faultMillis,
         level2At,
         level2At == 0 && draws.chance(20) ? draws.between(1, faultMillis) : 0,
-        Build.LEVEL_3);
+        Build.LATEST_LEVEL);
   }
 
   private static LedgerBounds lowBounds(SeededRandom draws) {
@@ -114,14 +119,16 @@ record Scenario(
         features, ledgers, slots, bounds, settings, faultMillis, level2At, level3At, level);
   }
 
-  /** Returns whether all of the seed runs at level 3. */
+  /** Returns whether all of the seed runs at level 3 or above. */
   boolean isOfLevel3() {
     return level2At == 0 && level3At == 0 && highestLevel >= Build.LEVEL_3;
   }
 
-  /** Returns the level of a mesh that has left level 1. */
+  /** Returns the level of a mesh that has left level 1. It leaves level 3 early in the faults. */
   int levelAt(long now) {
-    return now >= level3At ? highestLevel : Math.min(Build.LEVEL_2, highestLevel);
+    int reached =
+        now < level3At ? Build.LEVEL_2 : now < faultMillis / 10 ? Build.LEVEL_3 : Build.LEVEL_4;
+    return Math.min(reached, highestLevel);
   }
 
   boolean hasFewLines() {
@@ -213,7 +220,9 @@ record Scenario(
     CLOCK_JUMPS(20),
     /** A {@link ColdReplica} measures every entry, and the invariants are checked after each. */
     MEASUREMENT(25),
-    HEADERS(30, 3);
+    HEADERS(30, 3),
+    /** Kinds take on the rules of release 0.4, and give them up. */
+    COMPAT(25, 4);
 
     /** The share of the seeds that have this feature. */
     final int percent;

@@ -167,7 +167,7 @@ final class SignalChecks {
           task.stream = ended.stream;
           task.stream.startAfresh(
               ended.award == null ? 0 : ended.award.token,
-              ended.award != null && ledger.isAtLevel3());
+              ended.award != null && ledger.hasRulesOf05(ended));
         });
     first.forEach(it -> queue(task, it));
     if (ledger.isAtLevel3()) {
@@ -207,7 +207,7 @@ final class SignalChecks {
   private List<ModelTask.Signal> unusedOf(ModelTask task) {
     Optional<ModelTask.Signal> oldest = oldestFirstOf(task);
     return untakenOf(task).stream()
-        .filter(it -> ledger.isAtLevel3() && !oldest.equals(Optional.of(it)))
+        .filter(it -> ledger.hasRulesOf05(task) && !oldest.equals(Optional.of(it)))
         .toList();
   }
 
@@ -229,6 +229,9 @@ final class SignalChecks {
   /** The next task starts at once, unless successors or children have yet to hear of the end. */
   void completed(ModelTask task) {
     if (leftBy(task).isEmpty()) {
+      return;
+    } else if (!ledger.hasRulesOf05(task)) {
+      world.coverage.add(Situation.SIGNAL_LEFT_AS_IN_04);
       return;
     }
     due.add(task);

@@ -115,6 +115,15 @@ final class SimulatedLedger {
     return observer.hasWorkLeft();
   }
 
+  boolean isAtLevel4() {
+    return highestLevel >= 4;
+  }
+
+  /** Returns whether a task gets those rules of level 3 that contradict release 0.4. */
+  boolean hasRulesOf05(ModelTask task) {
+    return isAtLevel3() && !checks.kindsOf04.contains(task.kind);
+  }
+
   boolean isAtLevel3() {
     return highestLevel >= 3;
   }

@@ -158,6 +158,7 @@ public final class TaskSimulation {
               EnumSet.of(
                   Table.COUNTERS,
                   Table.RETENTIONS,
+                  Table.COMPAT_KINDS,
                   Table.KEY_STATES,
                   Table.KEY_SIZES,
                   Table.KEYS_BY_SIZE))) {

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.simulation.SeededRandom;
@@ -31,7 +32,9 @@ class TaskSimulationTest {
   @Timeout(value = 25, unit = TimeUnit.MINUTES)
   void drawsEveryCallCommandAndBound() {
     Coverage coverage = new Coverage();
-    LongStream.rangeClosed(1, MANY_SEEDS).forEach(seed -> run(seed, coverage));
+    LongStream.rangeClosed(1, MANY_SEEDS)
+        .parallel()
+        .forEach(seed -> assertDoesNotThrow(() -> run(seed, coverage), "seed " + seed));
     assertEquals(Set.of(), coverage.missing(), "what no seed has drawn");
   }
 

@@ -406,7 +406,7 @@ final class WorkflowChecks {
         !next.lastTaken().isEmpty() && !task.generation.signals.isEmpty(),
         Situation.SIGNAL_OVER_CONTINUATION);
     world.values.used(next.payload());
-    task.stream.startAfresh(task.award.token, ledger.isAtLevel3());
+    task.stream.startAfresh(task.award.token, ledger.hasRulesOf05(task));
     task.hasStartedAfresh = true;
     task.restsOnOriginal = false;
     if (ledger.isAtLevel3()) {

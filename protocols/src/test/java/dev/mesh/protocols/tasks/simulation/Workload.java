@@ -41,6 +41,7 @@ final class Workload {
                 .ifPresent(readers::follow));
     add(Feature.PAUSES, operator::pauseAny);
     add(Feature.ASSIGNMENTS, operator::assign);
+    add(Feature.COMPAT, operator::setCompat);
     add(Feature.RETENTIONS, operator::setRetention);
     add(Feature.REPAIRS, operator::repairAny);
     add(Feature.REPAIRS, operator::repairAny);

@@ -2,6 +2,7 @@ package dev.mesh.client.worker;
 
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.task.json.Requests;
 import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;
@@ -13,12 +14,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Tells the mesh the retention of each typed kind of a worker, once. Thread-safe. */
+/**
+ * Tells the mesh the retention and the {@link Compat} of each kind of a worker, once. Thread-safe.
+ */
 final class Declarations {
   private static final System.Logger LOG = System.getLogger(RemoteWorker.class.getName());
 
+  private record Property(String name, String kind) {}
+
   private final MeshClient client;
-  private final Map<String, Optional<Duration>> declared = new ConcurrentHashMap<>();
+  private final Optional<Compat> choice = Compat.chosenIn(System.getenv());
+  private final Map<Property, Object> declared = new ConcurrentHashMap<>();
   private final AtomicLong failures = new AtomicLong();
 
   /** Held during a request, for which a monitor would pin a virtual thread. */
@@ -28,13 +34,36 @@ final class Declarations {
     this.client = client;
   }
 
+  Compat compat() {
+    return choice.orElse(Compat.RELEASE_05);
+  }
+
+  void declareCompat(String kind) {
+    if (choice.isPresent()) {
+      declare(
+          new Property(Compat.VARIABLE, kind),
+          choice,
+          () ->
+              client.put(
+                  "/v1/work/kinds/" + kind + "/compat",
+                  Wire.write(new Requests.KindCompat(compat().release()))));
+    }
+  }
+
+  void declareRetention(String kind, Optional<Duration> retention) {
+    declare(
+        new Property("retention", kind),
+        retention,
+        () -> client.post("/v1/work/kinds/" + kind, Wire.write(new Requests.Retention(retention))));
+  }
+
   /** Returns when the mesh has answered. After a temporary failure, the next run tries again. */
-  void declare(String kind, Optional<Duration> retention) {
-    if (!retention.equals(declared.get(kind))) {
+  private void declare(Property property, Object value, Runnable request) {
+    if (!value.equals(declared.get(property))) {
       long failuresBefore = failures.get();
       lock.lock();
       try {
-        send(kind, retention, failuresBefore);
+        send(property, value, request, failuresBefore);
       } finally {
         lock.unlock();
       }
@@ -42,23 +71,24 @@ final class Declarations {
   }
 
   /** Runs that have waited for another run's request share its outcome. */
-  private void send(String kind, Optional<Duration> retention, long failuresBefore) {
-    if (retention.equals(declared.get(kind)) || failures.get() != failuresBefore) {
+  private void send(Property property, Object value, Runnable request, long failuresBefore) {
+    if (value.equals(declared.get(property)) || failures.get() != failuresBefore) {
       return;
     }
     try {
-      client.post("/v1/work/kinds/" + kind, Wire.write(new Requests.Retention(retention)));
+      request.run();
     } catch (ClientException e) {
       LOG.log(
           Level.WARNING,
-          "the mesh has not taken the retention of ''{0}'': {1}",
-          kind,
+          "the mesh has not taken the {0} of ''{1}'': {2}",
+          property.name(),
+          property.kind(),
           e.getMessage());
       if (e.isTemporary() || !e.outcomeKnown()) {
         failures.incrementAndGet();
         return;
       }
     }
-    declared.put(kind, retention);
+    declared.put(property, value);
   }
 }

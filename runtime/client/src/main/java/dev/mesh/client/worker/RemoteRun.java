@@ -11,6 +11,7 @@ import dev.mesh.client.ValueCalls;
 import dev.mesh.client.lock.HeldLocks;
 import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.InvalidTaskException;
@@ -461,8 +462,18 @@ final class RemoteRun implements RunHost, RunRoom.Host {
   }
 
   @Override
+  public Compat compat() {
+    return declarations.compat();
+  }
+
+  @Override
+  public void declareCompat() {
+    declarations.declareCompat(task.kind());
+  }
+
+  @Override
   public void declareRetention(Optional<Duration> retention) {
-    declarations.declare(task.kind(), retention);
+    declarations.declareRetention(task.kind(), retention);
   }
 
   /** Stops the run, so that a handler that catches the exception cannot go on without its step. */

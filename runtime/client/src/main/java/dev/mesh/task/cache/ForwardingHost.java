@@ -1,6 +1,7 @@
 package dev.mesh.task.cache;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.replay.RunHost;
 import dev.mesh.task.replay.RunInput;
@@ -36,6 +37,16 @@ abstract class ForwardingHost implements RunHost {
   @Override
   public Bytes getValue(LargeValue value) throws InterruptedException {
     return hostInTurn().getValue(value);
+  }
+
+  @Override
+  public Compat compat() {
+    return host().compat();
+  }
+
+  @Override
+  public void declareCompat() throws InterruptedException {
+    host().declareCompat();
   }
 
   @Override

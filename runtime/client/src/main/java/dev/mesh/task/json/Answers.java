@@ -64,4 +64,7 @@ public final class Answers {
   public record Replied(String id, Optional<Bytes> reply) {}
 
   public record Retentions(List<RetentionRule> retentions) {}
+
+  /** The kinds that keep the rules of release 0.4. */
+  public record CompatKinds(List<String> kinds) {}
 }

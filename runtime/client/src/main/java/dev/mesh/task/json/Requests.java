@@ -20,6 +20,9 @@ public final class Requests {
 
   public record Retention(Optional<Duration> retention) {}
 
+  /** The release whose rules a kind gets. */
+  public record KindCompat(@Wire.Required("\"0.4\"") String release) {}
+
   /** A {@link TaskRepair}, or the wish for its plan. */
   @Wire.Sparse
   public record Repair(

@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.usercode.Interceptors;
 import java.time.Instant;
@@ -103,5 +104,10 @@ final class BatchHost implements RunHost {
   @Override
   public void print(String text) {
     ofHead.print(text);
+  }
+
+  @Override
+  public Compat compat() {
+    return ofHead.compat();
   }
 }

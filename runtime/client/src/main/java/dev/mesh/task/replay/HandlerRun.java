@@ -2,6 +2,8 @@ package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.data.Repair.Action;
 import dev.mesh.protocols.tasks.history.Continuation;
@@ -33,6 +35,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -62,6 +65,8 @@ import java.util.function.UnaryOperator;
  * </ul>
  */
 public final class HandlerRun implements KindHandler.Run {
+
+  private static final AtomicBoolean HAS_WARNED_OF_LEVEL_3 = new AtomicBoolean();
 
   private final RunHost host;
   private final Parking parking;
@@ -214,6 +219,7 @@ public final class HandlerRun implements KindHandler.Run {
           });
     }
     end.checkGoesOn();
+    declareCompat();
     awaitRoom();
     byte[] value;
     try {
@@ -234,6 +240,21 @@ public final class HandlerRun implements KindHandler.Run {
     return end.decision().isPresent()
         ? Bytes.EMPTY
         : values.pack(gate.call(() -> flow.complete(Bytes.wrap(value))));
+  }
+
+  private void declareCompat() {
+    try {
+      if (Behaviour.COMPAT_KINDS.isAt(host.level())) {
+        host.declareCompat();
+      } else if (host.compat() == Compat.RELEASE_04
+          && Behaviour.NEXT_TASKS.isAt(host.level())
+          && !HAS_WARNED_OF_LEVEL_3.getAndSet(true)) {
+        host.warn(
+            "MESH_COMPAT is 0.4, but at feature level 3 the mesh has the rules of 0.5 for streams, signals and keys; finish the upgrade to level 4");
+      }
+    } catch (InterruptedException e) {
+      throw end.workerFailed("declare the rules of its kind", e);
+    }
   }
 
   private void awaitRoom() {

@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.task.transfer.RunRoom;
 import dev.mesh.task.transfer.ValueTransfers;
 import dev.mesh.task.usercode.Delays;
@@ -38,6 +39,17 @@ public interface RunHost extends ValueTransfers.Store {
    * @param retention empty for the default of typed kinds
    */
   default void declareRetention(Optional<Duration> retention) throws InterruptedException {}
+
+  /** Returns the release whose behaviour the handler gets. */
+  default Compat compat() {
+    return Compat.RELEASE_05;
+  }
+
+  /**
+   * Tells the mesh the {@link #compat} of the task's kind, if the worker has chosen one. Each run
+   * begins with this call from feature level 4 on, as with {@link #declareRetention}.
+   */
+  default void declareCompat() throws InterruptedException {}
 
   /** Returns the room of the run in the heap; empty for a host that makes no run wait. */
   default Optional<RunRoom> room() {

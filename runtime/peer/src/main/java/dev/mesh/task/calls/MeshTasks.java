@@ -5,6 +5,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.activity.KindActivity;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.messages.Call;
@@ -435,6 +436,16 @@ public final class MeshTasks
   public CompletionStage<List<RetentionRule>> setRetention(
       String kind, Optional<Duration> retention) {
     return new RetentionCalls(ledgers).set(kind, retention);
+  }
+
+  @Override
+  public CompletionStage<Void> storeCompat(String kind, Compat compat) {
+    return new CompatCalls(ledgers).store(kind, compat);
+  }
+
+  @Override
+  public CompletionStage<List<String>> compatKinds() {
+    return new CompatCalls(ledgers).kinds();
   }
 
   @Override

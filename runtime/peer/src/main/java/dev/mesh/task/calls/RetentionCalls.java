@@ -44,16 +44,19 @@ record RetentionCalls(LedgerClient ledgers) {
             Behaviour.ARCHIVE,
             FEATURE,
             () -> ledgers.callAll(number -> new Call.SetRetention(number, retention)))
-        .exceptionallyCompose(failure -> CompletableFuture.failedStage(explain(retention, failure)))
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedStage(explain("retention", retention.kind(), failure)))
         .thenRun(() -> {});
   }
 
-  private static Throwable explain(KindRetention retention, Throwable failure) {
+  /** Explains the failure of a call that gives a kind a property in all ledgers. */
+  static Throwable explain(String property, String kind, Throwable failure) {
     return Failures.unwrap(failure) instanceof TasksException it && it.code() == Code.UNAVAILABLE
         ? new TasksException(
             Code.UNAVAILABLE,
-            "only some ledgers may have the retention of kind '%s'; repeat the call"
-                .formatted(retention.kind()),
+            "only some ledgers may have the %s of kind '%s'; repeat the call"
+                .formatted(property, kind),
             false)
         : failure;
   }

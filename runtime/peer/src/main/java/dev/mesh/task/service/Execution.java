@@ -4,6 +4,7 @@ import dev.mesh.lock.service.TakenLocks;
 import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
@@ -337,8 +338,20 @@ final class Execution implements RunHost, Runnable {
   }
 
   @Override
+  public Compat compat() {
+    return isForApplication() ? executions.declarations.compat() : Compat.RELEASE_05;
+  }
+
+  @Override
+  public void declareCompat() throws InterruptedException {
+    if (isForApplication()) {
+      executions.declarations.declareCompat(run.kind());
+    }
+  }
+
+  @Override
   public void declareRetention(Optional<Duration> retention) throws InterruptedException {
-    executions.retentions.declare(run.kind(), retention);
+    executions.declarations.declareRetention(run.kind(), retention);
   }
 
   @Override

@@ -58,7 +58,7 @@ public final class Executions implements AutoCloseable {
 
   private final Map<String, StartWindow> windows = new ConcurrentHashMap<>();
   final RunCache cache = new RunCache();
-  final DeclaredRetentions retentions;
+  final DeclaredKinds declarations;
   final Handlers handlers;
   private final Slots slots;
   private final Map<String, Slots> ownSlots = new ConcurrentHashMap<>();
@@ -98,7 +98,7 @@ public final class Executions implements AutoCloseable {
     this.log = log;
     this.commands = commands;
     this.calls = calls;
-    this.retentions = new DeclaredRetentions(calls);
+    this.declarations = new DeclaredKinds(calls);
   }
 
   /** Queues a run. It starts when all earlier ones have started and a slot is free. */

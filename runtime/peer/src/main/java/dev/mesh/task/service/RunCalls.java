@@ -1,9 +1,11 @@
 package dev.mesh.task.service;
 
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.task.values.StoredValues;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /** The calls to the ledgers that running handlers need. */
@@ -15,4 +17,10 @@ public interface RunCalls extends StoredValues {
 
   /** Sets the retention of a kind in all ledgers. */
   CompletionStage<Void> storeRetention(KindRetention retention);
+
+  /** Chooses the rules of a kind in all ledgers. */
+  CompletionStage<Void> storeCompat(String kind, Compat compat);
+
+  /** Returns the kinds for which any ledger keeps the rules of 0.4, in alphabetical order. */
+  CompletionStage<List<String>> compatKinds();
 }
