@@ -10,14 +10,19 @@ import decimal
 import functools
 import io
 import itertools
+import sys
 import threading
+import types
+import uuid
 from typing import Any, Callable
+from unittest import mock
 
 import agents
 import pydantic
 from agents import function_tool
 
 import mesh
+from mesh.openai_agents import _data, durable
 from openai_agents_cases import Case, Number, calling, plain, streamed
 from scripted_openai import Answer
 from test_processes import until
@@ -139,6 +144,69 @@ class Contexts(Case):
         service = Service()
         self.assertEqual(["book"], self.changed(lambda: Basket(service), lambda it: it.inner.items,
                                                 lambda it: it.inner.add()))
+
+
+class SharedCaches(Case):
+    """Tools fill a cache and a cart. The cache is emptied before the replay, which must restore only the cart."""
+
+    def setUp(self) -> None:
+        def order(context: agents.RunContextWrapper[Any]) -> None:
+            cache, cart = context.context
+            cache["hits"].append(self.hit)
+            cart.append(cache.setdefault("tea", {"cents": 300}))
+
+        super().setUp()
+        self.hit: object = 1
+        self.seller = self.agent("ann", calling("order", "order"), Answer(calls=[("again", "order", {})]),
+                                 tools=[function_tool(order)])
+
+    async def sell(self, cache: dict[str, Any], task: mesh.AsyncTask) -> Any:
+        with durable(task):
+            await plain(self.seller, context=(cache, cart := []))
+        await task.step("expire", cache.clear)
+        await task.sleep(0.01)
+        return [cart, list(cache)]
+
+    def check(self, handler: Any) -> None:
+        kind, worker = mesh.Kind(f"agent-{uuid.uuid4().hex}", retries=0), mesh.Worker(grace=0)
+        worker.handle(kind)(handler)
+        with worker:
+            self.assertEqual([[{"cents": 300}] * 3, []], self.result(self.client.submit(kind)))
+
+    def in_branch(self, cache: dict[str, Any]) -> Any:
+        async def handle(task: mesh.AsyncTask) -> Any:
+            return await asyncio.create_task(self.sell(cache, task))
+
+        return handle
+
+    def installed(self, source: str, cache: str) -> Any:
+        async def handle(task: mesh.AsyncTask) -> Any:
+            return await self.sell(eval(cache, vars(module)), task)
+
+        module = sys.modules["pricing"] = types.ModuleType("pricing")
+        self.addCleanup(sys.modules.pop, "pricing")
+        module.__file__ = "/lib/site-packages/pricing.py"
+        exec(source, vars(module))
+        return handle
+
+    def test_of_a_handler_whose_branch_runs_the_agent(self) -> None:
+        self.check(self.in_branch({"hits": []}))
+
+    def test_in_a_bound_argument_of_the_handler(self) -> None:
+        self.check(functools.partial(self.sell, {"hits": []}))
+
+    def test_whose_changes_release_0_5_has_stored(self) -> None:
+        cache: dict[str, Any] = {"hits": []}
+        is_shared = _data.Program.is_shared
+        with mock.patch.object(_data.Program, "is_shared", lambda *it: not cache and is_shared(*it)):
+            self.check(self.in_branch(cache))
+
+    def test_of_an_installed_class(self) -> None:
+        self.check(self.installed("class Prices: cache = {'hits': []}", "Prices.cache"))
+
+    def test_of_an_installed_module_with_a_value_that_cannot_be_stored(self) -> None:
+        self.hit = threading.Lock()
+        self.check(self.installed("CACHE = {'hits': []}", "CACHE"))
 
 
 class Overlaps(Case):

@@ -13,7 +13,7 @@ import pydantic
 from agents import Runner, function_tool
 
 import mesh
-from mesh.openai_agents import _seams, current_call, in_handler
+from mesh.openai_agents import _seams, _tools, current_call, in_handler
 from openai_agents_cases import Case, calling, outputs_in, plain, streamed
 from scripted_openai import Answer
 
@@ -110,6 +110,39 @@ class Objects(Case):
         with mock.patch.object(_seams, "_is_installed", False), mock.patch.dict(vars(agents.tool)):
             del agents.tool.invoke_function_tool
             self.assertRaisesRegex(RuntimeError, "invoke_function_tool", _seams.install)
+
+
+class NewerSdks(Case):
+    def bypass_seam(self) -> None:
+        """Installs the adapter into an SDK whose loop calls tools through a function of its own."""
+        async def invoke(*, function_tool: Any, context: Any, arguments: str) -> Any:
+            return await function_tool.on_invoke_tool(context, arguments)
+
+        _seams.install()
+        self.addCleanup(mock.patch.stopall)
+        mock.patch("agents.run_internal.tool_execution.invoke_function_tool", invoke).start()
+        mock.patch.dict(vars(_tools)).start()
+        with mock.patch.multiple(_seams, _is_installed=False, _FUNCTIONS={}, _GUARDRAILS=()):
+            _seams.install()
+
+    def test_tools_that_would_be_no_steps_are_refused_before_the_model_hears_of_them(self) -> None:
+        self.bypass_seam()
+        for run in (plain, streamed):
+            bob = self.agent("bob", calling("pay"), tools=[self.tool("pay")])
+            for first in (bob, self.agent("ann", calling("transfer_to_bob"), handoffs=[agents.handoff(bob)]),
+                          self.agent("cy", calling("ask", input="Pay"), tools=[bob.as_tool("ask", "")])):
+                with self.assertRaisesRegex(mesh.NotCompleted, "would call the tool 'pay' outside a step"):
+                    self.run_handler(lambda _, run=run, first=first: run(first))
+        self.assertEqual(([], ["ann", "cy"] * 2), (self.ran, [who for who, _ in self.requests]))
+
+    def test_agents_without_functions_need_no_seam(self) -> None:
+        self.bypass_seam()
+        agent = self.agent("ann", calling("ask", input="Hi"), tools=[self.agent("bob").as_tool("ask", "")])
+        self.assertEqual(("Hi", 3), (self.run_handler(lambda _: plain(agent)), len(self.requests)))
+
+    def test_another_class_of_tools_with_a_function_is_refused(self) -> None:
+        agent = self.agent("ann", tools=[type("CustomTool", (), {"name": "pay", "on_invoke_tool": print})()])
+        self.assertRaisesRegex(mesh.NotCompleted, "'pay' is a CustomTool", self.run_handler, lambda _: plain(agent))
 
 
 class Changes(Case):

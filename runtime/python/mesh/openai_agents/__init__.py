@@ -1,4 +1,4 @@
-"""Durable runs of the OpenAI Agents SDK. This package needs openai-agents, and only the public API of mesh.
+"""Durable runs of the OpenAI Agents SDK. This package needs openai-agents.
 
     @worker.handle(SUPPORT)
     async def support(task: mesh.AsyncTask, question: str) -> str:

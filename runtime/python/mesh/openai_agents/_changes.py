@@ -5,8 +5,9 @@ A change names its object by the path that this object has had at the call of a 
 
 from __future__ import annotations
 
+import contextlib
 import copy
-from typing import Any, Callable, Iterator, NamedTuple
+from typing import Any, Callable, Iterator, NamedTuple, Sequence
 
 from ._data import FIXED, SEQUENCES, Program, put, remove, state_of
 from ._outputs import comes_back, is_scalar
@@ -75,10 +76,23 @@ class Snapshot:
                     self.program, member, (*part.path, _LATER, name), lambda it: it in self.parts or it in self.bases))
 
     def changed(self) -> list[Part]:
-        return [it for it in self.bases.values() if is_changed(self.program, it)]
+        return [it for it in self.bases.values() if is_changed(self.program, it) and not self.is_shared(it.path)]
+
+    def is_shared(self, path: Sequence[Any]) -> bool:
+        """Returns whether a path leads to or through an object that other runs use, too."""
+        with contextlib.suppress(NotRepeatable):
+            return any(map(self.program.is_shared, self._along(path)))
+        return False
 
     def changes(self) -> list[Stored]:
         """Raises NotRepeatable."""
+        try:
+            return self._changes()
+        except NotRepeatable:
+            self.program.share_all_modules()
+            return self._changes()
+
+    def _changes(self) -> list[Stored]:
         written: dict[int, int] = {}
         return [{"at": _keys(it.path, it.path), **self._change_of(it, written)} for it in self.changed()]
 
@@ -105,7 +119,8 @@ class Snapshot:
         """
         if is_scalar(value):
             return ["scalar", value]
-        if origin := self.bases.get(id(value)):
+        origin = self.bases.get(id(value))
+        if origin and not (self._is_in_shared(origin) and comes_back(value)):  # a cache may drop its entry
             return ["old", _keys(origin.path, path)]
         if id(value) in written:
             return ["again", written[id(value)]]
@@ -122,17 +137,30 @@ class Snapshot:
                  if not isinstance(value, tuple) and self._leads_to_known(it, written)]
         return ["record", [copy.deepcopy(value), links]]
 
+    def _is_in_shared(self, part: Part) -> bool:
+        return len(part.path) > 2 and self.is_shared(part.path[:-1])
+
     def _leads_to_known(self, value: Any, written: dict[int, int]) -> bool:
         return any(it.may_change() and (id(it.value) in self.bases or id(it.value) in written)
                    for it in parts_of(self.program, value, (), lambda _: False))
 
     def apply(self, changes: list[Stored]) -> None:
         """Raises NotRepeatable. Follows all paths first, because a change may alter them."""
+        self.program.share_all_modules()
         made: list[Any] = []
-        found = [(it, self._at(it["at"]), [self._read(item, made) for item in it.get("items", ())],
-                  [(key, self._read(item, made)) for key, item in it.get("put", ())]) for it in changes]
+        found, shared = [], []
+        for change in changes:
+            items = [self._read(it, made) for it in change.get("items", ())]
+            pairs = [(key, self._read(it, made)) for key, it in change.get("put", ())]
+            if self.is_shared(change["at"]):
+                with contextlib.suppress(NotRepeatable):  # another task has removed the object
+                    shared.append((self._at(change["at"]), [*enumerate(items, change.get("kept", 0)), *pairs]))
+            else:
+                found.append((change, self._at(change["at"]), items, pairs))
+        for value, members in shared:  # a later change of the run's own data may name one of these members
+            self.program.skipped.setdefault(id(value), (value, {}))[1].update(members)
         for change, value, items, pairs in found:
-            present = None if self.program.outlasts_run(value) else self.program.members_of(value)
+            present = self.program.members_of(value)
             if present is None or len(present) < change.get("kept", 0):
                 raise NotRepeatable(f"{text_of(change['at'])}, which differs in this run of the handler")
             if "items" in change:
@@ -145,16 +173,23 @@ class Snapshot:
                 put(value, key, it)
 
     def _at(self, path: list[Any]) -> Any:
+        return list(self._along(path))[-1]
+
+    def _along(self, path: Sequence[Any]) -> Iterator[Any]:
         try:
             value, is_later = self.roots[path[0], path[1]], False
+            yield value
             for key in path[2:]:
                 if key == _LATER:
                     is_later = True
                 else:
-                    value = ((self.program.members_of(value) if is_later else self.parts[id(value)].members) or {})[key]
+                    part = None if is_later else self.parts.get(id(value))
+                    members = part.members if part else self.program.members_of(value)
+                    _, skipped = self.program.skipped.get(id(value), (value, {}))
+                    value = skipped[key] if key in skipped else (members or {})[key]
+                    yield value
         except KeyError:
             raise NotRepeatable(f"{text_of(path)}, which this run of the handler lacks") from None
-        return value
 
     def _read(self, form: list[Any], made: list[Any]) -> Any:
         """made: the new objects so far, in the order of _write()"""

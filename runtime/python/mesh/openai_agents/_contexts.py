@@ -128,7 +128,8 @@ def _parts_in_variables(member: Member) -> list[Part]:
     data = member.group.data
     return [part for variable, value in contextvars.copy_context().items()
             if id(variable) in data.bases or data.program.outlasts_run(variable)
-            for part in parts_of(data.program, value, (variable.name,), data.bases.__contains__)]
+            for part in parts_of(data.program, value, (variable.name,), data.bases.__contains__)
+            if not data.program.is_shared(part.value)]
 
 
 def _failure(call: Place, error: NotRepeatable, fate: str) -> mesh.PermanentFailure:

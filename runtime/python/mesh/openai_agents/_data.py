@@ -17,7 +17,7 @@ import queue
 import random
 import sys
 import types
-from typing import Any, Collection, Iterator
+from typing import Any, Callable, Collection, Iterator
 
 import agents
 import pydantic
@@ -34,15 +34,24 @@ _OF_SDK = (agents.AgentBase, agents.FunctionTool, agents.RunConfig, agents.RunCo
 # These lead to running handlers, or to the whole process.
 _RUNTIME_TYPES = (types.ModuleType, types.FrameType, types.CoroutineType, types.GeneratorType, types.AsyncGeneratorType)
 _RUNTIME_PACKAGES = {"mesh", "asyncio", "_asyncio", "uvloop", "concurrent", "threading", "logging", "_contextvars"}
+_FRAMEWORK_PACKAGES = {"mesh", "agents", "openai", "pydantic", "mcp", *sys.stdlib_module_names}
 
 
 class Program:
-    """The code around one run of a handler."""
+    """The code around one run of a handler.
+
+    outlasts_run() decides the groups and the paths that histories have, so its answers must stay those of release 0.5.
+    is_shared() knows more of the objects that outlast the run, and only keeps their changes from being stored or made.
+    """
 
     def __init__(self) -> None:
+        self.handler: object = None
+        self.skipped: dict[int, tuple[Any, dict[Any, Any]]] = {}  # shared objects, with the members kept from them
         self._packages = {"__main__"}  # also those that are installed like a library
         self._roots: dict[int, Any] = {}
         self._lasting: dict[int, Any] | None = None
+        self._shared: dict[int, Any] = {}
+        self._has_all_modules = False
 
     def add_caller(self, frame: types.FrameType) -> None:
         """Notes the package that calls durable(), and the objects that the handler has had before this run."""
@@ -57,21 +66,35 @@ class Program:
     def outlasts_run(self, value: Any) -> bool:
         """Returns whether a module of the program, or the closure or the object of the handler, leads to a value."""
         if self._lasting is None:
-            self._lasting, found = {}, list(self._roots.values())
-            found += [vars(it) for name, it in list(sys.modules.items()) if it and self._has_module(name)]
-            while found:
-                if type(it := found.pop()) not in _ATOMS and id(it) not in self._lasting:
-                    self._lasting[id(it)] = it
-                    found += self._referents_of(it)
+            self._share([*self._roots.values(), *_globals_of(self._has_module)], self._has_module)
+            self._lasting = dict(self._shared)
+            self._share([self.handler], self._has_module)  # the frames of a branch do not lead to it
         return id(value) in self._lasting
 
-    def _referents_of(self, value: Any) -> list[Any]:
+    def is_shared(self, value: Any) -> bool:
+        return self.outlasts_run(value) or id(value) in self._shared
+
+    def share_all_modules(self) -> None:
+        """Lets is_shared() count installed modules, too. That takes long, so it waits until a change could do harm."""
+        if not self._has_all_modules:
+            self._has_all_modules = True
+            classes = [vars(it) for it in self._shared.values()
+                       if issubclass(type(it), type) and _is_beyond_framework(_module_of(it))]
+            self._share([*classes, *_globals_of(_is_beyond_framework)], _is_beyond_framework)
+
+    def _share(self, found: list[Any], has_module: Callable[[str], bool]) -> None:
+        while found:
+            if type(it := found.pop()) not in _ATOMS and id(it) not in self._shared:
+                self._shared[id(it)] = it
+                found += self._referents_of(it, has_module)
+
+    def _referents_of(self, value: Any, has_module: Callable[[str], bool]) -> list[Any]:
         kind = type(value)
         if kind is types.FunctionType:
             return [value.__closure__, value.__defaults__, value.__kwdefaults__, vars(value)]
         if issubclass(kind, type):
-            return list(vars(value).values()) if self._has_module(value.__module__) else []
-        is_runtime = issubclass(kind, _RUNTIME_TYPES) or _package(kind.__module__) in _RUNTIME_PACKAGES
+            return list(vars(value).values()) if has_module(_module_of(value)) else []
+        is_runtime = issubclass(kind, _RUNTIME_TYPES) or _package(_module_of(kind)) in _RUNTIME_PACKAGES
         return [] if is_runtime else gc.get_referents(value)
 
     def _has_module(self, name: str) -> bool:
@@ -122,6 +145,19 @@ class Program:
 
 def _package(module: object) -> str:
     return str(module).partition(".")[0]
+
+
+def _module_of(kind: type) -> str:
+    return getattr(kind, "__module__", "builtins")  # the type of an extension may have none
+
+
+def _is_beyond_framework(module: str) -> bool:
+    return _package(module) not in _FRAMEWORK_PACKAGES
+
+
+def _globals_of(has_module: Callable[[str], bool]) -> list[Any]:
+    """Returns the dictionaries of modules. Unlike vars(), this loads no lazy module."""
+    return gc.get_referents(*[it for name, it in list(sys.modules.items()) if has_module(name)])
 
 
 def put(value: Any, key: Any, member: Any) -> None:

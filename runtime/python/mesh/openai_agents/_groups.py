@@ -64,6 +64,9 @@ class Group:
             now = next((it for it in self.data.changes() if it["at"] == change["at"]), {})
             if now.get("items") != change.get("items") or any(
                     it not in now.get(field, ()) for field in ("put", "remove") for it in change.get(field, ())):
+                self.data.program.share_all_modules()
+                if self.data.is_shared(change["at"]):
+                    continue
                 raise NotRepeatable(f"{text_of(change['at'])}, which the handler has changed at the same time")
 
 

@@ -14,6 +14,7 @@ import mesh
 
 from ._places import Place, Run, Stored, handler_place
 from ._provider import InvalidAnswer, try_once
+from ._tools import check_invocations
 
 _CHUNK_CHARACTERS = 10_000  # fit the 64 KiB of a chunk, also if each needs an escape
 _KEPT_FIELDS = {"id", "created_at", "model", "object", "status", "incomplete_details", "output", "usage"}
@@ -67,10 +68,13 @@ class DurableModel(agents.Model):
 
     async def _step(self, place: Place, run: Run, request: Callable[[agents.Model], Awaitable[Stored]],
                     args: tuple[Any, ...], keywords: dict[str, Any]) -> tuple[Stored, responses.Response]:
+        arguments = dict(zip(_PARAMETERS, args, strict=False), **keywords)
+        check_invocations(arguments["tools"])  # a hook or a handoff may have brought new ones
+
         async def work() -> Stored:
             answer = await try_once(self._model, request)
             try:
-                _check(answer["response"]["output"], **dict(zip(_PARAMETERS, args, strict=False)), **keywords)
+                _check(answer["response"]["output"], **arguments)
             except agents.ModelBehaviorError as error:
                 raise InvalidAnswer(str(error), 0) from None
             return {**answer, "salt": uuid.uuid4().hex, **({"input": run.input} if run.turn == 1 else {})}

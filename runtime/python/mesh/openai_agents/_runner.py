@@ -12,6 +12,7 @@ import agents
 from agents.run import AgentRunner, get_default_agent_runner, set_default_agent_runner
 
 import mesh
+from mesh._task_calls import _own_worker
 
 from ._places import Names, Place, Run, digest, handler_place, inside, without_key
 from ._seams import install
@@ -38,10 +39,18 @@ def durable(task: mesh.AsyncTask, *, name: str = "", emit: bool = True, retries:
             set_default_agent_runner(_Runner(runner))
         names = _names.setdefault(task, Names())
     names.program.add_caller(sys._getframe(1))
+    names.program.handler = _handler_of(task)
     options = {"retries": retries, "backoff": backoff, "timeout": timeout}
     if outer := handler_place():
         name = ".".join(filter(None, (outer.name, name)))
     return inside(Place(task, names, name, options, emit))
+
+
+def _handler_of(task: mesh.AsyncTask) -> object:
+    """Returns the function that the program has registered for a task's kind; None without a worker."""
+    worker: Any = _own_worker.get()
+    handler = worker and worker.kinds.get(task.kind)
+    return handler and handler._function
 
 
 class _Runner(AgentRunner):

@@ -20,6 +20,8 @@ T = TypeVar("T")
 
 _IN_HANDLER = "_mesh_in_handler"
 
+has_seam = False  # whether the SDK's loop comes to invoke_tool(). From 0.19 on, the loop passes that function by
+
 
 def in_handler(tool: T) -> T:
     """Returns a copy of a function tool or a guardrail that runs as handler code, and so again in each replay.
@@ -91,10 +93,24 @@ def check_agents(first: Any) -> None:
     found, seen = [first], {id(first)}
     for agent in found:  # the list grows
         _check_tools(agent, [])
+        check_invocations(agent.tools)
         for it in agent.handoffs:
             if isinstance(it, agents.Agent) and id(it) not in seen:
                 seen.add(id(it))
                 found.append(it)
+
+
+def check_invocations(tools: list[Any]) -> None:
+    """Raises PermanentFailure for a tool whose function the SDK would call outside a step."""
+    for tool in tools:
+        if not isinstance(tool, agents.FunctionTool):
+            if hasattr(tool, "on_invoke_tool"):
+                raise mesh.PermanentFailure(f"the tool '{tool.name}' is a {type(tool).__name__}, whose actions a replay"
+                                            " would repeat; offer them as function tools")
+        elif not (has_seam or tool._is_agent_tool):  # the run of a nested agent has its own check
+            raise mesh.PermanentFailure(
+                f"openai-agents {agents.__version__} would call the tool '{tool.name}' outside a step, and so again in"
+                " each replay; install the version that the extra 'openai-agents' of this package names")
 
 
 async def get_all_tools(list_tools: Callable[..., Any], agent: Any, context: Any) -> Any:
