@@ -1,0 +1,50 @@
+package dev.mesh.testkit.workflow;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+
+/** Writes what each run of the release's drawn workflows sees and does to the file in RESULTS. */
+final class Traces {
+  /** Matches random values, and the positions of events among the engine's own calls. */
+  private static final String INCIDENTAL = "\\w{8}(-\\w{4}){3}-\\w{12}|0\\.\\d{17}|(@|order=)\\d+";
+
+  private static final int RELEASED_LEVEL = 3;
+
+  public static void main(String[] args) throws IOException {
+    try (var out = new PrintStream(System.getenv("RESULTS"), StandardCharsets.UTF_8)) {
+      for (long seed = 1; seed <= 60; seed++) {
+        var line = JsonNodeFactory.instance.objectNode().put("name", "java/traces > seed " + seed);
+        out.println(line.put("status", "passed").put("detail", trace(seed)));
+      }
+    }
+    System.exit(0);
+  }
+
+  /** Plays without crashes, because their points move with each change of the engine's calls. */
+  private static String trace(long seed) {
+    var random = new SplittableRandom(seed);
+    var typed =
+        Optional.of(new Api.Policy(random.nextInt(4), Optional.empty()))
+            .filter(any -> seed % 2 == 0);
+    var program = new Programs(random, true, typed.isPresent(), seed % 5 == 1).program();
+    var play =
+        new Play(
+            new Play.Plan(
+                seed,
+                program,
+                Optional.empty(),
+                Map.of(),
+                typed,
+                random.nextBoolean(),
+                RELEASED_LEVEL,
+                false,
+                false));
+    play.play();
+    return (play.story + " " + play.story.screens).replaceAll(INCIDENTAL, "*");
+  }
+}

@@ -1,0 +1,31 @@
+"""Runs one module of tests, and writes their outcomes to the file in RESULTS."""
+
+import importlib
+import json
+import os
+import sys
+import unittest
+
+
+def write(name: str, status: str, detail: str) -> None:
+    with open(os.environ["RESULTS"], "a") as out:
+        print(json.dumps({"name": f"python/{name}", "status": status, "detail": detail}), file=out)
+
+
+def name_of(test: unittest.TestCase) -> str:
+    return f"{sys.argv[1]} > " + test.id().removeprefix(sys.argv[1] + ".").replace(" ", " > ", 1)
+
+
+class Outcomes(unittest.TestResult):
+    def addSuccess(self, test: unittest.TestCase) -> None:
+        write(name_of(test), "passed", "")
+
+
+if __name__ == "__main__":
+    os.environ["SEED"] = "0"  # test_client would draw one
+    outcomes = Outcomes()
+    unittest.defaultTestLoader.loadTestsFromModule(importlib.import_module(sys.argv[1])).run(outcomes)
+    for test, trace in outcomes.failures + outcomes.errors:
+        write(name_of(test), "failed" if isinstance(test, unittest.TestCase) else "broken", trace)  # or a set-up
+    for test, reason in outcomes.skipped:
+        write(name_of(test), "skipped", reason)
