@@ -18,7 +18,7 @@
           _votes.py _children.py
           _turns.py _flow.py _parking.py _execution.py
           _replies.py _step_calls.py _base_task.py _task.py
-          _loop_host.py _awaiting.py _async_task.py
+          _start_order.py _loop_host.py _awaiting.py _async_task.py
           _batches.py _handlers.py _claims.py _slots.py _evictions.py _worker.py"/>
       <filterchain>
         <tokenfilter>

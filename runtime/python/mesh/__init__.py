@@ -25,7 +25,7 @@ The modules stand in floors, from the ground up. A module imports only those tha
     children  _votes _children
     flow      _turns _flow _parking _execution
     handler   _replies _step_calls _base_task _task
-    async     _loop_host _awaiting _async_task
+    async     _start_order _loop_host _awaiting _async_task
     worker    _batches _handlers _claims _slots _evictions _worker
 
 Begin with Client, Worker and Task. _Flow has the rules of a replay, _Turns those of waits, and _Execution ends a run.

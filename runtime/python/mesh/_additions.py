@@ -90,6 +90,13 @@ def _with_lineage(data: bytes, kind: type) -> bytes:
     return data if "is" in tags else _with_additions(text, {**tags, "lineage": lineage})
 
 
+def _names_other_class(data: bytes, kind: type) -> bool:
+    """Returns whether the additions name another class of this program, so that its fields are not unknown ones."""
+    tags = _split_additions(data)[1]
+    name = tags.get("is") or next(iter(tags.get("lineage", ())), "")
+    return bool(name) and _class_in_tags(name, kind, is_own=True) not in (None, kind)
+
+
 def _is_superclass_in(lineage: list[str], hint: Any) -> bool:
     declared = {it.__qualname__ for it in _options_of(hint) if _is_of_user(it)}
     own, *superclasses = (it.partition(":")[2] for it in lineage)

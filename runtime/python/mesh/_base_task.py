@@ -129,7 +129,7 @@ class _BaseTask:
     def publish(self, state: Any) -> None:
         """Sets the "state" that readers of the task see from the next step or wait on."""
         with self._flow.call() as flow:
-            place = _Place("the published state", Any, _MAX_STATE_BYTES, _write_json,
+            place = _Place("the published state", Any, _MAX_STATE_BYTES, _write_json, only_warns=True,
                            obstacle="declare its exact type, because readers get only the JSON")
             flow.history.state = (flow.values.write(state, place) if _is_record(type(state))
                                   else flow.run.encode(place.name, state, place.write, place.max_bytes))

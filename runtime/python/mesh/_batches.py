@@ -36,7 +36,7 @@ class _BatchedRun(_Run):
         steps = [{"name": _EntryKind.KEY_STATE.entry(), **_field("value", state)}]
         claimed = {**task, "notes": True, "level": head.claimed["level"], "steps": steps}
         super().__init__(head.client, claimed, head._keeper, math.inf)
-        self.loop, self.is_async = head.loop, head.is_async
+        self.loop, self.is_async, self.acts_as_0_4 = head.loop, head.is_async, head.acts_as_0_4
 
     async def ask(self, method: str, query: str = "", body: Json | None = None) -> Any:
         self.is_lost = True

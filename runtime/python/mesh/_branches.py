@@ -46,6 +46,7 @@ class _TimeLimit(NamedTuple):
     expire: Callable[[], object]
     is_active: Callable[[], bool]
     branch: int = 0  # the number of the branch that has set it
+    is_around_lock: bool = False  # whether that branch awaits a lock, an event or a queue
 
 
 def _gathered(future: Any) -> Iterator[Any]:
@@ -258,6 +259,11 @@ def _owner_in(context: contextvars.Context) -> _Branches | None:
     return owner if owner and context.get(_current_try) is None else None
 
 
+def _is_in_handler() -> bool:
+    """Returns whether the caller is a branch of an async handler, outside its steps."""
+    return bool(_owner_in(contextvars.copy_context()) and _running_loop())
+
+
 class _TaskFactory:
     """Makes each new asyncio task of a handler a _Branch, unless the loop has had a factory before."""
 
@@ -309,6 +315,10 @@ class _Branches:
         self._tasks: set[asyncio.Task[Any]] = set()  # that have not ended
         self._known: dict[asyncio.Task[Any], tuple[Any, _Awaits]] = {}  # each with its future
         self._readers: dict[asyncio.Task[Any], str] = {}  # the tasks that wait for a package's queue, with that package
+        # The tasks that wait for a lock, an event or a queue of a package, with that package and its waiting function.
+        self._locked: dict[asyncio.Task[Any], tuple[str, types.CodeType]] = {}
+        self._own_code: set[object] = set()  # packages that have awaited a call, and functions that awaited a branch
+        self._unsearched: set[asyncio.Task[Any]] = set()  # the tasks whose present waits are missing in _own_code
 
     def add(self, task: asyncio.Task[Any]) -> None:
         if task not in self._tasks:
@@ -317,7 +327,9 @@ class _Branches:
 
     def _note_end(self, task: asyncio.Task[Any]) -> None:
         self._tasks.discard(task)
+        self._unsearched.discard(task)
         self._readers.pop(task, None)
+        self._locked.pop(task, None)
         if _has_unseen_exception(task):
             self._failed.append(task)
             self._on_failure()
@@ -357,7 +369,22 @@ class _Branches:
         found = {task: awaits for task, (_, awaits) in self._known.items()}
         if self._readers:
             self._find_producers(found)
+        if self._locked:
+            self._find_own_locks(found)
         return found
+
+    def _find_own_locks(self, found: dict[asyncio.Task[Any], _Awaits]) -> None:
+        """Treats the locks of code that takes part in the workflow alike, wherever that code is installed."""
+        for task in self._unsearched:
+            chain = _awaiting_chain(self._coroutine_of(task))
+            if found.get(task) is _Awaits.CALL:
+                self._own_code.update(map(_package_of, chain))
+            elif found.get(task) is _Awaits.BRANCH and task not in self._locked:
+                self._own_code.update(_frame_of(it).f_code for it in chain)
+        self._unsearched.clear()
+        for task, owners in self._locked.items():
+            if found.get(task) is _Awaits.LOOKUP and not self._own_code.isdisjoint(owners):
+                found[task] = _Awaits.LOCK
 
     def _find_producers(self, found: dict[asyncio.Task[Any], _Awaits]) -> None:
         """Lets the reader of a package's queue wait for a branch, as long as that package runs one that may fill it.
@@ -375,17 +402,20 @@ class _Branches:
         future.remove_done_callback(action)
         future.add_done_callback(action)
 
-    def time_limits(self, tasks: list[asyncio.Task[Any]]) -> list[_TimeLimit]:
+    def time_limits(self, tasks: dict[asyncio.Task[Any], _Awaits]) -> list[_TimeLimit]:
         """Returns the running time-outs of some branches, in the order in which asyncio has numbered those."""
         in_order = sorted(tasks, key=lambda it: (len(it.get_name()), it.get_name()))
-        return [it._replace(branch=_number_of(task)) for task in in_order
+        return [it._replace(branch=_number_of(task), is_around_lock=tasks[task] is _Awaits.LOCK)
+                for task in in_order if tasks[task] is not _Awaits.LOOKUP
                 for it in _time_limits_in(self._coroutine_of(task))]
 
     def _coroutine_of(self, task: asyncio.Task[Any]) -> Any:
         return self.handler if task is self.main else task.get_coro()
 
     def _awaits(self, task: asyncio.Task[Any], future: Any) -> _Awaits:
+        self._unsearched.add(task)
         self._readers.pop(task, None)
+        self._locked.pop(task, None)
         if isinstance(future, _OwnFuture):
             return _Awaits.CALL
         is_shield = any(getattr(it, "__qualname__", "").startswith("shield.") for it, _ in future._callbacks or ())
@@ -395,8 +425,10 @@ class _Branches:
         module = _module_of(chain[-1]) if chain else ""
         if module in ("asyncio.tasks", "asyncio.taskgroups") and _frame_of(chain[-1]).f_code.co_name != "sleep":
             return _Awaits.BRANCH
-        if module in ("asyncio.locks", "asyncio.queues") and not any(map(self._is_of_library, chain)):
-            return _Awaits.LOCK
+        if module in ("asyncio.locks", "asyncio.queues"):
+            if not (installed := list(filter(self._is_of_library, chain))):
+                return _Awaits.LOCK
+            self._locked[task] = _package_of(installed[-1]), _frame_of(installed[-1]).f_code
         if module == "asyncio.queues" and len(chain) > 1:
             if _module_of(chain[-2]) == "asyncio.tasks":  # as_completed()
                 return _Awaits.BRANCH

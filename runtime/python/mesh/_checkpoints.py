@@ -45,7 +45,7 @@ class _Checkpoints:
         """Adds the request, which the caller then sends. Raises PermanentFailure for a value that cannot be stored."""
         history = self._history
         data = self._values.checked(value, _Place(f"the checkpoint of step '{step}'", is_own=True,
-                                                  undeclared=_Undeclared.VALUES))
+                                                  undeclared=_Undeclared.VALUES, is_known_to_0_4=False))
         needs_additions = (not isinstance(value, bytes) and _ADDITIONS_STEP not in history
                            and _changes_value(_split_additions(data)[1]))
         with self._lock:

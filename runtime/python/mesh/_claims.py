@@ -211,7 +211,8 @@ class _Claims:
     def _is_refused_for_good(self) -> bool:
         """Gives a worker that the mesh has accepted before the client's patience, because a gateway may be at fault."""
         self._refused_at = self._refused_at or time.monotonic()
-        return not self._is_accepted or time.monotonic() - self._refused_at > self._client._patience
+        is_patient = self._is_accepted and not self._client._compat.is_0_4
+        return not is_patient or time.monotonic() - self._refused_at > self._client._patience
 
     def _adopt_strays(self, session: _ClaimSession) -> None:
         """Looks for the tasks of a claim without an answer, as long as other runs keep their session alive."""

@@ -11,14 +11,13 @@ from ._locks import Lock
 from ._memory import AsyncMemory, Memory
 from ._modes import _finish
 from ._schedules import _ScheduleCalls
-from ._task_calls import _TaskCalls
 from ._transport import _AsyncTransport, _Transport
 from ._values import Json, Seconds, T
 
 _SomeClient = TypeVar("_SomeClient")
 
 
-class _Calls(_TaskCalls, _ScheduleCalls):
+class _Calls(_ScheduleCalls):
     """What Client and AsyncClient share."""
 
     def lock(self, name: str, *, timeout: Seconds | None = None, shared: bool = False, permits: int | None = None,

@@ -127,7 +127,7 @@ class _Execution:
         run, unsent = self.run, self.history.unsent
         unsent.add(_storing(_EntryKind.POLICY.entry(), policy.encode()))
         if isinstance(self._thrown, Exception) and (":" in run.id or self.history.key_state() is not None):
-            for keeps_library_objects in (run.has(_Feature.ADDITIONS), False):
+            for keeps_library_objects in (self.flow.values.has_additions, False):
                 note = b"%d %s" % (run.token, _freeze(self._thrown, False, keeps_library_objects))
                 if len(note) <= self.MAX_FAILURE_BYTES:
                     unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
@@ -169,7 +169,7 @@ class _Execution:
                 end["permanent"] = False
                 self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
             elif not (end.get("permanent") or end.get("wrongVersion")):
-                if self._is_dead_end(chain) and self.run.has(_Feature.LAST_ATTEMPTS):
+                if self._is_dead_end(chain) and self.run.has(_Feature.LAST_ATTEMPTS) and not self.run.acts_as_0_4:
                     self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
                 else:
                     self._warn_of_repeats(failed)
@@ -201,7 +201,8 @@ class _Execution:
     def _must_block_key(self, chain: list[BaseException]) -> bool:
         """Returns whether the state of the task's key may lack an effect. A permanent failure would pass the key on."""
         return (self.run.has(_Feature.UNKNOWN_OUTCOMES) and bool(self.run.claimed.get("serialKey"))
-                and any(isinstance(it, OutcomeUnknown) for it in chain))
+                and any(isinstance(it, OutcomeUnknown) for it in chain)
+                and (not self.run.acts_as_0_4 or any(it.is_at_most_once for it in self.flow.steps.all)))
 
     def _is_dead_end(self, chain: list[BaseException]) -> bool:
         """Returns whether each retry would only meet the same failed child."""

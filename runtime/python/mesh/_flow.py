@@ -145,6 +145,11 @@ class _Flow:
             return False
         return threading.current_thread() is self._thread or self.is_handler()
 
+    def wants_fingerprint(self, is_exact: bool) -> bool:
+        """Release 0.4 had no fingerprints. It had no exact calls and no branches either, so these always get one."""
+        return (self.rules.numbers_repeated_names and self.run.has(_Feature.FINGERPRINTS)
+                and (is_exact or self.has_branches or not self.run.acts_as_0_4))
+
     def next_sleep(self, span: Seconds) -> str:
         self.names.pauses += 1
         return self.names.next(_EntryKind.SLEEP, effect=_millis(span))
@@ -362,6 +367,7 @@ class _Flow:
 
     def _failure_of(self, pending: Pending[Any]) -> Exception | None:
         self.cancels.known.add(pending)
+        self.names.note_outcome(pending._entry())
         return self.failures.catch(pending)
 
     def _raise_failure(self, pending: Pending[Any]) -> None:
@@ -435,6 +441,7 @@ class _Flow:
                     self.steps.want(step)  # as the run did that has waited here
                 step.is_wanted = step is winner
         self.cancels.known.add(winner)
+        self.names.note_outcome(stored)
         return winner
 
     async def _decide(self, entry: str, awaited: list[Pending[Any]]) -> None:

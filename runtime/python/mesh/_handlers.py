@@ -11,13 +11,14 @@ from ._awaiting import _Driver
 from ._batches import _BATCH_NOTE, _Batch, _has_result
 from ._execution import _Execution
 from ._flow import _Flow
-from ._hints import _function_in, _hint_of
+from ._hints import _function_in, _hint_of, _signature_of
 from ._interceptors import _NO_INTERCEPTORS, _Interceptors
 from ._kept import _Home
 from ._kinds import Kind
 from ._old_releases import _Feature
 from ._rules import _rules_for
 from ._run import _Run
+from ._start_order import _fix_start_order
 from ._task import Task
 from ._tries import _value_of
 from ._values import Json
@@ -26,7 +27,7 @@ from ._waiting import _Outcome
 
 def _positional(function: Callable[..., Any], follows_wrapped: bool) -> list[inspect.Parameter]:
     with contextlib.suppress(ValueError):  # some built-in functions have no signature
-        return [it for it in inspect.signature(function, follow_wrapped=follows_wrapped).parameters.values()
+        return [it for it in _signature_of(function, follows_wrapped).parameters.values()
                 if it.kind <= it.VAR_POSITIONAL]
     return []
 
@@ -41,6 +42,8 @@ class _Handler:
         inner, parameters = _positional(function, True), _positional(function, False)
         self.is_async = (inspect.iscoroutinefunction(_function_in(function))
                          or any("AsyncTask" in str(it.annotation) for it in inner[:1]))
+        if self.is_async:
+            _fix_start_order()
         # A plain handler without a Kind may have further parameters, which a default or a decorator fills.
         expects_payload = bool(kind) or self.is_async
         if expects_payload and any(it.kind is it.VAR_POSITIONAL for it in parameters):

@@ -8,7 +8,7 @@ from ._kinds import R, Signal
 from ._modes import _Async, _call, _calls, _finish, _Plain, _written
 from ._passes import Pass, _make_pass
 from ._streams import StreamEvent
-from ._task_calls import _name_in, _signal_data, _TaskCalls
+from ._task_calls import _name_in, _TaskCalls
 from ._values import Json, Seconds, T, _field
 
 
@@ -57,7 +57,7 @@ class _TaskHandle(Generic[R]):
         value: up to 4 KiB, which a button with the `label` sends; without a value, the page sends its own
         signal_id: of the passes with one signal and id, only the first used one counts
         """
-        fixed = {} if value is ... else _field("value", _signal_data(name, value, self._is_strict))
+        fixed = {} if value is ... else _field("value", self._client._signal_data(name, value, self._is_strict))
         fields = {"origin": origin, "signal": _name_in(name), "signalId": signal_id, "label": label, **fixed}
         return await _make_pass(self._client, self.id, ttl, fields)
 

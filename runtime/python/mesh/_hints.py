@@ -13,6 +13,9 @@ import types
 import typing
 from typing import Any, Callable, Literal, TypeVar, Union
 
+if sys.version_info >= (3, 14):
+    import annotationlib
+
 _UNIONS = (Union, getattr(types, "UnionType", Union))
 
 
@@ -62,12 +65,30 @@ def _function_in(call: Any) -> Any:
     return call if inspect.isroutine(call) or isinstance(call, type) else type(call).__call__
 
 
+def _annotations_of(owner: Any) -> dict[str, Any]:
+    """Returns the annotations of a function or a class. A name that only a type checker knows spoils no other one."""
+    try:
+        return getattr(owner, "__annotations__", {})
+    except Exception:
+        if sys.version_info >= (3, 14):
+            return annotationlib.get_annotations(owner, format=annotationlib.Format.FORWARDREF)
+        raise
+
+
+def _signature_of(call: Callable[..., Any], follows_wrapped: bool) -> inspect.Signature:
+    """Returns a signature, whose annotations may have names that only a type checker knows."""
+    if sys.version_info >= (3, 14):
+        return inspect.signature(call, follow_wrapped=follows_wrapped,
+                                 annotation_format=annotationlib.Format.FORWARDREF)
+    return inspect.signature(call, follow_wrapped=follows_wrapped)
+
+
 def _hint_of(call: Callable[..., Any], name: str) -> Any:
     """Returns the type of a parameter, or of "return"; Any if it has none."""
     function = _function_in(call)
     if hasattr(function, "__wrapped__"):
         function = inspect.unwrap(function)
-    hints = getattr(function, "__annotations__", {})
+    hints = _annotations_of(function)
     return _resolved(hints[name], getattr(function, "__globals__", {})) if name in hints else Any
 
 
@@ -79,7 +100,7 @@ def _field_hints(record: Any) -> dict[str, Any]:
         classes = {name: it for name, it in vars(base).items() if isinstance(it, type)}
         parameters = {it.__name__: it for it in getattr(base, "__type_params__", ())}
         module = getattr(sys.modules.get(base.__module__), "__dict__", {})
-        own = vars(base).get("__annotations__") if sys.version_info < (3, 10) else getattr(base, "__annotations__", {})
+        own = vars(base).get("__annotations__") if sys.version_info < (3, 10) else _annotations_of(base)
         names = {**module, base.__name__: base, **classes, **parameters}
         hints.update({name: (it, names) for name, it in (own or {}).items()})
     fields = ([it.name for it in dataclasses.fields(record)] if dataclasses.is_dataclass(record)

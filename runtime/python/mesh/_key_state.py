@@ -52,7 +52,8 @@ class _KeyState:
     def add_requests(self) -> None:
         """Adds the state that goes with a result, unless it stays as it is."""
         history = self._history
-        is_after_cancel = self._cancels.is_seen and history.run.has(_Feature.STATES_OF_CLEANUPS)
+        is_after_cancel = (self._cancels.is_seen and history.run.has(_Feature.STATES_OF_CLEANUPS)
+                           and not history.run.acts_as_0_4)
         state = self._despite_cancel if is_after_cancel else self._next
         if state is None or state == history.key_state():
             return

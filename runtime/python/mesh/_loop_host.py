@@ -13,6 +13,7 @@ from ._branches import _Awaits, _Branch, _Branches, _is_in_group, _OwnFuture, _T
 from ._entries import _EntryKind
 from ._errors import Cancelled, _Left
 from ._flow import _Flow
+from ._old_releases import _Feature
 from ._pending import Pending
 from ._tries import _Step
 from ._turns import _Host, _Wait
@@ -30,6 +31,7 @@ class _LoopHost(_Host):
     PATIENCE = 10  # for the lookups of a turn, a branch that a replay still misses, and a handler that stalls
     GRACE = 0.5  # for a blocked branch, before the run ends for a wait
     MAX_ROUNDS = 1000  # of the loop in one turn, because a branch may spin with sleep(0)
+    LOCKS_MARK = _EntryKind.VERSION.entry("mesh.timeouts")
 
     def __init__(self, flow: _Flow) -> None:
         super().__init__(flow.turns)
@@ -53,6 +55,7 @@ class _LoopHost(_Host):
         self._bell: asyncio.Future[None] | None = None
         self._is_shaken = False  # whether a call has come between two turns
         self._calls: dict[str, list[tuple[object, str, object]]] = {}  # by series: the branch, the entry, the effect
+        flow.history.meet(self.LOCKS_MARK)  # a lock that other tasks share may be free in this run
         self.begin_turn()
 
     def begin_turn(self, is_time_out: bool = False) -> None:
@@ -301,17 +304,30 @@ class _LoopHost(_Host):
             return True
         return False
 
+    def _has_timers_around_locks(self) -> bool:
+        """Returns False for a task that has passed such a time-out without a timer, as release 0.5 did.
+
+        Also returns False while only steps are awaited. Their work may fill a queue, which a replay would not repeat.
+        """
+        if all(isinstance(it, _Step) for wait in self._futures for it in wait.sources):
+            return False
+        flow = self._flow
+        flow.cancels.shields = 1  # a cancel goes to a call
+        may_mark = self._run.has(_Feature.TIMERS_AROUND_LOCKS) or self.LOCKS_MARK in flow.history
+        return may_mark and flow.version(self.LOCKS_MARK)
+
     def follow_time_limits(self) -> bool:
-        """Replaces each time-out of asyncio around a call by a timer of the task, which outlasts the run.
+        """Replaces each time-out of asyncio around a call or a lock by a timer of the task, which outlasts the run.
 
         Returns whether it has woken a branch instead.
         """
         flow, branches, found = self._flow, self.branches, []
         if self._futures and self._is_watching():
-            found = branches.time_limits([task for task, awaits in branches.suspended().items()
-                                          if awaits in (_Awaits.CALL, _Awaits.BRANCH)])
+            found = branches.time_limits(branches.suspended())
+            if any(it.is_around_lock for it in found) and not self._has_timers_around_locks():
+                found = [it for it in found if not it.is_around_lock]
         elif self._futures and branches.main:
-            found = branches.time_limits([branches.main])
+            found = branches.time_limits({branches.main: _Awaits.CALL})
         if not (found or self._limits):
             return False
         for wait, limit in list(self._limits.items()):

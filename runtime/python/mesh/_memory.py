@@ -18,7 +18,7 @@ from ._packing import _first_losses
 from ._routes import _query, _route, _time_field
 from ._transport import _Answer, _Call, _Peers
 from ._typed import _iso, _read_as
-from ._unknown_fields import _UnknownFields
+from ._unknown_fields import _log_kept_fields, _UnknownFields
 from ._values import Json, Seconds, T, _bytes_of, _field
 from ._watches import _Watch
 
@@ -176,7 +176,7 @@ class _Memory(Generic[T]):
     def _changed(self, old: Entry[T], change: Callable[[T], T]) -> tuple[T, bytes]:
         """Returns the new value, and its data with the unknown fields of the old one."""
         value, unknown = old.value, _UnknownFields()
-        if self._hint in (Any, bytes):
+        if self._hint in (Any, bytes) or self._client._compat.is_0_4:
             return (new := change(value)), _write(new)
         unknown.remember(value, old.data)
         new = change(value)
@@ -184,6 +184,7 @@ class _Memory(Generic[T]):
         for doubt in _first_losses(merged.doubts):
             _log_once(doubt._replace(remedy="deploy the newer code, or change the object in place").describe(
                 f"a value in the memory '{self.namespace}'"))
+        _log_kept_fields(merged.kept, f"a value in the memory '{self.namespace}'", "write the value with put()")
         return new, _split_additions(merged.data)[0] if merged.kept else data
 
     def _path_of(self, key: str, **parameters: Any) -> str:

@@ -15,6 +15,7 @@ from ._run import _storing
 
 _USE_IN_NOTE = re.compile(r"(\d{1,9})([=~*])(\S+)")
 _EXPIRED = "mesh.expired:"
+_MOVED = "mesh.moved:"
 
 
 class _CallNames:
@@ -22,7 +23,8 @@ class _CallNames:
 
     The note CALLS has a line for each name: its entry, and then for each use its number, its mark and its
     fingerprints, like 2*FP,FP. The word 0=? says that the order of concurrent branches has decided which call has got
-    an entry. A line that begins with mesh.expired is about a time-out of asyncio.
+    an entry. A line that begins with mesh.expired is about a time-out of asyncio. The line mesh.moved says that
+    a child has had another payload or place in some run.
     """
 
     MAX_NOTE_BYTES = 4 * 1024
@@ -37,7 +39,8 @@ class _CallNames:
         self._run = history.run
         self._warn = warn
         self._numbers_repeats = numbers_repeats
-        self.wants_fingerprints = numbers_repeats and self._run.has(_Feature.FINGERPRINTS)
+        self._child_waits = 0  # the outcomes of children that the handler has got
+        self._has_moved_child = False  # whether a child has had another payload or place in an earlier run
         self._uses: dict[str, _Namesakes] = {}
         self._uncertain: set[str] = set()  # the entries with the word 0=?
         self._suspect: _Namesakes | None = None  # the name that has given a sign of a swap
@@ -52,7 +55,7 @@ class _CallNames:
             entry, *words = line.split(" ")
             for word in filter(None, map(_USE_IN_NOTE.fullmatch, words)):  # another library has another form
                 self._note(entry, int(word[1]), _Use(word[2], word[3].split(",")))
-        self._is_changed = False
+        self._is_changed, self._has_moved_child = False, _MOVED in self._words
 
     def _uses_of(self, entry: str) -> _Namesakes:
         if entry not in self._uses:
@@ -67,10 +70,6 @@ class _CallNames:
         if growth > self._room:
             if old and len(use.owners) > 1:
                 self._note(entry, number, _Use(use.mark, use.owners[:-1]))
-            elif not old and number > 1:
-                self._warn("the task has too many calls to note their arguments, so only their order tells the later"
-                           f" ones named '{entry}' apart; keep that order the same in each run, or continue the task"
-                           " as new")
         elif word != old:
             words[number], self._words[entry], self._is_changed = word, words, True
             self._room -= growth
@@ -100,6 +99,15 @@ class _CallNames:
         words = self._words.get(_EXPIRED + place)
         return int(words[0][-8:], 16) if words else None
 
+    def note_outcome(self, entry: str) -> None:
+        """Lets the outcome of a child end a suspicion, because the replay after that wait may pick other arguments.
+
+        No wait counts after a child has moved: a loop in another order would start one of its children twice.
+        """
+        if entry.startswith(_EntryKind.CHILD.prefix) and not self._has_moved_child:
+            self._child_waits += 1
+            self._suspect = None
+
     def checked(self, name: str) -> str:
         try:
             return _valid_name(name)
@@ -118,8 +126,13 @@ class _CallNames:
             if entry in self.used:  # perhaps as a later use of a shorter name
                 uses.taken.add(1)
             is_next_round = not is_strict and uses.pauses not in (None, self.pauses)
-            uses.pauses = self.pauses
+            if fingerprint and not is_strict and uses.child_waits not in (None, self._child_waits):
+                is_next_round = is_next_round or uses.varies_between_runs(fingerprint)
+            uses.pauses, uses.child_waits = self.pauses, self._child_waits
             uses.latest, changes = uses.match(fingerprint, is_next_round) if fingerprint else (uses.lowest_free(), {})
+            if kind is _EntryKind.CHILD and (uses.has_loosened or uses.latest != uses.lowest_free()):
+                self._has_moved_child = True
+                self._note(_MOVED, 0, _Use("=", ["?"]))  # a later run may have the first order again
             uses.taken.add(uses.latest)
             if uses.shows_swap or self._suspect:
                 self._check_swap(uses, is_strict)
@@ -146,7 +159,7 @@ class _CallNames:
         if self._suspect and uses.latest > 1 and uses.has_work(uses.latest):
             raise self._suspect.stop()
         if shows_swap:
-            uses.warn_of_difference()
+            uses.warn_of_swap()
 
     def _check_rivals(self, name: str, call: str, rivals_of: Callable[[str, str, object], list[str]]) -> None:
         """Checks the latest call of a name against those that the trusted part of its fingerprint does not exclude."""

@@ -30,6 +30,7 @@ class _Namesakes:
         self.taken: set[int] = set()  # in this run
         self.latest = 0
         self.pauses: int | None = None  # those of the handler at its latest call of this name
+        self.child_waits: int | None = None  # the same for its waits for children
         self.has_shifted = False  # whether this run has seen a soft part that cannot be trusted
         self.has_loosened = False  # whether a call of this run has taken a use with another firm part
         self.shows_swap = False  # set by match(), and cleared by its caller
@@ -66,6 +67,13 @@ class _Namesakes:
     def has_loose_use(self) -> bool:
         return len(self._not_loose) < len(self.noted)
 
+    def varies_between_runs(self, call: _Fingerprint) -> bool:
+        """Returns whether arguments have differed between runs. Soft parts count only if the firm ones are equal."""
+        if self.has_loosened or self.has_loose_use():
+            return True
+        firm = _firm_part(call.text)
+        return bool(self._displaced) and all(it.owners[0].startswith(firm) for it in self.noted.values())
+
     def match(self, call: _Fingerprint, is_next_round: bool) -> tuple[int, dict[int, _Use]]:
         """Returns the number of a call's use, and the changes that the note needs.
 
@@ -94,8 +102,6 @@ class _Namesakes:
         return number, changes
 
     def _begin_round(self) -> int:
-        if self._displaced and not self._has_changing_container:  # no later call can show a swap of soft parts
-            self.warn_of_difference()
         self._displaced.clear()
         self._skipped.clear()
         return self.lowest_free()
@@ -137,9 +143,6 @@ class _Namesakes:
             self._check_not_displaced(call, is_alike=bool(owners) and not strangers)
         if not others:
             return None
-        # A soft part differs whenever a replay skips a step that has changed it, so it warns only in a loose use.
-        if strangers or ((is_next_round or mark == _LOOSE) and not self._has_changing_container):
-            self.warn_of_difference()
         self._displaced.update(strangers, (it for it in others if it != firm))
         self.has_shifted, self.has_loosened = True, self.has_loosened or bool(strangers)
         joins = call not in owners and self.has_work(number)  # the outcome may yet be this call's
@@ -152,7 +155,7 @@ class _Namesakes:
         if (firm in self._displaced and not is_alike) or (trusts_soft_part and call in self._displaced):
             self.shows_swap = True
 
-    def warn_of_difference(self) -> None:
+    def warn_of_swap(self) -> None:
         self._warn(f"a call named '{self._entry}' has other arguments than in an earlier run, and gets the outcome"
                    " of that earlier call; let a step return each value or list that can differ between runs")
 

@@ -1,4 +1,4 @@
-"""All that serves only the peers, handlers and stored data of releases 0.2 to 0.4."""
+"""All that serves only the peers, handlers and stored data of releases 0.2 to 0.5."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import contextlib
 import enum
 import inspect
 import json
+import os
 import sys
 import weakref
 from typing import Any, Callable, Container, Hashable, Mapping
@@ -21,11 +22,11 @@ from ._losses import _masked
 from ._typed import _Converter
 from ._values import _MAX_VALUE_BYTES, Json, _dump
 
-# -- meshes at feature levels 1 and 2
+# -- meshes at feature levels 1 to 3
 
 
 class _Feature(enum.Enum):
-    """The features of levels 2 and 3. Each comment says what a worker does without the feature."""
+    """The features of levels 2 to 4. Each comment says what a worker does without the feature."""
 
     __hash__ = object.__hash__  # that of Enum is slow
 
@@ -55,8 +56,13 @@ class _Feature(enum.Enum):
     CACHES = enum.auto()  # gets the whole history for each run, and keeps no run alive
     BATCHES = enum.auto()  # runs the tasks of a key one by one
 
+    # From level 4 on.
+    COMPAT_KINDS = enum.auto()  # does not tell the mesh its MESH_COMPAT
+    TIMERS_AROUND_LOCKS = enum.auto()  # leaves a time-out around a lock, an event or a queue to the loop's clock
 
-_OF_LEVEL_3 = frozenset(_Feature)
+
+_OF_LEVEL_4 = frozenset(_Feature)
+_OF_LEVEL_3 = _OF_LEVEL_4 - {_Feature.COMPAT_KINDS, _Feature.TIMERS_AROUND_LOCKS}
 _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STACKS, _Feature.FINGERPRINTS,
                              _Feature.LAST_ATTEMPTS, _Feature.LATE_RESULTS, _Feature.UNKNOWN_OUTCOMES,
                              _Feature.STATES_OF_CLEANUPS, _Feature.MARKS, _Feature.WINNERS, _Feature.HEADERS,
@@ -65,8 +71,8 @@ _OF_LEVEL_2 = _OF_LEVEL_3 - {_Feature.ADDITIONS, _Feature.WARNINGS, _Feature.STA
 
 def _features_of(claimed: Json) -> frozenset[_Feature]:
     """Returns the features of the mesh from which a claimed task has come."""
-    if claimed.get("level", 0) >= 3:
-        return _OF_LEVEL_3
+    if (level := claimed.get("level", 0)) >= 3:
+        return _OF_LEVEL_3 if level == 3 else _OF_LEVEL_4
     return _OF_LEVEL_2 if claimed.get("notes") else frozenset()
 
 
@@ -79,6 +85,29 @@ def _warn_of_ignored_policy(kind: Kind[Any, Any]) -> None:
         _warned_of_policies.add(kind)
         _log.warning("peers of 0.3 ignore the retries, the time-out and the retention of the kind '%s'; give"
                      " each task its own retries and time-out until the upgrade is finished", kind.name)
+
+
+# -- programs of release 0.4
+
+
+class _Compat(enum.Enum):
+    """The release whose behaviour a program gets where two releases contradict each other."""
+
+    UNSET = ""  # like 0.5, but the mesh is told nothing
+    RELEASE_0_4 = "0.4"
+    RELEASE_0_5 = "0.5"
+
+    @staticmethod
+    def of_environment() -> _Compat:
+        value = os.environ.get("MESH_COMPAT", "")
+        try:
+            return _Compat(value)
+        except ValueError:
+            raise ValueError(f"MESH_COMPAT is {value!r:.120}; set it to 0.4 or 0.5, or leave it unset") from None
+
+    @property
+    def is_0_4(self) -> bool:
+        return self is _Compat.RELEASE_0_4
 
 
 # -- peers and tasks of release 0.3
@@ -123,14 +152,14 @@ _passes_on: weakref.WeakKeyDictionary[Any, bool] = weakref.WeakKeyDictionary()
 class _LooseAnnotation:
     """The annotation of a step's work, which may be wrong. The handler then gets plain JSON."""
 
-    def __init__(self, step: str, work: Callable[..., Any], hint: Any) -> None:
+    def __init__(self, step: str, work: Callable[..., Any], hint: Any, trusts_decorators: bool) -> None:
         self._step = step
-        self._work = work
+        self._outer = None if hint is Any or trusts_decorators else _decorated_function(work)
         self._hint = hint
 
     def call(self, work: Callable[[], Any]) -> Any:
         """Calls the work. Watches a decorated function until it is known whether its decorator converts results."""
-        outer = None if self._hint is Any else _decorated_function(self._work)
+        outer = self._outer
         if outer is None or outer in _passes_on or sys.getprofile():  # a profiler comes first
             return work()
         inner, returned = getattr(inspect.unwrap(outer), "__code__", None), list[Any]()
@@ -180,7 +209,7 @@ class _LooseAnnotation:
         except ValueError as error:
             return f"{_masked(getattr(error, 'path', 'value'))} does not fit its annotation"
         # An annotation that a decorator has copied describes only the inner function.
-        outer = _decorated_function(self._work)
+        outer = self._outer
         if outer is not None and not _passes_on.get(outer) and _has_objects_for_dicts(converted, result):
             return "its decorator returns a dict in place of the annotated class"
         return ""

@@ -34,17 +34,21 @@ class _Place(NamedTuple):
     is_open: bool = True  # whether a reader may name a type if `hint` is Any
     obstacle: str = ""  # the remedy, if no additions may travel
     undeclared: _Undeclared = _Undeclared.NOTHING
+    only_warns: bool = False  # whether even a strict kind accepts a value whose JSON lacks something
+    is_known_to_0_4: bool = True  # whether MESH_COMPAT=0.4 applies
 
 
 class _Packed(NamedTuple):
     data: bytes
     losses: list[_Loss]
+    hidden: tuple[_Loss, ...] = ()  # the stored fields that the dump of their model leaves out
 
     def accept(self, place: _Place, is_strict: bool, warn: Callable[[str], None]) -> bytes:
         """Returns the data, and warns of each loss. Raises ValueError for a value that is refused."""
-        if refused := [it for it in self.losses if is_strict or it.is_fatal]:
+        if refused := [it for it in self.losses
+                       if it.is_fatal or (is_strict and (it.change == _UNREADABLE or not place.only_warns))]:
             raise ValueError(". And ".join(it.describe(place.name) for it in refused))
-        for loss in self.losses:
+        for loss in (*self.losses, *self.hidden):
             warn(loss.describe(place.name))
         return self.data
 
@@ -56,7 +60,7 @@ def _pack(value: Any, place: _Place) -> _Packed:
         return packed
     if_strict = {(it.path, it.change) for it in _pack_for(value, place._replace(undeclared=_Undeclared.ALL)).losses}
     return _Packed(packed.data, [it if (it.path, it.change) in if_strict or it.is_fatal
-                                 else it._replace(remedy=_DECLARE_OR_STRICT) for it in packed.losses])
+                                 else it._replace(remedy=_DECLARE_OR_STRICT) for it in packed.losses], packed.hidden)
 
 
 def _pack_for(value: Any, place: _Place) -> _Packed:
@@ -82,7 +86,7 @@ def _pack_for(value: Any, place: _Place) -> _Packed:
         remaining = _losses_of(value, richer, hint, is_own, tagger.in_unions)
         obstacle = place.obstacle or ("make the value smaller" if len(richer) > place.max_bytes else "")
         if not obstacle and not any(it.change == _UNREADABLE for it in remaining):
-            return _Packed(richer, remaining)
+            return _Packed(richer, remaining, tuple(_first_losses(tagger.hidden)))
     losses = _losses_of(value, data, hint, is_own, tagger.in_unions)
     return _Packed(data, [it._replace(remedy=obstacle) for it in losses] if remaining == [] else losses)
 

@@ -80,6 +80,7 @@ class _Run:
         self.is_parked = False  # whether it has reported a wait, and has no later claim
         self.is_released = False  # whether the mesh has confirmed that the run no longer holds the task
         self.on_late_call: Callable[[], None] | None = None  # is told of each call that comes after the end
+        self.acts_as_0_4 = False  # whether its worker has MESH_COMPAT=0.4
         self.has_run_step = False
         self.is_begun_stored = False  # whether the mesh knows that the handler uses steps
         self.renewed_at = asked_at  # the lease has begun no earlier

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any
 
-from ._additions import _has_foreign_additions, _split_additions, _tags_of_parts, _with_lineage
+from ._additions import _has_foreign_additions, _names_other_class, _split_additions, _tags_of_parts, _with_lineage
 from ._errors import PermanentFailure
 from ._failures import _freeze
 from ._history import _History
@@ -16,7 +16,7 @@ from ._old_releases import _Feature
 from ._packing import _first_losses, _own_type, _pack, _Packed, _Place
 from ._tagger import _Undeclared
 from ._typed import _Converter
-from ._unknown_fields import _UnknownFields
+from ._unknown_fields import _log_kept_fields, _UnknownFields
 from ._values import _MAX_VALUE_BYTES, Json, _check_size, _explaining_json
 
 _UPGRADE = "finish the upgrade of the mesh to feature level 3"
@@ -38,6 +38,8 @@ class _RunValues:
         self._history = history
         self._run = history.run
         self._is_strict = is_strict
+        self._is_plain = history.run.acts_as_0_4 and not is_strict  # whether values are bare JSON, without a warning
+        self.has_additions = history.run.has(_Feature.ADDITIONS) and not self._is_plain
         self._obstacle = "" if history.run.has(_Feature.ADDITIONS) else _UPGRADE
         self._unknown_fields = _UnknownFields()
         self._states_set = 0
@@ -54,12 +56,13 @@ class _RunValues:
         place = place._replace(obstacle=self._obstacle) if self._obstacle and not place.obstacle else place
         if is_strict or self._is_strict:
             place = place._replace(undeclared=_Undeclared.ALL)
+        is_plain = self._is_plain and place.is_known_to_0_4 and not is_strict
         try:
-            packed = _pack(value, place)
+            packed = _Packed(place.write(value), []) if is_plain else _pack(value, place)
         except (TypeError, ValueError) as error:
             raise _explaining_json(subject or place.name, error) from None
         _check_size(subject or place.name, packed.data, place.max_bytes)
-        return self._accept(packed, place, is_strict) if packed.losses else packed.data
+        return self._accept(packed, place, is_strict) if packed.losses or packed.hidden else packed.data
 
     def _accept(self, packed: _Packed, place: _Place, is_strict: bool = False) -> bytes:
         try:
@@ -73,7 +76,7 @@ class _RunValues:
 
     def read_key_state(self, stored: bytes, hint: Any) -> Any:
         state = self.read(self._place_of_key_state(), stored, hint, is_own=True)
-        if hint is not Any:
+        if hint is not Any and not self._is_plain:
             self._unknown_fields.remember(state, stored)
         return state
 
@@ -83,8 +86,11 @@ class _RunValues:
         data, hint = self.write(state, place), _own_type(state) if hint is Any else hint
         defaults, old = self.choices.defaults_of(self._place_of_key_state()), None
         self._states_set += 1
+        if self._is_plain:
+            return data
         with contextlib.suppress(TypeError, ValueError):  # the next state may replace one of another type
-            old = _Converter(True, defaults).read(stored, hint)
+            if place.hint is not Any or not _names_other_class(stored, type(state)):
+                old = _Converter(True, defaults).read(stored, hint)
         merged, losses = self._unknown_fields.merge(old, stored, state, data, hint), []
         if merged.doubts and self._is_strict:
             raise self._run.wrong_version(". And ".join(it.describe(place.name) for it in _first_losses(merged.doubts)))
@@ -97,6 +103,8 @@ class _RunValues:
         losses += [_Loss(it, "is unknown to this code, and is dropped", obstacle) for it in merged.kept if obstacle]
         losses += [it for it in merged.doubts if not (obstacle and it.path in merged.kept)]
         if not obstacle:
+            _log_kept_fields(merged.kept, f"the state of a key of kind '{self._run.claimed['kind']}'",
+                             "read and set the state as a dict")
             data = _with_lineage(merged.data, type(state))
             data = data if len(data) <= place.max_bytes else merged.data
         try:
@@ -106,8 +114,8 @@ class _RunValues:
 
     def freeze(self, error: Exception, place: str) -> bytes:
         """Writes a failure in the forms that the mesh's level asks for."""
-        return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self._run.has(_Feature.ADDITIONS),
-                       lambda loss: self.warn(f"in {place}, {loss}"))
+        return _freeze(error, not self._run.has(_Feature.NEW_FAILURES), self.has_additions,
+                       lambda loss: None if self._is_plain else self.warn(f"in {place}, {loss}"))
 
     def read(self, place: str, data: bytes, hint: Any, is_own: bool = False) -> Any:
         """Returns a value, or ends the run as a wrong version. The place names the value alike in each run."""
@@ -121,6 +129,8 @@ class _RunValues:
         """Reads like read(), but raises ValueError."""
         converter = _Converter(is_own, self.choices.defaults_of(place), self.choices.orders_sets)
         value = converter.read(data, hint)
+        if self._is_plain:
+            return value
         for loss in _first_losses(converter.losses) if converter.losses else ():
             if self._is_strict and hint is not Any:
                 raise ValueError(f"{loss.path} {loss.change}")

@@ -8,12 +8,12 @@ from ._headers import _send_task, _with_checked_headers
 from ._kinds import Kind
 from ._modes import _call, _calls
 from ._routes import _route, _task_fields
-from ._task_calls import _name_in, _paged, _payload_for
-from ._transport import _Call, _Peers
+from ._task_calls import _name_in, _paged, _TaskCalls
+from ._transport import _Call
 from ._values import Json, _field
 
 
-class _ScheduleCalls(_Peers):
+class _ScheduleCalls(_TaskCalls):
     """A part of Client and AsyncClient."""
 
     @_call
@@ -23,7 +23,7 @@ class _ScheduleCalls(_Peers):
 
         when: a cron expression, or an interval like "every 5m"
         """
-        data = _payload_for(kind, payload)
+        data = self._payload_for(kind, payload)
         task = _with_checked_headers({**_task_fields(kind, fields), "kind": _name_in(kind), **_field("payload", data)})
         body = {"when": when, "zone": zone, "missed": missed, "overlap": overlap, "task": task}
         await _send_task(self, _Call("PUT", _route("schedules", name), body), task)

@@ -12,7 +12,7 @@ from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from typing import Any
 
-from ._hints import _UNIONS, _field_hints
+from ._hints import _UNIONS, _field_hints, _signature_of
 from ._json_forms import _SCALARS
 
 _WHOLE_IN_JSON = frozenset((*_SCALARS, Decimal, uuid.UUID, date, timedelta))
@@ -65,7 +65,7 @@ def _fields_of_simple_class(kind: Any) -> dict[str, Any]:
         hints, constructor = _field_hints(kind), kind.__init__.__code__
     except (TypeError, AttributeError):
         return {}
-    is_generated = constructor.co_filename == "<string>" and [*inspect.signature(kind).parameters] == [*hints]
+    is_generated = constructor.co_filename == "<string>" and [*_signature_of(kind, True).parameters] == [*hints]
     has_own_setter = kind.__setattr__ is not object.__setattr__ and not kind.__dataclass_params__.frozen
     has_descriptor = any(hasattr(it, "__set__") and not isinstance(it, types.MemberDescriptorType)
                          for it in (inspect.getattr_static(kind, name, None) for name in hints))

@@ -22,6 +22,7 @@ from ._kept import _Home, _KeptRuns
 from ._modes import _finish
 from ._run import _Run
 from ._task_calls import _own_worker
+from ._tries import _current_try
 from ._values import Json
 from ._waiting import _call_on, _start_task
 
@@ -88,7 +89,7 @@ class _Slots:
         if not self._handlers[claimed.task["kind"]].is_async:
             self._plain_runs.put(run)
             return
-        run.step_threads = self._step_threads
+        run.step_threads = _Threads("mesh-step") if run.acts_as_0_4 else self._step_threads
         if not _call_on(run.move_to_loop(), _start_task, self._serve_async, run):
             run.do_chore(lambda: contextvars.Context().run(_finish, self._serve_async(run)))  # fails the attempt
 
@@ -128,6 +129,8 @@ class _Slots:
         try:
             await self._work_on(run, self)
         finally:
+            if run.step_threads and run.step_threads is not self._step_threads:
+                run.step_threads.close()
             self._end(run)
 
     def _add_thread(self) -> None:
@@ -184,8 +187,12 @@ class _Slots:
         self._end(run)
 
     @_block
-    def lend(self, run: _Run, awaited: Json) -> Iterator[None]:
+    def lend(self, run: _Run, awaited: Json, is_request: bool) -> Iterator[None]:
         """Has one more slot while a run waits for a task that needs one of these slots."""
+        current = _current_try.get()
+        if is_request and awaited["id"] == run.id and current and not current.step.blocks_handler():
+            yield  # the handler can reply while its step waits
+            return
         key, is_lent = run.claimed.get("serialKey"), awaited["kind"] in self._handlers
         is_open = awaited["status"] in ("queued", "awarded", "running")
         needs_run = awaited["id"] == run.id or (is_open and key is not None and key == awaited.get("serialKey"))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import traceback
 
 from ._entries import _EntryKind
@@ -47,6 +48,11 @@ def _stack_of(error: BaseException) -> bytes:
             return stack
     room = _MAX_STACK_BYTES // len(blocks) - 1
     return "\n".join(it.encode(errors="replace")[-room:].decode(errors="ignore") for it in blocks).encode()
+
+
+def _exceptions_in(stack: str) -> set[tuple[str, str]]:
+    """Returns the name and the start of the message of each raised exception. Frames and modules change in a deploy."""
+    return set(re.findall(r"(?m)^Traceback .*\n(?: .*\n)+\S*?(\w+): (.{0,100})", stack))
 
 
 class _Stacks:

@@ -13,6 +13,7 @@ from ._classes import _UNSET
 from ._entries import _EntryKind
 from ._fingerprints import _fingerprint
 from ._flow import _Flow
+from ._hints import _signature_of
 from ._interceptors import _Around
 from ._old_releases import _Feature, _LooseAnnotation
 from ._tries import _result_hint, _Step
@@ -51,19 +52,20 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
         raise flow.run.refuse(f"step '{name}' has the time-out {timeout}; choose more than 0, or None")
     if keywords:
         with contextlib.suppress(ValueError):  # some built-in functions have no signature
-            inspect.signature(work, follow_wrapped=False).bind_partial(**keywords)  # finds a misspelt option
+            _signature_of(work, False).bind_partial(**keywords)  # finds a misspelt option
     flow.cancels.check_may_start()
     hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
-    fingerprint = _fingerprint((work, *args, *sorted(keywords.items()))) if flow.names.wants_fingerprints else None
-    entry = flow.names.unique(_EntryKind.STEP, name, fingerprint, flow.rules.is_strict or is_at_most_once)
+    is_exact = flow.rules.is_strict or is_at_most_once
+    fingerprint = _fingerprint((work, *args, *sorted(keywords.items()))) if flow.wants_fingerprint(is_exact) else None
+    entry = flow.names.unique(_EntryKind.STEP, name, fingerprint, is_exact)
     step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
     if returns is _UNSET and not flow.rules.trusts_annotations:
-        step.loose = _LooseAnnotation(entry, work, hint)
+        step.loose = _LooseAnnotation(entry, work, hint, flow.run.acts_as_0_4)
     if timeout is not None:
         step.timeout = _seconds(timeout)
     if is_final:
         step.is_final, step.is_at_most_once = is_final, is_at_most_once
-    step.names_no_retries = options.get("retries") == 0
+    step.names_no_retries = options.get("retries") == 0 and not flow.run.acts_as_0_4
     if flow.cancels.shields > 0:
         step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS)
     step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()

@@ -8,7 +8,7 @@ import dataclasses
 import enum
 import zoneinfo
 from datetime import datetime, time as time_of_day
-from typing import Any, Literal
+from typing import Any, Iterator, Literal
 
 from ._additions import _STANDARD, _class_in_tags, _name_in_tags
 from ._hints import (
@@ -22,7 +22,7 @@ from ._hints import (
     _options_of,
 )
 from ._json_forms import _SCALARS, _class_of, _fields_in, _in_order, _plain, _write_json
-from ._losses import _differences
+from ._losses import _differences, _Loss, _path_to
 from ._typed import _COLLECTIONS, _MAPPINGS, _Converter, _parsed
 from ._values import Json
 
@@ -35,11 +35,24 @@ class _Undeclared(enum.Enum):
     ALL = enum.auto()
 
 
+def _missing_in(dumped: Any, stored: Any, path: str) -> Iterator[str]:
+    """Yields the paths of the fields that only the stored JSON has. A dump may spell the keys of a dict differently."""
+    if isinstance(stored, list) and isinstance(dumped, list):
+        for pair in zip(dumped, stored):
+            yield from _missing_in(*pair, path + "[*]")
+    elif isinstance(stored, dict) and isinstance(dumped, dict):
+        if len(stored) == len(dumped) and stored.keys() != dumped.keys():
+            dumped = dict(zip(stored, dumped.values()))
+        for key, it in stored.items():
+            yield from _missing_in(dumped[key], it, _path_to(path, key)) if key in dumped else [_path_to(path, key)]
+
+
 class _Tagger:
     """Writes the tags that _Converter reads. It tags only what the declared type does not tell."""
 
     def __init__(self, is_own: bool, undeclared: _Undeclared) -> None:
         self.in_unions: set[int] = set()  # the ids of the parts whose declared type is a union
+        self.hidden: list[_Loss] = []  # the fields in the tags that the dump of their model leaves out
         self._is_own = is_own
         self._undeclared = undeclared
 
@@ -130,7 +143,20 @@ class _Tagger:
                 if any(_differences(it, other)) and not declared[name].exclude:  # an excluded one may be a secret
                     with contextlib.suppress(TypeError, ValueError):
                         fields[name] = self._of_field(it, other, declared[name].annotation)
+                        if "json" in fields[name]:
+                            self._note_hidden(model, name)
         return {"unset": [it for it in declared if it not in model.model_fields_set], "fields": fields}
+
+    def _note_hidden(self, model: Any, name: str) -> None:
+        path, stored = f"{type(model).__name__}.{name}", _plain(getattr(model, name))
+        if model.__pydantic_root_model__:
+            dumped = [_plain(model)]
+        else:
+            dump = model.model_dump(mode="json", by_alias=True, round_trip=True, include={name})
+            dumped = list(dump.values()) if isinstance(dump, dict) else [dump]
+        self.hidden += [_Loss(it, "is stored, although the dump of its model leaves it out",
+                              "pass an object of the declared class, exclude that field, or declare the subclass")
+                        for it in (_missing_in(dumped[0], stored, path) if dumped else [path])]
 
     def _of_field(self, value: Any, validated: Any, hint: Any) -> Json:
         """Raises TypeError or ValueError if the field cannot travel beside its model."""

@@ -183,9 +183,9 @@ class Task(_BaseTask):
         For a child with a key, ID:name is a proxy that ends as the real task does.
         """
         with self._flow.call() as flow:
-            arguments = getattr(kind, "name", kind), payload
-            fingerprint = _fingerprint(arguments, is_copied=True) if flow.names.wants_fingerprints else None
-            entry = flow.names.unique(_EntryKind.CHILD, name, fingerprint, flow.rules.is_strict)
+            arguments, is_exact = (getattr(kind, "name", kind), payload), flow.rules.is_strict
+            fingerprint = _fingerprint(arguments, is_copied=True) if flow.wants_fingerprint(is_exact) else None
+            entry = flow.names.unique(_EntryKind.CHILD, name, fingerprint, is_exact)
             place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any))
             is_started = _EntryKind.START.entry(entry) in flow.history
             data = b"" if is_started else flow.values.write(payload, place, getattr(kind, "strict", False))

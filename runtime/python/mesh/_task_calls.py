@@ -12,6 +12,7 @@ from ._additions import _split_additions
 from ._errors import MeshError, NoReply, NotCompleted, _log
 from ._headers import _send_task, _with_checked_headers
 from ._interceptors import NewTask, _Around
+from ._json_forms import _write
 from ._key_order import _submit_in_turn
 from ._kinds import Kind, Signal
 from ._large import _load_large, _needs_reference, _reference_in, _store_large
@@ -29,7 +30,7 @@ class _OwnWorker(NamedTuple):
 
     run: object
     kinds: Container[str]
-    lend_slot: Callable[[Json], ContextManager[None]]  # while the handler waits for that task
+    lend_slot: Callable[[Json, bool], ContextManager[None]]  # while the handler waits for that task, or for its reply
     locks: set[object]  # those that the run holds
 
 
@@ -59,10 +60,21 @@ class _TaskCalls(_Peers):
         return str((await self._submit(kind, payload, fields))["id"])
 
     async def _submit(self, kind: str | Kind[Any, Any], payload: Any, fields: Json, wait: float = 0) -> Json:
-        data, task = _payload_for(kind, payload), _new_task(kind, fields, self._team_prefix)
+        data, task = self._payload_for(kind, payload), _new_task(kind, fields, self._team_prefix)
         # The interceptors wrap only the start, so its request does not wait for the result.
         wait = 0 if self._interceptors.starts else wait
         return await self._intercept(task, lambda it: self._send_new(kind, it, data, payload, wait))
+
+    def _payload_for(self, kind: str | Kind[Any, Any], payload: Any) -> bytes:
+        hint, is_strict = (kind.payload, kind.strict) if isinstance(kind, Kind) else (Any, False)
+        return self._data_of(payload, f"the payload of kind '{_name_in(kind)}'", hint, is_strict)
+
+    def _signal_data(self, name: str | Signal[Any], value: Any, is_strict: bool) -> bytes:
+        hint = name.value if isinstance(name, Signal) else Any
+        return self._data_of(value, f"the signal '{_name_in(name)}'", hint, is_strict)
+
+    def _data_of(self, value: Any, name: str, hint: Any, is_strict: bool) -> bytes:
+        return _write(value) if self._compat.is_0_4 and not is_strict else _pack_at_client(value, name, hint, is_strict)
 
     async def _intercept(self, task: Json, start: Callable[[Json], Awaitable[T]]) -> T:
         """Starts a task with the headers and the trace that the interceptors give it."""
@@ -81,7 +93,7 @@ class _TaskCalls(_Peers):
 
     def _key_to_queue(self, task: Json) -> str:
         """Returns the key of a task whose caller may go on without an answer. A plain call blocks its caller."""
-        return str(task.get("serialKey") or "") if isinstance(self, _Async) else ""
+        return str(task.get("serialKey") or "") if isinstance(self, _Async) and not self._compat.is_0_4 else ""
 
     async def _post(self, kind: str | Kind[Any, Any], task: Json, data: bytes, payload: Any, wait: float) -> Json:
         task = await self._with_payload(task, data)
@@ -132,10 +144,10 @@ class _TaskCalls(_Peers):
         why = f" ({task['why']})" if "why" in task else ""
         raise TimeoutError(f"task '{task_id}' is still {status}{why}; wait again, or cancel it")
 
-    async def _spare_slot_for(self, task_id: str) -> ContextManager[None]:
+    async def _spare_slot_for(self, task_id: str, is_request: bool = False) -> ContextManager[None]:
         """Keeps a handler that waits for a task of its own worker from taking that task's slot."""
         if (own := _own_worker.get()) and (task := await self._json(_Call("GET", _path(task_id))))["kind"] in own.kinds:
-            return own.lend_slot(task)
+            return own.lend_slot(task, is_request)
         return contextlib.nullcontext()
 
     @_call
@@ -217,7 +229,7 @@ class _TaskCalls(_Peers):
             path = _path(task_id, "signals", _name_in(name)) + _query(id=id)
             await self._fetch(_Call("POST", path, await _store_large(self, task_id, None, data)).briefly())
 
-        await _send_signal(send, _signal_data(name, value, is_strict))
+        await _send_signal(send, self._signal_data(name, value, is_strict))
 
     @_call
     async def signal_or_start(self, /, task_id: str, name: str | Signal[Any], value: Any = None, *,
@@ -230,9 +242,10 @@ class _TaskCalls(_Peers):
         """
         if not task_id:
             raise ValueError(f"the id of the task is {task_id!r}; name the task that gets the signal")
-        own, task = _payload_for(kind, payload), _new_task(kind, {**fields, "id": task_id}, self._team_prefix)
+        own = self._payload_for(kind, payload)
+        task = _new_task(kind, {**fields, "id": task_id}, self._team_prefix)
         path = _path(task["id"], "signals", _name_in(name), "start") + _query(id=uuid.uuid4() if id is None else id)
-        packed = _signal_data(name, value, getattr(kind, "strict", False))
+        packed = self._signal_data(name, value, getattr(kind, "strict", False))
 
         async def send(task: Json) -> str:
             stored = await self._with_payload(task, own)
@@ -265,18 +278,19 @@ class _TaskCalls(_Peers):
     async def _ask(self, task_id: str, name: str | Signal[Any], value: Any, id: str | None, timeout: Seconds | None,
                    is_strict: bool) -> Any:
         request_id = str(uuid.uuid4()) if id is None else id
-        with await self._spare_slot_for(task_id):
+        with await self._spare_slot_for(task_id, is_request=True):
             return await _send_signal(lambda data: self._await_reply(task_id, name, data, request_id, timeout),
-                                      _signal_data(name, value, is_strict))
+                                      self._signal_data(name, value, is_strict))
 
     async def _await_reply(self, task_id: str, name: str | Signal[Any], data: bytes, request_id: str,
                            timeout: Seconds | None) -> Any:
         data = await _store_large(self, task_id, None, data)
+        refusals = ("no-reply", "gone", "no-reply-yet") if self._compat.is_0_4 else ("no-reply", "gone")
         for wait in _waits(timeout):
             call = _long_poll("POST", _path(task_id, "signals", _name_in(name)), wait, id=request_id)
-            status, answer, *_ = await self._fetch(call._replace(body=data, refusals=("no-reply", "gone")))
+            status, answer, *_ = await self._fetch(call._replace(body=data, refusals=refusals))
             if status >= 300:
-                raise NoReply(answer["message"], answer.get("status"))
+                raise NoReply(answer["message"], "failed" if status == 424 else answer.get("status"))
             if status == 200:
                 return _read_as(_bytes_of(answer, "reply"), name.reply if isinstance(name, Signal) else Any)
         raise TimeoutError(f"task '{task_id}' has not replied to '{_name_in(name)}' yet;"
@@ -389,16 +403,6 @@ def _not_completed(task: Json) -> NotCompleted:
         if hasattr(error, "add_note"):  # from Python 3.11 on
             error.add_note("The handler's latest exception:\n" + error.stack)
     return error
-
-
-def _payload_for(kind: str | Kind[Any, Any], payload: Any) -> bytes:
-    hint, is_strict = (kind.payload, kind.strict) if isinstance(kind, Kind) else (Any, False)
-    return _pack_at_client(payload, f"the payload of kind '{_name_in(kind)}'", hint, is_strict)
-
-
-def _signal_data(name: str | Signal[Any], value: Any, is_strict: bool) -> bytes:
-    hint = name.value if isinstance(name, Signal) else Any
-    return _pack_at_client(value, f"the signal '{_name_in(name)}'", hint, is_strict)
 
 
 async def _send_signal(send: Callable[[bytes], Awaitable[T]], data: bytes) -> T:

@@ -20,7 +20,7 @@ from ._connections import _AsyncConnection, _Connection
 from ._errors import _LIBRARY, MeshError, _describe, _log
 from ._interceptors import Interceptor, _Interceptors
 from ._modes import _Async, _call, _finish, _Plain
-from ._old_releases import _is_answer_of_0_3, _is_missing_route_of_0_3
+from ._old_releases import _Compat, _is_answer_of_0_3, _is_missing_route_of_0_3
 from ._routes import _asked_id, _safe_form, _shows_task, _team_prefix_of
 from ._values import Json, Seconds, T, _decode, _seconds
 
@@ -107,6 +107,7 @@ class _Peers:
     def __init__(self, urls: str | Iterable[str] | None = None, *, token: str | None = None,
                  ca: str | None = None, patience: Seconds = 60, interceptors: Iterable[Interceptor] = ()) -> None:
         self._interceptors = _Interceptors(interceptors)
+        self._compat = _Compat.of_environment()
         ca = ca or os.environ.get("MESH_KEYS")
         urls = urls or os.environ.get("MESH_URL") or f"{'https' if ca else 'http'}://127.0.0.1:7070"
         listed = urls.split(",") if isinstance(urls, str) else urls

@@ -114,6 +114,10 @@ class _Step(Pending[Any]):
         except TypeError as error:  # without a type, the handler would get a dict for its object
             raise TypeError(f"{error}, and neither an annotation of the work nor returns= names its type") from None
 
+    def blocks_handler(self) -> bool:
+        """Returns whether this is the step() of a plain handler, which does nothing else meanwhile."""
+        return self.context is None
+
     def has_permanent_failure(self) -> bool:
         error = self.failure and self.failure.error
         return isinstance(error, PermanentFailure) or (

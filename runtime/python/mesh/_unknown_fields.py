@@ -8,7 +8,8 @@ from typing import Any, Container, NamedTuple
 
 from ._additions import _split_additions, _with_additions
 from ._json_forms import _write_json
-from ._losses import _differences, _Loss, _path_to
+from ._losses import _differences, _log_once, _Loss, _path_to
+from ._packing import _first_losses
 from ._state_parts import _StatePart
 from ._typed import _Converter, _json_text
 from ._values import Json
@@ -62,6 +63,13 @@ class _UnknownFields:
         consumed = {*paths} - {*kept}
         return _Merged(origins.written(new, data, set(kept)) if kept else data, kept,
                        [it for it in origins.doubts if it.path not in consumed])
+
+
+def _log_kept_fields(paths: list[str], place: str, way_to_erase: str) -> None:
+    """Warns that fields stay, because the code may have dropped them on purpose. Old code in a deploy has no fault."""
+    for kept in _first_losses(_Loss(it, "is unknown to this code, and stays stored", f"to erase it, {way_to_erase}")
+                              for it in paths):
+        _log_once(kept.describe(place))
 
 
 def _with_unknown_fields(value: Any, stored: bytes) -> _StatePart | None:

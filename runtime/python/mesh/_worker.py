@@ -28,7 +28,8 @@ from ._interceptors import _interceptors_of
 from ._kept import _KeptRuns
 from ._kinds import _BUILT_IN_KINDS, Kind, _handled_kinds
 from ._leases import _LeaseKeeper
-from ._old_releases import _Feature
+from ._losses import _log_once
+from ._old_releases import _Compat, _Feature
 from ._reports import _Reports
 from ._run import _Line, _Run
 from ._slots import _Slots
@@ -77,6 +78,7 @@ class Worker:
         if not (type(history_cache_bytes) is int and history_cache_bytes >= 0):
             raise ValueError(f"the history cache has {history_cache_bytes!r} bytes; choose a whole number from 0 on")
         self.client: Client = client._plain if isinstance(client, AsyncClient) else client or Client()
+        self._compat = _Compat.of_environment()
         self._name = name
         self._claim: Json = {"capabilities": list(capabilities), "lease": _duration_text(lease)}
         self._wants_lease_process = lease_process
@@ -97,7 +99,7 @@ class Worker:
         self._stopping = threading.Event()
         self._stopped = threading.Event()
         self._line = self._loop_line = _Line(self.client, _Reports(self.client))
-        self._declared: set[str] = set()
+        self._declared: set[tuple[str, str]] = set()  # the kinds, each with what the mesh knows of it
         self._loop: asyncio.AbstractEventLoop | None = None
 
     def handle(self, kind: Kind[Any, Any] | str, *,
@@ -235,21 +237,36 @@ class Worker:
     def _new_run(self, claimed: Json, asked_at: float) -> _Run:
         run = _Run(self.client, claimed, self._keeper, asked_at)
         run.line, run.loop_line, run.loop = self._line, self._loop_line, self._loop
+        run.acts_as_0_4 = self._compat.is_0_4
         self._keeper.hold(run)
         return run
 
-    def _declare(self, kind: Kind[Any, Any]) -> None:
-        """Tells the mesh the retention of a typed kind. After a passing failure, the next run tries again."""
-        if kind.name in self._declared:  # by another run, while this one has waited for a thread
+    async def _declare_kind(self, run: _Run, policy: Kind[Any, Any] | None) -> None:
+        """Tells the mesh the retention of a typed kind, and MESH_COMPAT for any kind."""
+        kind = run.claimed["kind"]
+        if policy and (kind, "retention") not in self._declared and run.has(_Feature.POLICIES):
+            body = {} if policy.retention is None else {"retention": _duration_text(policy.retention)}
+            await run.aside(self._declare, kind, "retention", _Call("POST", f"/v1/work/kinds/{kind}", body))
+        if self._compat is _Compat.UNSET or (kind, "MESH_COMPAT") in self._declared:
             return
-        body = {} if kind.retention is None else {"retention": _duration_text(kind.retention)}
+        if run.has(_Feature.COMPAT_KINDS):
+            call = _Call("PUT", f"/v1/work/kinds/{kind}/compat", {"release": self._compat.value})
+            await run.aside(self._declare, kind, "MESH_COMPAT", call)
+        elif run.acts_as_0_4 and run.has(_Feature.STATES_OF_CLEANUPS):  # an older ledger has the rules of 0.4 anyway
+            _log_once("MESH_COMPAT is 0.4, but the ledger's rules of 0.4 need feature level 4; finish the upgrade of"
+                      " the mesh")
+
+    def _declare(self, kind: str, subject: str, call: _Call) -> None:
+        """Sends a declaration once. After a passing failure, the next run tries again."""
+        if (kind, subject) in self._declared:  # by another run, while this one has waited for a thread
+            return
         try:
-            self.client._send(_Call("POST", "/v1/work/kinds/" + kind.name, body, timeout=5))
+            self.client._send(call._replace(timeout=5))
         except MeshError as error:
-            _log.warning("the mesh has not taken the retention of '%s': %s", kind.name, error)
+            _log.warning("the mesh has not taken the %s of '%s': %s", subject, kind, error)
             if error.is_passing:
                 return
-        self._declared.add(kind.name)
+        self._declared.add((kind, subject))
 
     async def _work_on(self, run: _Run, slots: _Slots) -> None:
         """Runs a task and reports its end. For a plain handler, this never suspends."""
@@ -261,9 +278,7 @@ class Worker:
                 run.is_lost = True  # nothing would renew its lease
             elif time.monotonic() - run.renewed_at > self._lease / 2:
                 await run.aside(run.renew)  # the answer may have lain unread for longer than its lease
-            policy = handler.rules.policy
-            if policy and policy.name not in self._declared and run.has(_Feature.POLICIES):
-                await run.aside(self._declare, policy)
+            await self._declare_kind(run, handler.rules.policy)
             end = None if run.is_lost else await handler.execute(run, slots.home)
             run.has_returned = True
             if end:

@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import random
 import sys
 import threading
 import unittest
+from asyncio import as_completed
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest import mock
@@ -23,6 +25,11 @@ needs_3_11 = unittest.skipIf(sys.version_info < (3, 11), "asyncio has no timeout
 async def approval(task: mesh.AsyncTask) -> Any:
     await task.step("ask", int)
     return await task.signal("approved")
+
+
+async def block(work: Any, seconds: float) -> Any:
+    async with asyncio.timeout(seconds):
+        return await work
 
 
 def own_task_factory() -> Any:
@@ -63,6 +70,47 @@ class TimeOuts(Case):
 
         self.check(limited)
         self.check(in_branch)
+
+    async def beside_listener(self, task: mesh.AsyncTask, limited: Any = asyncio.wait_for) -> Any:
+        async def listen() -> None:
+            answers.put_nowait(await approval(task))
+
+        answers: asyncio.Queue[str] = asyncio.Queue()
+        listener = asyncio.ensure_future(listen())
+        try:
+            return await limited(answers.get(), 3600)
+        finally:
+            listener.cancel()
+            await asyncio.wait([listener])
+
+    @mock.patch.object(internals._LoopHost, "GRACE", 0)
+    def test_a_time_out_around_a_wait_for_a_listener_outlasts_the_run(self) -> None:
+        for limited in (asyncio.wait_for, block)[:1 + (sys.version_info >= (3, 11))]:
+            self.check(functools.partial(self.beside_listener, limited=limited))
+
+    @needs_3_11
+    @mock.patch.object(internals._LoopHost, "GRACE", 0)
+    def test_a_task_that_has_passed_such_a_time_out_at_level_3_goes_on_without_its_timer(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> Any:
+            await self.beside_listener(task, block)
+            return await block(task.step("pay", self.pay), 60)
+
+        peer = Mesh()
+        peer.kind, claim = mesh.Kind("k"), peer.claim
+        peer.run(handler)
+        with mock.patch.object(peer, "claim", lambda: {**claim(), "level": 4}):
+            self.assertEqual('"pay"', peer.finish(handler).get("result"))
+
+    @needs_3_11
+    def test_a_time_out_around_a_queue_gets_no_timer_while_only_steps_are_awaited(self) -> None:
+        async def handler(task: mesh.AsyncTask) -> None:
+            reader = asyncio.ensure_future(block(asyncio.Queue().get(), 60))
+            await asyncio.wait([asyncio.ensure_future(task.step("talk", int))])
+            reader.cancel()
+
+        task = self.start(handler, 0)
+        task.result()
+        self.assertNotIn("mesh.timeout", str(self.kit._ledger.tasks[task.id].history))
 
     def test_a_time_out_inside_an_async_generator_outlasts_the_run(self) -> None:
         async def answers(task: mesh.AsyncTask) -> Any:
@@ -126,10 +174,6 @@ class TimeOuts(Case):
         self.assertRaisesRegex(mesh.NotCompleted, "TimeoutError", self.start(handler, 0, payload=[0.3, 600]).result)
 
     def test_a_time_out_that_has_expired_in_a_lookup_expires_in_a_faster_replay(self) -> None:
-        async def block(work: Any, seconds: float) -> Any:
-            async with asyncio.timeout(seconds):
-                return await work
-
         async def handler(task: mesh.AsyncTask) -> Any:
             async def work() -> Any:
                 if has_call_before:
@@ -259,6 +303,24 @@ class Branches(Case):
         task.result()
         self.assertEqual((5, 1), (len(self.effects), len(set(self.effects))))
         self.assertNotIn("warnings", task.get())
+
+    def test_coroutines_that_asyncio_keeps_in_a_set_start_in_their_listed_order(self) -> None:
+        async def handler(task: mesh.AsyncTask, uses_wait: bool) -> Any:
+            async def branch(row: list[int]) -> bool:
+                return row == await task.step("copy", lambda: row)
+
+            made = {it: branch([it]) for it in draw.sample(range(12), 12)}  # at other addresses in each run
+            listed = [made[it] for it in range(12)]
+            ends = (await asyncio.wait(listed))[0] if uses_wait else as_completed(listed)
+            are_own = [await it for it in ends]
+            await task.sleep(1)
+            return are_own
+
+        draw = random.Random(0)
+        for uses_wait in {False, sys.version_info < (3, 11)}:
+            with mock.patch.object(internals._LoopHost, "GRACE", 0):
+                task = self.start(handler, 0, payload=uses_wait)
+                self.assertEqual(([True] * 12, None), (task.result(), task.get().get("warnings")))
 
     def test_a_branch_of_another_task_factory_gives_a_warning(self) -> None:
         async def handler(task: mesh.AsyncTask) -> None:

@@ -230,7 +230,8 @@ class DrawnValues(unittest.TestCase):
                     elif place in ("step", "reply") and picture(program.value) != picture(it):
                         self.assertTrue(any(place in line for line in shown), (place, shown))
                 if program.must_travel:
-                    self.assertEqual(([], ["begins"]), (shown, [it.message for it in logs.records]))
+                    warnings = [*shown, *(it.message for it in logs.records)]
+                    self.assertEqual(["begins"], [it for it in warnings if "its model leaves it out" not in it])
                     travelled += 1
                 expected[program.name] = [picture(it, True) for it in arrived]
         self.assertGreater(travelled, COUNT * 0.6)

@@ -70,6 +70,26 @@ class Exports(unittest.TestCase):
                 self.assertRaisesRegex(AssertionError, reason, kit.replay, self.write(WAITING, WOKEN))
         self.assertEqual([], self.effects)
 
+    def test_a_failed_task_passes_if_it_fails_as_before(self) -> None:
+        def decline() -> None:
+            raise mesh.PermanentFailure("declined")
+
+        def saga(task: mesh.Task) -> None:
+            try:
+                task.step("pay", decline)
+            finally:
+                task.step(names[0], int)
+                task.tag("state", names[1])
+
+        kit, names = WorkflowKit(), ["release", "released"]
+        kit.worker.handle(ORDER)(saga)
+        self.assertRaises(mesh.NotCompleted, kit.client.run, ORDER, 1, id="t")
+        history = {**{name: it.decode() for name, it in kit._ledger.tasks["t"].history.items()}, "retried:": ""}
+        self.assertEqual(1, kit.replay(self.write(task("t", {**history, "note:stack": ""}))).unchecked)
+        self.assertEqual(1, kit.replay(self.write(task("t", history))).passed)
+        for names[:], why in ((["release"], "IndexError"), (["undo", "undone"], "left out 'release'")):
+            self.assertRaisesRegex(AssertionError, why, kit.replay, self.file)
+
     def test_of_a_task_that_has_not_begun_only_the_payload_is_read(self) -> None:
         def works_at_once(task: mesh.Task, cents: int) -> str:
             self.effects.append("handler")

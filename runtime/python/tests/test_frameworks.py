@@ -29,6 +29,13 @@ async def stream(calls):
 async def read(queue):
     return await queue.get()
 
+async def limit(calls, wrap):
+    permits = asyncio.Semaphore(1)
+    async def limited(call):
+        async with permits:
+            return await wrap(call())
+    return await asyncio.gather(*[limited(it) for it in calls])
+
 async def race(calls):
     return [await it for it in asyncio.as_completed([asyncio.ensure_future(produce(asyncio.Queue(), calls))])]
 '''
@@ -50,6 +57,15 @@ class Queues(Case):
 
             task = self.start(handler)
             self.assertEqual((expected, []), (task.result(), task.get().get("warnings", [])))
+
+    def test_a_wait_for_the_limiter_of_a_package_that_makes_calls_is_no_lookup(self) -> None:
+        for wrap in (lambda it: it, asyncio.ensure_future, lambda it: asyncio.wait_for(it, 60)):
+            async def handler(task: mesh.AsyncTask, *, wrap: Any = wrap) -> Any:
+                paid = await self.framework["limit"]([lambda: task.step("pay", self.pay)] * 3, wrap)
+                return await task.sleep(1) or paid
+
+            task = self.start(handler)
+            self.assertEqual((["pay"] * 3, []), (task.result(), task.get().get("warnings", [])))
 
     def test_a_queue_that_no_branch_of_its_package_fills_is_a_lookup(self) -> None:
         async def handler(task: mesh.AsyncTask) -> Any:

@@ -6,8 +6,11 @@ import asyncio
 import contextlib
 import contextvars
 import functools
+import itertools
+import sys
 import threading
 import unittest
+from decimal import Decimal
 from typing import Any
 from unittest import mock
 
@@ -101,15 +104,15 @@ class RepeatedNames(Case):
         peer.kind = mesh.Kind("k")
         self.assertEqual('["pay","load"]', peer.finish(handler).get("result"))
 
-    def test_other_immutable_arguments_or_another_payload_give_a_warning(self) -> None:
+    def test_other_immutable_arguments_or_another_payload_give_no_warning(self) -> None:
         self.kit.worker.handle("same")(lambda task: task.payload[0])
-        for call, warns in ((lambda task, it: task.step("pay", str, it), True),
-                            (lambda task, it: task.child("pay", "same", [it]).get(), True),
-                            (lambda task, it: task.step("pay", "".join, [it]), False),
-                            (lambda task, it: task.step("pay", lambda: it), False)):
+        for call in (lambda task, it: task.step("pay", str, it),
+                     lambda task, it: task.child("pay", "same", [it]).get(),
+                     lambda task, it: task.step("pay", "".join, [it]),
+                     lambda task, it: task.step("pay", lambda: it)):
             shrunk, reordered = self.finish(call, "a", "b"), self.finish(call, "ab", "ba")
             self.assertEqual(({"b": "a"}, {"a": "a", "b": "b"}), (shrunk.result(), reordered.result()))
-            self.assertEqual(warns, "pay' has other arguments" in str(shrunk.get().get("warnings")))
+            self.assertNotIn("warnings", shrunk.get())
             self.assertNotIn("warnings", reordered.get())
 
     def runs(self, call: Any, *orders: str) -> Any:
@@ -154,9 +157,9 @@ class RepeatedNames(Case):
         for pause in (lambda task: task.sleep(1), lambda task: task.timer("t", 1), lambda task: task.signal("go")):
             for form in (str, list):
                 self.assertEqual(('"abc"', False), self.loop(pause, "ab", "abc", form=form))
-                self.assertEqual(('"aba"', True), self.loop(pause, "a", "bb", "bca", form=form))
-                self.assertEqual(('"abc"', True), self.loop(pause, "abc", "cab", form=form))
-                self.assertEqual(('"aa"', True), self.loop(pause, "a", "ba", form=form))
+                self.assertEqual(('"aba"', False), self.loop(pause, "a", "bb", "bca", form=form))
+                self.assertEqual(('"abc"', False), self.loop(pause, "abc", "cab", form=form))
+                self.assertEqual(('"aa"', False), self.loop(pause, "a", "ba", form=form))
 
     def test_a_pause_changes_nothing_for_a_strict_kind_or_a_step_at_most_once(self) -> None:
         for option in ({"is_strict": True}, {"at_most_once": True}):
@@ -247,11 +250,28 @@ class RepeatedNames(Case):
         self.assertEqual([*map(str, range(400)), None], task.result())
         self.assertTrue(4000 < len(history["note:calls"]) <= 4096)
 
-    def test_a_full_note_gives_a_warning_only_for_a_name_that_repeats(self) -> None:
+    def test_a_full_note_gives_no_warning(self) -> None:
         task = self.start(lambda task: [task.step(name, int) for name in [*map("a{}".format, range(400)), "b", "b"]])
         task.result()
-        [warning] = task.get()["warnings"]
-        self.assertIn("only their order tells the later ones named 'b' apart", warning)
+        self.assertNotIn("warnings", task.get())
+
+    def test_a_loop_with_a_rotating_host_and_a_child_gives_each_call_its_own_result(self) -> None:
+        def fetch(host: Any) -> int:
+            return len(self.pay() and self.effects)
+
+        self.kit.worker.handle("same")(lambda task: task.payload)
+        waits = (lambda _, it: it.get(), lambda task, it: task.all([it])[0],
+                 lambda task, it: task.first("f", [it]).get())
+        for size, form, wait in itertools.product(range(2, 7), (str, list), waits):
+            hosts = itertools.cycle("uvwxyz"[:size])
+
+            def handler(task: mesh.Task, *, form: Any = form, wait: Any = wait, hosts: Any = hosts) -> list[int]:
+                return [wait(task, task.child("store", "same", task.step("fetch", fetch, form(next(hosts)))))
+                        for _ in range(7)]
+
+            self.effects.clear()
+            task = self.start(handler, 0)
+            self.assertEqual(([*range(1, 8)], None), (task.result(), task.get().get("warnings")), (size, form))
 
 
 class Failures(Case):
@@ -424,6 +444,13 @@ class OrdinaryCode(Case):
             task = self.start(lambda task: [task.key_state(int), task.set_key_state(7)][0], key="k", not_before=5)
             self.assertEqual(expected, task.result())
         self.assertEqual(10, (self.kit.now() - began).total_seconds())
+
+    @unittest.skipIf(sys.version_info < (3, 14), "annotations are not evaluated lazily")
+    def test_a_name_that_only_a_type_checker_knows_spoils_no_other_annotation(self) -> None:
+        source = ("def price(shop: Shop | None) -> Decimal: return Decimal('1.5')\n"
+                  "def handler(task: Task, count: Decimal): return task.step('price', price, shop=None) * count")
+        exec(compile(source, "shop.py", "exec", dont_inherit=True), names := {"Decimal": Decimal})
+        self.assertEqual("4.5", self.start(names["handler"], 0, payload="3").result())
 
     def test_a_misspelt_option_is_not_given_to_the_work(self) -> None:
         task = self.start(lambda task: task.step("pay", self.pay, retrys=1), 0)

@@ -15,7 +15,7 @@ from unittest import mock
 import internals
 import mesh
 from test_drawn_values import COUNT, FIRST
-from test_values import Fee, Kit, Payment
+from test_values import Fee, Kit, Payment, Refund
 
 
 @dataclasses.dataclass
@@ -53,6 +53,11 @@ class Bill:
 @dataclasses.dataclass(frozen=True)
 class Label:
     name: str
+
+
+@dataclasses.dataclass
+class Gift(Payment):
+    pass
 
 
 class States(Kit):
@@ -170,6 +175,11 @@ class UnknownFields(States):
     def test_leave_with_a_replaced_class(self) -> None:
         self.update({"paid": {"sku": "a", "fee": 1}}, Bill, lambda it: Bill(Fee(1)), strict=True).result()
         self.assertEqual({"paid": {"cents": 1}}, self.state())
+
+    def test_the_fields_of_another_subclass_leave_even_if_the_state_is_not_read(self) -> None:
+        for state in (Refund(1, "broken"), Gift(2)):
+            self.start(lambda task, *, state=state: task.set_key_state(state), key="k", strict=True).result()
+        self.assertEqual([{"cents": 2}, Gift(2)], [self.client.key("k", it)["state"] for it in (Any, Payment)])
 
     def test_stay_with_the_members_of_a_set(self) -> None:
         before = [{"at": 1, "name": "b"}, {"at": 2, "name": "a"}]

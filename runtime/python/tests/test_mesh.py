@@ -751,5 +751,17 @@ class Keys(Case):
         self.assertEqual([["a"], "acme"], client.result(run, PATIENCE))
 
 
+class OwnWorkflow(Case):
+    def test_a_step_may_ask_its_own_workflow_unless_it_blocks_the_handler(self):
+        def handler(task):
+            asking = (task.start if task.payload else task.step)("ask", client.ask, task.id, "size", "abc")
+            request = task.request("size")
+            request.reply(len(request.value))
+            return asking.get()
+
+        self.assertEqual(3, self.outcome(handler, True))
+        self.assertRaisesRegex(mesh.NotCompleted, "a handler blocks", client.result, self.submit(False), PATIENCE)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -238,6 +238,13 @@ class Undeclared(Kit):
             self.assertNotIn("warnings", task.get())
 
 
+class PublishedStates(Kit):
+    def test_a_strict_kind_only_warns_of_what_the_json_lacks(self) -> None:
+        task = self.start(lambda task: task.publish(NewAccount(frozen=task.now())), strict=True)
+        task.result()
+        self.assertIn("value.frozen changes its class from datetime to str", task.get()["warnings"][0])
+
+
 class Level2(unittest.TestCase):
     def test_stores_what_release_0_4_stored_and_logs_the_loss(self) -> None:
         peer = Mesh()

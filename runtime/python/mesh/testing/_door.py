@@ -47,6 +47,10 @@ class _Door:
     def answer(self, call: _Call) -> _Answer:
         try:
             return self._route(call)
+        except MeshError as error:
+            if error.code == "no-reply-yet" and error.code in call.refusals:
+                return _Answer(error.status, {"error": error.code, "message": str(error)}, None)
+            raise
         except NotImplementedError as error:
             if self._scheduler.running:
                 self._scheduler.fault = error
@@ -144,7 +148,7 @@ class _Door:
     def _replier(self, task_id: str, sender: tuple[str, str]) -> _Record:
         """Returns the task that has a request now, which may be the next one with this id, or a clean-up."""
         task = self._ledger.find(task_id)
-        cleanup = task.cleanup
+        cleanup = None if self._ledger.acts_as_0_4 and sender in task.signals else task.cleanup
         return cleanup if cleanup and sender not in task.replies and sender in cleanup.senders.values() else task
 
     def _reply(self, query: Json, task_id: str, sender: tuple[str, str]) -> _Answer:
@@ -174,7 +178,7 @@ class _Door:
         sender = (name, query["id"])
         last = old and (old.cleanup or old)
         is_new = not last or sender not in last.signals or (
-            last.end not in ("", "failed") and sender in last.unused_signals())
+            last.end not in ("", "failed") and sender in last.unused_signals() and not self._ledger.acts_as_0_4)
         if not old:
             self._ledger.accept(new)
         elif is_new:

@@ -23,6 +23,7 @@ from .._large import _reference_in
 from .._modes import _finish
 from .._old_releases import _Feature
 from .._run import _Run
+from .._stacks import _exceptions_in
 from .._values import Json, _bytes_of
 from ._unread import _PAYLOAD, _Finding, _place_of, _Type, _UnreadValues
 
@@ -112,8 +113,10 @@ class _DryRun(_Run):
 
     def __init__(self, worker: Worker, claimed: Json, values: dict[str, bytes]) -> None:
         super().__init__(worker.client, claimed, worker._keeper, math.inf)
+        self.acts_as_0_4 = worker._compat.is_0_4
         self._values = values
         self._awaited: Sequence[str] = ()  # by the handler's latest wait
+        self._stack = ""  # of this run's failure
         self._unread = _UnreadValues()
         self._has_new_version = False  # whether the run has taken the new way where the task has no mark
         self._task: _BaseTask | None = None  # once the run has come to the handler
@@ -123,7 +126,7 @@ class _DryRun(_Run):
         end = self._execute(handler, has_begun)
         self._take_note(end)
         if "error" in end:
-            return _Finding(True, str(end["error"]) or "the handler fails")
+            return self._check_failure(end)
         awaited = {_signal_in(it) for it in end.get("waitFor", ()) if _kind_of(it) is _EntryKind.SIGNAL}
         if lost := next((it for it in signals if it not in awaited), None):
             return _Finding(True, f"it waits for the signal '{lost}', which the handler no longer awaits at that point;"
@@ -135,6 +138,19 @@ class _DryRun(_Run):
             self.note_read(_PAYLOAD)
         return self._unread.check(self._values_left_after(end), self._misfit) or (
             self._open_version(signals) if has_begun else self._unreplayed_call())
+
+    def _check_failure(self, end: Json) -> _Finding | None:
+        """Lets a handler fail as it has failed before, once it has met the whole history."""
+        why, history = str(end["error"]) or "the handler fails", self._task._flow.history if self._task else None
+        if end.get("wrongVersion") or not (history and history.is_replayed()):
+            return _Finding(True, why)
+        has_failed = any(it["name"] == _EntryKind.RETRIED.entry() for it in self.claimed.get("steps", [])[-1:])
+        earlier, raised = _exceptions_in(history.text(_EntryKind.STACK.entry())), _exceptions_in(self._stack)
+        if raised and raised <= earlier and (has_failed or history.is_at_end()):
+            return None
+        if has_failed and not earlier:
+            return _Finding(False, f"it has failed without a stack, and a retry would fail, too: {why}")
+        return _Finding(True, why)
 
     def _execute(self, handler: _Handler, has_begun: bool) -> Json:
         """Leaves the handler out if the task has not begun, because the handler may work without steps."""
@@ -215,6 +231,8 @@ class _DryRun(_Run):
             self._has_new_version |= _kind_of(request["name"]) is _EntryKind.VERSION
             if request["name"] == _EntryKind.NOTE.entry():
                 self._awaited = _WaitNote.parse(request.get("value", "")).awaited
+            elif request["name"] == _EntryKind.STACK.entry():
+                self._stack = request["value"]
 
     def upload(self, what: str, data: bytes, despite_loss: bool = False) -> bytes:
         return data

@@ -16,6 +16,7 @@ from .._errors import _describe
 from .._handlers import _Handler
 from .._interceptors import _Interceptors, _interceptors_of
 from .._modes import _finish
+from .._old_releases import _Compat
 from .._run import _Run
 from .._transport import _Answer, _Call
 from .._values import Json, Seconds, _millis, _seconds
@@ -47,7 +48,7 @@ class WorkflowKit:
     """
 
     def __init__(self, *, replay_every_step: bool = False, interceptors: Iterable[Interceptor] = ()) -> None:
-        self._ledger = _Ledger()
+        self._ledger = _Ledger(_Compat.of_environment().is_0_4)
         self._scheduler = _Scheduler(self._ledger, lambda: self.worker._handlers, self._execute, replay_every_step)
         door = _Door(self._ledger, self._scheduler)
         self.client: Client = _KitClient(door)
@@ -137,6 +138,7 @@ class _KitRun(_Run):
         super().__init__(kit.client, claimed, kit.worker._keeper, math.inf)
         self._task = kit._ledger.find(self.id)
         self._kit = kit
+        self.acts_as_0_4 = kit._ledger.acts_as_0_4
         self._chores: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
 
     def execute(self, handler: _Handler) -> Json | None:

@@ -18,6 +18,7 @@ from ._keys import _key_held_for, _Keys
 from ._record import _MONTH, _check_name, _Record, _require, _Stream, _unmodelled
 
 _CLEANUP_WAIT_MILLIS = 600_000
+_KEY_WAIT_MILLIS_OF_0_4 = 60_000
 _MAX_ENTRIES = 25_000
 _MAX_HISTORY_BYTES = 4 << 20
 
@@ -29,7 +30,8 @@ def _conflict(why: str) -> MeshError:
 class _Ledger:
     """All tasks and keys, and the clock. It runs no handler."""
 
-    def __init__(self) -> None:
+    def __init__(self, acts_as_0_4: bool) -> None:
+        self.acts_as_0_4 = acts_as_0_4  # whether all kinds keep the rules of release 0.4
         self.now: float = round(1000 * time.time())
         self.tasks: dict[str, _Record] = {}
         self.open: dict[_Record, None] = {}  # in the order of their turns
@@ -70,7 +72,7 @@ class _Ledger:
                 kept = self.tasks[earlier + suffix] = copy.copy(self.tasks.pop(old.id))
                 kept.id, kept.fields, kept.stream = earlier + suffix, {**old.fields, "id": earlier + suffix}, _Stream()
         last = ended.cleanup or ended
-        unused = last.unused_signals()
+        unused = [] if self.acts_as_0_4 else last.unused_signals()
         new.signals, new.replies = {it: value for it, value in last.signals.items() if it not in unused}, ended.replies
         new.stream.events = ended.stream.events
         self.accept(new)
@@ -122,6 +124,8 @@ class _Ledger:
             if task not in queue:
                 queue.append(task)
                 if task.parent:
+                    has_old_bound = self.acts_as_0_4 and task.key_wait == math.inf
+                    task.key_wait = _KEY_WAIT_MILLIS_OF_0_4 if has_old_bound else task.key_wait
                     task.gives_up_at = self.now + task.key_wait
                 self._end_deadlock(task)
             elif task is not queue[0] and task.parent and task.gives_up_at <= self.now:
@@ -175,9 +179,9 @@ class _Ledger:
                 if sender := task.senders.get(kind.subject(name)):
                     task.replies[sender] = value
             else:
-                if kind is _EntryKind.CHECKPOINTS:
+                if kind is _EntryKind.CHECKPOINTS and not self.acts_as_0_4:
                     task.stream.follow_checkpoints(task.token, task.history.get(name, b""), value)
-                elif kind is _EntryKind.FAILED:
+                elif kind is _EntryKind.FAILED and not self.acts_as_0_4:
                     task.stream.finish(None, kind.subject(name))
                 task.store(name, value)
                 task.stream.complete(task.token, name)
@@ -213,11 +217,12 @@ class _Ledger:
         else:
             has_outrun_cancel = self._commit(task, token) and _EntryKind.CANCELLED.entry() not in task.history
             self._end(task, "completed", _bytes_of(end, "result"), has_outrun_cancel)
-            self._pass_signals_on(task)
+            if not self.acts_as_0_4:
+                self._pass_signals_on(task)
 
     def _commit(self, task: _Record, token: int) -> bool:
         """Returns whether the key has got a new state."""
-        task.stream.conclude(token)
+        task.stream.conclude(token, keeps_text=self.acts_as_0_4)
         state = task.history.get(_EntryKind.NEXT_KEY_STATE.entry())
         self.release_key(task)
         if not task.key or state is None:
@@ -365,7 +370,7 @@ class _Ledger:
         cleanup.payload, cleanup.timers, cleanup.signals = task.payload, task.timers, dict(task.signals)
         cleanup.stopped, cleanup.keyed_results, cleanup.senders = task, set(task.keyed_results), dict(task.senders)
         cleanup.first_signals = task.first_signals
-        cleanup.has_inherited_key = bool(task.key and self.keys.queues[task.key][:1] == [task])
+        cleanup.has_inherited_key = bool(task.key and self.keys.queues[task.key][:1] == [task] and not self.acts_as_0_4)
         cleanup.put_results_before_cancel()
         for child in task.children:
             child.parent = cleanup

@@ -88,9 +88,11 @@ class _Stream:
             if checkpoint != before.get(step) and (mark := self.finish(token, step)):
                 self.saved.setdefault(step, mark[1])
 
-    def conclude(self, token: int) -> None:
-        """Ends the text outside steps, and withdraws that of all steps without a result."""
+    def conclude(self, token: int, keeps_text: bool) -> None:
+        """Ends the text outside steps, and withdraws that of all steps without a result, unless it is kept."""
         self.finish(token, "")
+        if keeps_text:
+            self.unfinished.clear()
         for step in [*self.saved, *self.unfinished]:
             self._withdraw(step)
 
