@@ -1,16 +1,18 @@
 #!/usr/bin/env python3
 """Records the histories that the Java, Python and TypeScript workers of a release write.
 
-    record.py FOLDER    uses a checkout of the release that is already built
+    record.py FOLDER [LANGUAGE...]    uses a checkout of the release that is already built
 
 Each worker runs its language's recorded workflows at a real peer, through a proxy that takes notes.
-The result is the folder COMMIT beside this script; docs/histories.md describes its files. Needs git, a JDK and npm.
+The result is the folder COMMIT beside this script; docs/histories.md describes its files.
+Needs git, a JDK and npm, and a Python with openai-agents, such as the one that .ci/lint installs.
 """
 
 from __future__ import annotations
 
 import contextlib
 import http.client
+import importlib.util
 import json
 import os
 import re
@@ -30,11 +32,12 @@ Json = dict[str, Any]
 
 HERE = Path(__file__).resolve().parent
 RUNTIME = HERE.parent
-JAVA_SOURCE = RUNTIME.parent / "multi-jvm-tests/src/test/java/dev/mesh/recorded/RecordedWorkflows.java"
+JAVA_SOURCES = RUNTIME.parent / "multi-jvm-tests/src/test/java/dev/mesh/recorded"
 PADDING = " " * 262_144
 PATIENCE_SECONDS = 120
 ENDS = ("result", "resultBase64", "error", "permanent", "wrongVersion", "waitFor", "continueAsNew")
-EFFECT = re.compile(r"reply:.*|note:key|note:chunk:\d+:.+")
+EFFECT = re.compile(r"reply:.*|note:key|note:counts|note:chunk:\d+:.+")
+OWN = re.compile(r"note:calls|note:types|(?!mesh\.(now|uuid|random)\.)[^:]+")
 
 
 def wait_for(what: str, read: Callable[[], Any]) -> Any:
@@ -69,7 +72,7 @@ class Peer:
 
     def is_ready(self) -> bool:
         with contextlib.suppress(OSError, RuntimeError):
-            return bool(self.call("GET", "/v1/ready") and self.call("GET", "/v1/upgrade")["level"] >= 2)
+            return bool(self.call("GET", "/v1/ready") and self.call("GET", "/v1/upgrade")["level"] >= 3)
         return False
 
 
@@ -80,37 +83,61 @@ class Notes:
         self.peer = peer
         self.runs: list[Json] = []
         self.values: dict[str, str] = {}
+        self.stored: set[tuple[str, str]] = set()  # the entries that match OWN, each after the id of its task
 
     def open_runs(self, task_id: str) -> list[Json]:
         return [it for it in self.runs if it["claim"]["id"] == task_id and "end" not in it]
 
-    def begin(self, claim: Json) -> None:
+    def history(self, claim: Json) -> list[Json]:
+        page = self.peer.call("GET", f"/v1/tasks/{claim['id']}/steps?token={claim['token']}&from=0")
+        assert not page.get("moreSteps"), f"the history of {claim['id']} has several pages; shorten it"
+        return list(page["steps"])
+
+    def claim(self, claim: Json) -> None:
+        """Notes a real claim with its whole history, also if the worker has cached a part."""
+        if any(it["name"] == "note:cached" for it in claim.get("steps", [])):
+            claim["steps"] = self.history(claim)
+        self.begin(claim, own=[it["name"] for it in claim.get("steps", []) if (claim["id"], it["name"]) in self.stored])
+
+    def begin(self, claim: Json, **fields: Any) -> None:
         assert not claim.get("moreSteps"), f"the history of {claim['id']} has several pages; shorten it"
         for name in re.findall(r"[0-9a-f]{64}-\d+", json.dumps(claim)):
             value = self.peer.read("GET", f"/v1/tasks/{claim['id']}/values/{name}")
             self.values[name] = value.decode().replace(PADDING, "*")
-        self.runs.append({"claim": claim, "works": [], "requests": []})
+        self.runs.append({"claim": claim, **fields, "works": [], "requests": []})
 
     def report(self, task_id: str, report: Json) -> None:
         for run in self.open_runs(task_id):
+            if run["claim"]["token"] != report["token"]:
+                continue
+            self.stored.update((task_id, it["name"]) for it in report.get("steps", []) if OWN.fullmatch(it["name"]))
             run["requests"] += [it for it in report.get("steps", [])
                                 if "task" in it or "timerMillis" in it or EFFECT.fullmatch(it["name"])]
             if end := {name: report[name] for name in ENDS if report.get(name) not in (None, False)}:
                 run["end"] = end
 
     def work(self, step: str) -> None:
-        """Notes the history that a crash would leave now. The step "slow" first lets "quick" end."""
+        """Notes the history that a crash would leave now.
+
+        The step "slow" first lets "quick" end. The step "once" leaves no history, because a crash changes its outcome.
+        """
         claim = self.runs[-1]["claim"]
-
-        def history() -> list[Json]:
-            return list(self.peer.call("GET", f"/v1/tasks/{claim['id']}/steps?token={claim['token']}&from=0")["steps"])
-
+        if step == "crash":
+            return self.crash(claim)
         if step == "slow":
-            wait_for("the step 'quick'", lambda: any(it["name"] == "quick" for it in history()))
-        if (steps := history()) != claim.get("steps", []):
+            wait_for("the step 'quick'", lambda: any(it["name"] == "quick" for it in self.history(claim)))
+        if step != "once" and (steps := self.history(claim)) != claim.get("steps", []):
             self.begin({**claim, "steps": steps})
         for run in self.open_runs(claim["id"]):
             run["works"].append(step)
+
+    def crash(self, claim: Json) -> None:
+        """Takes a task from its worker in the middle of a step, and forgets its runs so far."""
+        self.runs = [it for it in self.runs if it["claim"]["id"] != claim["id"]]
+        self.stored = {it for it in self.stored if it[0] != claim["id"]}
+        self.peer.read("POST", f"/v1/tasks/{claim['id']}/return", {"token": claim["token"]})
+        # Until the next claim, the mesh would still take the step's result.
+        wait_for("the next claim", lambda: self.runs[-1]["claim"]["id"] == claim["id"])
 
     def text(self) -> str:
         assert all("end" in it for it in self.runs), "a run has not ended; record again"
@@ -143,7 +170,7 @@ class Proxy(BaseHTTPRequestHandler):
         headers = {name: it for name, it in self.headers.items() if name.lower() != "host"}
         status, answer_headers, answer = self.notes.peer.send(self.command, self.path, body, headers)
         for claim in json.loads(answer) if path == "/v1/work" and status == 200 else ():
-            self.notes.begin(claim)
+            self.notes.claim(claim)
         self.answer(status, answer_headers, answer)
 
     do_GET = do_POST = do_PUT = do_DELETE = pass_on
@@ -165,7 +192,7 @@ class Caller:
         self.notes = notes
         self.call = notes.peer.call
 
-    def play(self) -> None:
+    def play_04(self) -> None:
         self.run("order", {"customer": "Ada", "cents": 4200}, ("address", {"town": "Tromsø", "floor": 3}), "go")
         self.run("failures", "", "go")
         self.run("flaky", "", "go")
@@ -179,7 +206,56 @@ class Caller:
         self.run("plain", "", "go", "go", afterAny=["flaky", "failures:declined"])
         self.vote()
         for kind in ("booking", "plain"):
-            self.cancel(kind)
+            self.cancel(kind, id=kind + "-cancelled", afterAny=["flaky", "failures:declined"])
+
+    def play_05(self, language: str) -> None:
+        self.run("calls", "", "go", taskHeaders={"user": "ada"})
+        for kind in ("crashed", "rows", "namesakes", "rounds", "strict-rounds"):
+            self.run(kind, "", "go")
+        self.winner()
+        self.cancel("payout", id="till~payout", serialKey="till")
+        self.run("defaults", {"topic": "payload"}, ("ticket", {"topic": "signal"}), "go")
+        for change in ("moved", "copied", "keyed", "field", "listed", "removed"):
+            self.change_state("cart", change)
+        self.run("agent", "", "approved", "go")
+        self.run("agent-state", "", "go")
+        {"java": self.play_java, "python": self.play_python, "typescript": self.play_typescript}[language]()
+
+    def play_java(self) -> None:
+        for kind in ("sets", "contexts", "agent-questions", "agent-failures"):
+            self.run(kind, "", "go")
+        self.await_result(self.submit("agent-broken", ""), "failed")
+
+    def play_python(self) -> None:
+        for kind in ("sets", "branches", "time-outs", "expiry", "shielded", "blocked"):
+            self.run(kind, "", "go")
+        for kind in ("contexts", "stray"):
+            self.run(kind, "")
+        for kind in ("forgotten", "refused"):
+            self.await_result(self.submit(kind, ""), "failed")
+        self.run("model-defaults", {"topic": "payload"}, "go")
+        self.change_state("model", "renamed")
+
+    def play_typescript(self) -> None:
+        for library in ("zod", "valibot"):
+            self.change_state("shapes", library)
+        self.run("branches", "", "go")
+        self.await_wait(self.submit("permit", ""), "signal:go")
+        self.run("mutex", "", "go")
+        self.signal("permit", "go", "now")
+        self.await_result("permit")
+
+    def change_state(self, kind: str, change: str) -> None:
+        """Lets newer code write the state of a key, and older code change that state."""
+        for age in ("newer", "older"):
+            self.run(f"{kind}-{age}", change, id=f"{change}~{age}", serialKey=change)
+
+    def winner(self) -> None:
+        first = self.submit("refresh", "first", id="shop~first", serialKey="shop", serialMode="singleton")
+        self.await_wait(first, "signal:go")
+        self.await_wait(self.submit("winner", ""), "child:mesh.winner")
+        self.signal(first, "go", "now")
+        self.await_result("winner")
 
     def submit(self, kind: str, payload: Any, **fields: Any) -> str:
         task = {"id": kind, "kind": kind, "payload": json.dumps(payload), **fields}
@@ -196,8 +272,9 @@ class Caller:
             runs = [it for it in self.notes.runs if it["claim"]["id"] == task_id]
             awaited = runs[-1].get("end", {}).get("waitFor", []) if runs else []
             history = [it["name"] for it in self.call("GET", f"/v1/tasks/{task_id}/history")["entries"]]
-            return (any(it.startswith(entry) and it not in history for it in awaited)
-                    and self.call("GET", f"/v1/tasks/{task_id}")["status"] == "queued")
+            task = self.call("GET", f"/v1/tasks/{task_id}")
+            assert task["status"] != "failed", task
+            return task["status"] == "queued" and any(it.startswith(entry) and it not in history for it in awaited)
 
         wait_for(f"the wait of '{task_id}' for '{entry}'", is_waiting)
 
@@ -205,22 +282,26 @@ class Caller:
         self.await_wait(task_id, "signal:" + name)
         self.call("POST", f"/v1/tasks/{task_id}/signals/{name}?id=s{len(self.notes.runs)}", value)
 
-    def await_result(self, task_id: str) -> None:
+    def await_result(self, task_id: str, status: str = "completed") -> None:
         task = self.call("GET", f"/v1/tasks/{task_id}?wait=60s")
-        assert task["status"] == "completed", task
+        assert task["status"] == status, task
+
+    def decisions(self) -> Any:
+        with contextlib.suppress(RuntimeError):  # the peer answers 503 while it creates the group of the decisions
+            return self.call("GET", "/v1/decisions?voter=ada")
 
     def vote(self) -> None:
         self.submit("refund", "")
         for name, approves in (("approved", True), ("rejected", False)):
             self.await_wait("refund", "child:" + name)
-            decision = wait_for("a decision", lambda: self.call("GET", "/v1/decisions?voter=ada"))[0]["id"]
+            decision = wait_for("a decision", self.decisions)[0]["id"]
             for voter in ("ada", "bob"):
                 self.call("POST", f"/v1/decisions/{decision}/votes", {"voter": voter, "approve": approves})
         self.signal("refund", "go", "now")
         self.await_result("refund")
 
-    def cancel(self, kind: str) -> None:
-        task_id = self.submit(kind, "", id=kind + "-cancelled", afterAny=["flaky", "failures:declined"])
+    def cancel(self, kind: str, **fields: Any) -> None:
+        task_id = self.submit(kind, "", **fields)
         self.await_wait(task_id, "signal:go")
         self.call("DELETE", f"/v1/tasks/{task_id}")
         self.signal(task_id + ":cleanup", "undo", "now")
@@ -242,26 +323,44 @@ def running(command: list[Any], folder: Path, log: Path) -> Iterator[None]:
             process.kill()
 
 
-def prepare(checkout: Path, work: Path) -> dict[str, list[Any]]:
-    """Joins today's workflows with the release's libraries, and returns the workers' commands."""
-    jars = checkout / "runtime/cli/target/lib/*"
-    subprocess.run(["javac", "-encoding", "UTF-8", "-proc:none", "-cp", jars, "-d", work, JAVA_SOURCE], check=True)
+def prepare_java(checkout: Path, work: Path) -> list[Any]:
+    version = re.findall("<langchain4j.version>(.+?)<", (checkout / "pom.xml").read_text())[0]
+    sdk = list(Path.home().glob(f".m2/repository/dev/langchain4j/*/{version}*/*.jar"))
+    if not sdk:
+        sys.exit(f"~/.m2 lacks LangChain4j {version}; build '{checkout}' with Maven's default repository")
+    path = os.pathsep.join(map(str, [work, checkout / "runtime/cli/target/lib/*",
+                                     checkout / "runtime/langchain4j/target/classes", *sdk]))
+    subprocess.run(["javac", "-encoding", "UTF-8", "-proc:none", "-parameters", "-cp", path, "-d", work,
+                    *JAVA_SOURCES.glob("Recorded*.java")], check=True)
+    return ["java", "-cp", path, "dev.mesh.recorded.RecordedWorker"]
+
+
+def prepare_python(checkout: Path, work: Path) -> list[Any]:
+    if not importlib.util.find_spec("agents"):
+        sys.exit(f"{sys.executable} lacks openai-agents; run .ci/lint, and use target/lint/python/bin/python")
     shutil.copytree(checkout / "runtime/python/mesh", work / "mesh")
-    shutil.copy(RUNTIME / "python/tests/recorded_workflows.py", work)
+    for source in RUNTIME.glob("python/tests/recorded_*.py"):
+        shutil.copy(source, work)
+    return [sys.executable, "-B", "recorded_worker.py"]
+
+
+def prepare_typescript(checkout: Path, work: Path) -> list[Any]:
     package = work / "typescript"
     shutil.copytree(checkout / "runtime/typescript", package, ignore=shutil.ignore_patterns("test", "dist", "node_*"))
     (package / "test").mkdir()
-    shutil.copy(RUNTIME / "typescript/test/recorded-workflows.ts", package / "test")
+    for source in RUNTIME.glob("typescript/test/recorded-*.ts"):
+        shutil.copy(source, package / "test")
     subprocess.run(["npm", "install", "--silent", "--prefer-offline", "--no-audit"], cwd=package, check=True)
-    script = "import('./typescript/dist/test/recorded-workflows.js').then((it) => it.workAt(process.argv[1]))"
-    return {
-        "java": ["java", "-cp", f"{jars}{os.pathsep}.", "dev.mesh.recorded.RecordedWorkflows"],
-        "python": [sys.executable, "-Bc", "import sys, recorded_workflows as it; it.work_at(sys.argv[1])"],
-        "typescript": ["node", "-e", script],
-    }
+    script = "import('./typescript/dist/test/recorded-worker.js').then((it) => it.workAt(process.argv[1]))"
+    return ["node", "-e", script]
 
 
-def record(checkout: Path, work: Path, language: str, worker: list[Any]) -> str:
+# Each function joins today's workflows with the release's library, and returns the worker's command.
+LANGUAGES = {"java": prepare_java, "python": prepare_python, "typescript": prepare_typescript}
+
+
+def record(checkout: Path, work: Path, language: str) -> str:
+    worker = LANGUAGES[language](checkout, work)
     notes = Notes(Peer(free_port()))
     peer = [checkout / "runtime/bin/mesh", "up", "--name=peer", f"--data={work / language}-data",
             f"--port={free_port()}", f"--http={notes.peer.port}"]
@@ -270,24 +369,30 @@ def record(checkout: Path, work: Path, language: str, worker: list[Any]) -> str:
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         wait_for("the start of the peer", notes.peer.is_ready)
         with running([*worker, f"http://127.0.0.1:{proxy.server_port}"], work, work / f"{language}.log"):
-            Caller(notes).play()
+            caller = Caller(notes)
+            caller.play_04()
+            caller.play_05(language)
         proxy.shutdown()
     return notes.text().replace(str(work), "/worker")  # stored failures have stack traces
 
 
 def main(arguments: list[str]) -> None:
-    if len(arguments) != 1 or not list(Path(arguments[0]).glob("runtime/cli/target/lib/mesh-client-*.jar")):
-        sys.exit("usage: record.py FOLDER, with a checkout in which 'mvn -DskipTests package' has run")
+    languages = arguments[1:] or list(LANGUAGES)
+    if not (arguments and set(languages) <= set(LANGUAGES)
+            and list(Path(arguments[0]).glob("runtime/cli/target/lib/mesh-client-*.jar"))):
+        sys.exit("usage: record.py FOLDER [java] [python] [typescript],"
+                 " with a checkout in which 'mvn -DskipTests package' has run")
     checkout = Path(arguments[0]).resolve()
     if subprocess.run(["git", "-C", checkout, "diff", "--quiet", "HEAD"]).returncode:
         sys.exit(f"'{checkout}' differs from its commit; commit the changes, or undo them")
     target = HERE / subprocess.check_output(["git", "-C", checkout, "rev-parse", "HEAD"], text=True)[:8]
-    if target.exists():
-        sys.exit(f"{target} exists; delete it if you mean to replace it")
+    for language in languages:
+        if (file := target / f"{language}.json").exists():
+            sys.exit(f"{file} exists; delete it if you mean to replace it")
     work = Path(tempfile.mkdtemp()).resolve()
     print(f"the logs are in {work}", file=sys.stderr)
-    texts = {language: record(checkout, work, language, it) for language, it in prepare(checkout, work).items()}
-    target.mkdir()
+    texts = {language: record(checkout, work, language) for language in languages}
+    target.mkdir(exist_ok=True)
     for language, text in texts.items():
         (target / f"{language}.json").write_text(text, encoding="utf-8")
     shutil.rmtree(work)

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import enum
-import urllib.request
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from decimal import Decimal
@@ -235,12 +234,3 @@ class Workflows:
         except mesh.Cancelled:
             seen += [self.step(task, "warn"), task.signal("undo")]
         return [*seen, self.step(task, "last")]
-
-
-def work_at(url: str) -> None:
-    """Works for the recorder at a URL."""
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    worker = mesh.Worker(mesh.Client(url), name="python", lease_process=False)
-    for handled, handler in Workflows(lambda step: opener.open(f"{url}/work/{step}").close(), False).handlers():
-        worker.handle(handled)(handler)
-    worker.run()

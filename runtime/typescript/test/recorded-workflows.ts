@@ -5,8 +5,8 @@
  * file with a release, so it uses only the public API.
  */
 
-import { bytes, Cancelled, Client, type Handler, kind, type Kind, NotCompleted, type Pending, PermanentFailure } from "../src/index.js";
-import { type Schema, signal, type Task, TimedOut, Worker } from "../src/index.js";
+import { bytes, Cancelled, type Handler, kind, type Kind, NotCompleted, type Pending, PermanentFailure } from "../src/index.js";
+import { type Schema, signal, type Task, TimedOut, type Worker } from "../src/index.js";
 
 /** Is told when a step begins to work. */
 export type Witness = (step: string) => unknown;
@@ -196,10 +196,4 @@ export function register(worker: Worker, witness: Witness, isNewCode: boolean): 
     .handle(named("refund"), refund)
     .handle(named("booking"), booking)
     .handle("plain", plain);
-}
-
-/** Works for the recorder at a URL. */
-export function workAt(url: string): Promise<void> {
-  const worker = new Worker(new Client(url), { name: "typescript" });
-  return register(worker, (step) => fetch(`${url}/work/${step}`), false).run();
 }

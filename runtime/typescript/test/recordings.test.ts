@@ -4,16 +4,20 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
+import type { Worker } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { execute } from "../src/workflow/execution.js";
 import type { Claimed, End, Run, StepRequest } from "../src/workflow/run.js";
-import { register } from "./recorded-workflows.js";
+import { registerAll } from "./recorded-worker.js";
 
 const RECORDINGS = new URL("../../../recordings/", import.meta.url);
 const PADDING = " ".repeat(262_144);
+/** One run stalls for 10 s, until the worker frees its limiters. */
+const PATIENCE_MILLIS = 60_000;
 
 interface Recorded {
   claim: Claimed;
+  own?: string[];
   works: string[];
   requests: StepRequest[];
   end: End;
@@ -23,14 +27,18 @@ interface Recorded {
 function summary({ works, requests, end }: Recorded): object {
   const { result, resultBase64, error, permanent = false, wrongVersion = false, waitFor, continueAsNew } = end;
   const effects = requests
-    .filter((it) => it.task !== undefined || it.timerMillis !== undefined || /^(reply:.*|note:key|note:chunk:\d+:.+)$/.test(it.name))
+    .filter((it) => it.task !== undefined || it.timerMillis !== undefined || /^(reply:.*|note:key|note:counts|note:chunk:\d+:.+)$/.test(it.name))
     .map(({ name, value, task }) => [name.replace(/chunk:\d+/, "chunk"), value, task?.["kind"], task?.["payload"]]);
   return { works, effects, result, resultBase64, hasFailed: error !== undefined, permanent, wrongVersion, waitFor, continueAsNew };
 }
 
+/** Returns the claim of a run with the entries that today's library has written in place of the release's. */
+function withOwnEntries({ claim, own }: Recorded, written: Map<string, StepRequest>): Claimed {
+  return { ...claim, steps: claim.steps?.flatMap((it) => (own?.includes(it.name) ? (written.get(`${claim.id} ${it.name}`) ?? []) : it)) };
+}
+
 /** Runs a handler once on a mesh in memory, in which nothing else happens. */
-async function replay(claim: Claimed, stored: Record<string, string>): Promise<Recorded> {
-  const works: string[] = [];
+async function replay(worker: Worker, claim: Claimed, stored: Record<string, string>): Promise<Omit<Recorded, "works">> {
   const requests: StepRequest[] = [];
   const values = new Map<string, Uint8Array>(Object.entries(stored).map(([name, it]) => [name, Buffer.from(it.replace("*", PADDING))]));
   const run: Run = {
@@ -48,10 +56,13 @@ async function replay(claim: Claimed, stored: Record<string, string>): Promise<R
     progress: () => {},
     warn: () => {},
   };
-  const { kind, handler } = register(new WorkflowKit().worker, (step) => works.push(step), true).handlers.get(claim.kind)!;
-  const end = await execute(run, kind, handler).report;
-  assert.ok(end);
-  return { claim, works, requests: [...requests, ...end.steps], end };
+  const { kind, handler } = worker.handlers.get(claim.kind)!;
+  const execution = execute(run, kind, handler);
+  const timer = setTimeout(() => execution.abort(), PATIENCE_MILLIS);
+  const end = await execution.report;
+  clearTimeout(timer);
+  assert.ok(end, `the run of '${claim.id}' has not ended`);
+  return { claim, requests: [...requests, ...end.steps], end };
 }
 
 const releases = readdirSync(RECORDINGS).filter((it) => /^[0-9a-f]{8}$/.test(it));
@@ -61,10 +72,19 @@ for (const release of releases) {
     const text = readFileSync(new URL(`${release}/typescript.json`, RECORDINGS), "utf8");
     const { values, runs } = JSON.parse(text) as { values: Record<string, string>; runs: Recorded[] };
     assert.ok(runs.length > 0);
+    const works: string[] = [];
+    const worker = registerAll(new WorkflowKit().worker, (step) => works.push(step), true);
+    const written = new Map<string, StepRequest>(); // by task and entry
     for (const [number, recorded] of runs.entries()) {
-      const replayed = await replay(recorded.claim, values);
-      const where = { number, task: recorded.claim.id };
-      assert.deepEqual({ ...where, ...summary(replayed) }, { ...where, ...summary(recorded) });
+      const check = async (claim: Claimed): Promise<StepRequest[]> => {
+        const replayed = { ...(await replay(worker, claim, values)), works: works.splice(0) };
+        const where = { number, task: claim.id, hasOwnEntries: claim !== recorded.claim };
+        assert.deepEqual({ ...where, ...summary(replayed) }, { ...where, ...summary(recorded) });
+        return replayed.requests;
+      };
+      let sent = await check(recorded.claim);
+      if (recorded.own?.length) sent = await check(withOwnEntries(recorded, written));
+      if (recorded.own) for (const it of sent) written.set(`${recorded.claim.id} ${it.name}`, it);
     }
   });
 }

@@ -3,10 +3,6 @@ package dev.mesh.recorded;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.client.RemoteMesh;
-import dev.mesh.client.worker.RemoteWorker;
-import dev.mesh.client.worker.RemoteWorkflows;
-import dev.mesh.client.worker.WorkerOptions;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskContext;
@@ -21,10 +17,8 @@ import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Request;
 import dev.mesh.workflow.Signal;
 import dev.mesh.workflow.Steps;
-import dev.mesh.workflow.Workflows;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,7 +34,7 @@ import java.util.concurrent.CompletionStage;
  * The workflows whose histories are recorded. Each result shows all that its handler has seen.
  *
  * <p>The recordings need these handlers and class names as they are, so only add new ones. {@code
- * record.py} compiles this file alone against a release, so it uses only the public API.
+ * record.py} compiles this file against a release, so it uses only the public API.
  */
 final class RecordedWorkflows {
   /** Is told when a step begins to work. */
@@ -99,16 +93,6 @@ final class RecordedWorkflows {
   RecordedWorkflows(Witness witness, boolean isNewCode) {
     this.witness = witness;
     this.isNewCode = isNewCode;
-  }
-
-  /** Works for the recorder at a URL. */
-  public static void main(String[] args) {
-    Witness recorder = step -> URI.create(args[0] + "/work/" + step).toURL().openStream().close();
-    RecordedWorkflows all = new RecordedWorkflows(recorder, false);
-    RemoteMesh mesh = RemoteMesh.at(args[0]);
-    Workflows typed = RemoteWorkflows.of(mesh, WorkerOptions.DEFAULT.name("typed"));
-    all.register(typed::handle);
-    RemoteWorker.of(mesh, WorkerOptions.DEFAULT.name("plain")).handle("plain", all.plain());
   }
 
   void register(Registry registry) {

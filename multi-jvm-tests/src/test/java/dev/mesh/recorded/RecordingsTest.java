@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -57,17 +58,46 @@ class RecordingsTest {
   void eachHistoryGoesOnAsInItsRelease(Path release) throws IOException {
     JsonNode file = JSON.readTree(release.resolve("java.json").toFile());
     file.required("runs").required(0);
-    assertAll(file.get("runs").valueStream().map(run -> () -> check(run, file.get("values"))));
+    Map<String, JsonNode> written = new HashMap<>();
+    assertAll(
+        file.get("runs")
+            .valueStream()
+            .map(run -> () -> checkBothWays(run, file.get("values"), written)));
   }
 
-  private static void check(JsonNode recorded, JsonNode values) {
-    Replay replay = new Replay(Reply.of(recorded.get("claim"), Claiming.Run.class).value(), values);
+  /**
+   * Replays a run as it is recorded, and then with today's entries in place of the release's.
+   *
+   * @param written the entries that today's library has written so far, by task and name
+   */
+  private static void checkBothWays(JsonNode run, JsonNode values, Map<String, JsonNode> written) {
+    List<ObjectNode> sent = check(run, run.get("claim"), values);
+    String task = run.at("/claim/id").asText() + " ";
+    List<JsonNode> own = run.path("own").valueStream().toList();
+    if (!own.isEmpty()) {
+      ObjectNode claim = run.get("claim").deepCopy();
+      run.at("/claim/steps")
+          .valueStream()
+          .map(it -> own.contains(it.get("name")) ? written.get(task + it.get("name")) : it)
+          .filter(Objects::nonNull)
+          .forEach(claim.putArray("steps")::add);
+      sent = check(run, claim, values);
+    }
+    if (run.has("own")) {
+      sent.forEach(it -> written.put(task + it.get("name"), it));
+    }
+  }
+
+  /** Returns the requests of the replay. */
+  private static List<ObjectNode> check(JsonNode recorded, JsonNode claimed, JsonNode values) {
+    Replay replay = new Replay(Reply.of(claimed, Claiming.Run.class).value(), values);
     ObjectNode end = replay.run();
-    String claim = recorded.get("claim").toString();
+    String claim = claimed.toString();
     assertEquals(endOf(recorded.get("end")), endOf(end), () -> end.path("error") + " in " + claim);
     assertEquals(recorded.get("works").toString(), JSON.valueToTree(replay.works) + "", claim);
     assertEquals(
         effectsOf(recorded.get("requests").valueStream()), effectsOf(replay.sent.stream()), claim);
+    return replay.sent;
   }
 
   /** Leaves out the words of an error. */
@@ -83,7 +113,9 @@ class RecordingsTest {
             it ->
                 it.has("task")
                     || it.has("timerMillis")
-                    || it.get("name").asText().matches("reply:.*|note:key|note:chunk:\\d+:.+"))
+                    || it.get("name")
+                        .asText()
+                        .matches("reply:.*|note:key|note:counts|note:chunk:\\d+:.+"))
         .map(
             it ->
                 it.get("name").asText().replaceFirst("chunk:\\d+", "chunk")
@@ -115,9 +147,8 @@ class RecordingsTest {
 
     /** Returns the last report. */
     ObjectNode run() {
-      RecordedWorkflows workflows = new RecordedWorkflows(works::add, true);
-      workflows.register(this);
-      handlers.put("plain", workflows.plain());
+      RecordedWorker.register(this, works::add, true);
+      handlers.put("plain", new RecordedWorkflows(works::add, true).plain());
       TaskClaims.Claimed task = claim.task();
       RunInput input =
           new RunInput(
