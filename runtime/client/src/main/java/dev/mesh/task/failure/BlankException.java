@@ -20,7 +20,8 @@ import java.util.function.Function;
 /**
  * Creates an exception without its constructors, and sets its closed fields. It makes up a stream
  * with that one object, whose fields hold their own keys, and swaps each key for its value while
- * the stream is read. No byte of the stream comes from an entry, except for primitive values.
+ * the stream is read. No byte of the stream comes from an entry, except for primitive values. So
+ * the {@link JvmFilter} is asked only for a class whose own code the stream would run.
  *
  * <p>Two fields are added. The first hands over the new exception, so that its causes can refer to
  * it. The last marks the end of the closed fields. The caller sets the open ones, so it does no
@@ -46,6 +47,9 @@ final class BlankException extends ObjectInputStream {
     for (Level level : fields.closed()) {
       classes.put(level.type().getName(), level.type());
       level.fields().forEach((key, field) -> fieldTypes.put(key, field.getType()));
+    }
+    if (ExceptionFields.hasReadingCode(fields.type())) {
+      JvmFilter.of(this).checkClass(fields.type());
     }
     setObjectInputFilter(any -> ObjectInputFilter.Status.ALLOWED);
     enableResolveObject(true);

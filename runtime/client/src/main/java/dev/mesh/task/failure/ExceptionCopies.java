@@ -76,7 +76,8 @@ final class ExceptionCopies {
    * Reads a copy from base64. Returns empty for a copy that 0.3 could not read either: it is too
    * deep, names a class that is not allowed, or has null for a value in a place that takes none.
    *
-   * @throws UnreadableFailure if a class is missing, or cannot hold what is stored
+   * @throws UnreadableFailure if a class is missing, cannot hold what is stored, or is rejected by
+   *     the {@link JvmFilter}
    */
   static Optional<Throwable> read(String base64, ClassFinder classes) {
     try {
@@ -94,7 +95,9 @@ final class ExceptionCopies {
     try (in) {
       return Optional.of((Throwable) in.readObject());
     } catch (IOException | RuntimeException e) {
-      if (in.hasAdaptedCopy) {
+      if (e.getCause() instanceof UnreadableFailure ofFilter) {
+        throw ofFilter;
+      } else if (in.hasAdaptedCopy) {
         return read(copy, classes); // once for each changed class
       } else if (in.hasRejected || (!in.hasNewField && isFromNull(e))) {
         return Optional.empty();
@@ -168,6 +171,7 @@ final class ExceptionCopies {
   private static final class Reader extends ObjectInputStream {
     private final byte[] copy;
     private final ClassFinder classes;
+    private final JvmFilter jvmFilter;
     private boolean hasAdaptedCopy;
     private boolean hasRejected;
     private boolean hasNewField;
@@ -176,6 +180,7 @@ final class ExceptionCopies {
       super(new ByteArrayInputStream(copy));
       this.copy = copy;
       this.classes = classes;
+      this.jvmFilter = JvmFilter.of(this);
       setObjectInputFilter(this::check);
       enableResolveObject(true);
     }
@@ -186,6 +191,7 @@ final class ExceptionCopies {
         return Optional.ofNullable(it.value());
       } else if (value instanceof RecordCopy it) {
         Class<?> kind = classes.find(it.type()).asSubclass(Record.class);
+        jvmFilter.checkClass(kind);
         hasNewField |= kind.getRecordComponents().length > it.components().size();
         return it.create(kind);
       }
@@ -195,6 +201,9 @@ final class ExceptionCopies {
     private ObjectInputFilter.Status check(ObjectInputFilter.FilterInfo next) {
       boolean isSmall = next.depth() <= MAX_DEPTH && next.arrayLength() <= MAX_BYTES;
       hasRejected |= !isSmall || (next.serialClass() != null && !isAllowed(next.serialClass()));
+      if (!hasRejected) {
+        jvmFilter.check(next);
+      }
       return hasRejected ? ObjectInputFilter.Status.REJECTED : ObjectInputFilter.Status.ALLOWED;
     }
 

@@ -80,6 +80,14 @@ record ExceptionFields(Class<?> type, List<Level> closed, Map<String, Field> ope
         || declares(field.getDeclaringClass(), "readResolve");
   }
 
+  /** Returns whether deserializing a class runs code from outside the module {@code java.base}. */
+  static boolean hasReadingCode(Class<?> type) {
+    return !type.getModule().equals(Object.class.getModule())
+        && (Stream.of("readObject", "readObjectNoData", "readResolve")
+                .anyMatch(it -> declares(type, it))
+            || hasReadingCode(type.getSuperclass()));
+  }
+
   static boolean declares(Class<?> type, String method) {
     return Stream.of(type.getDeclaredMethods()).anyMatch(it -> it.getName().equals(method));
   }

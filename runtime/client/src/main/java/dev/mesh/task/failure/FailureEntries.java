@@ -119,18 +119,49 @@ public final class FailureEntries {
    */
   public static Throwable read(Bytes entry, ClassLoader loader) {
     ClassFinder classes = ClassFinder.startingWith(loader);
-    JsonNode json;
-    try {
-      json = JsonValues.read(entry, JsonNode.class);
-    } catch (IllegalArgumentException e) {
-      throw new UnreadableFailure(e.getMessage(), e);
-    }
+    JsonNode json = parse(entry);
     if (json.has("data")) {
       return ValueReader.read(json.get("data"), classes);
     }
     return Optional.ofNullable(json.path("java").textValue())
         .flatMap(it -> ExceptionCopies.read(it, classes))
         .orElseGet(() -> fromMessage(json, classes));
+  }
+
+  /**
+   * Rebuilds the failure that the worker of another task has written. No library passes on the form
+   * of 0.3, so a serialized copy is never read here.
+   *
+   * @param isOfSameTeam false refuses each class that would run deserialization code of its own
+   * @throws UnreadableFailure as {@link #read} does
+   */
+  public static Throwable readOfChild(Bytes entry, ClassLoader loader, boolean isOfSameTeam) {
+    ClassFinder all = ClassFinder.startingWith(loader);
+    ClassFinder classes =
+        name -> {
+          Class<?> type = all.find(name);
+          if (!isOfSameTeam
+              && Throwable.class.isAssignableFrom(type)
+              && ExceptionFields.hasReadingCode(type)) {
+            throw new UnreadableFailure("%s has its own deserialization".formatted(name));
+          }
+          return type;
+        };
+    JsonNode json = parse(entry);
+    if (json.has("data")) {
+      return ValueReader.read(json.get("data"), classes);
+    } else if (json.has("java")) {
+      throw new UnreadableFailure("it is a serialized object");
+    }
+    return fromMessage(json, classes);
+  }
+
+  private static JsonNode parse(Bytes entry) {
+    try {
+      return JsonValues.read(entry, JsonNode.class);
+    } catch (IllegalArgumentException e) {
+      throw new UnreadableFailure(e.getMessage(), e);
+    }
   }
 
   /** Reads an entry from which no run has ever got more than the message. */

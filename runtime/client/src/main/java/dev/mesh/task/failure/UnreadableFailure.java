@@ -4,12 +4,23 @@ package dev.mesh.task.failure;
 public final class UnreadableFailure extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
+  private final String remedy;
+
   UnreadableFailure(String why) {
-    super(why);
+    this(why, null);
   }
 
   UnreadableFailure(String why, Throwable cause) {
+    this(why, "restore that class as it was", cause);
+  }
+
+  UnreadableFailure(String why, String remedy, Throwable cause) {
     super(why, cause);
+    this.remedy = remedy;
+  }
+
+  public String remedy() {
+    return remedy;
   }
 
   static UnreadableFailure missingField(String type, String field) {

@@ -29,6 +29,10 @@ import java.util.stream.Stream;
  */
 final class ValueReader {
   private final ClassFinder classes;
+
+  /** Whether a container lacks its lost items. Otherwise it has null in their places. */
+  private final boolean dropsLostItems;
+
   private final Map<Integer, JsonNode> numbered = new HashMap<>();
   private final IdentityHashMap<JsonNode, Object> objects = new IdentityHashMap<>();
 
@@ -37,7 +41,8 @@ final class ValueReader {
 
   private int depth;
 
-  private ValueReader(ClassFinder classes) {
+  private ValueReader(ClassFinder classes, boolean dropsLostItems) {
+    this.dropsLostItems = dropsLostItems;
     this.classes = classes;
   }
 
@@ -47,9 +52,30 @@ final class ValueReader {
    * @throws UnreadableFailure if these classes cannot hold all that the tree has
    */
   static Throwable read(JsonNode tree, ClassFinder classes) {
-    ValueReader reader = new ValueReader(classes);
-    reader.index(tree);
-    if (reader.read(tree) instanceof Throwable failure) {
+    ValueReader reader = new ValueReader(classes, false);
+    Throwable failure = reader.readTop(tree);
+    // A class may build its message from a list, as Jackson's errors do from their path.
+    return reader.lost == 0 || reader.hasAllMessages()
+        ? failure
+        : new ValueReader(classes, true).readTop(tree);
+  }
+
+  private boolean hasAllMessages() {
+    try {
+      for (Object it : objects.values()) {
+        if (it instanceof Throwable failure) {
+          String unused = failure.getMessage();
+        }
+      }
+      return true;
+    } catch (RuntimeException fromLostValue) {
+      return false;
+    }
+  }
+
+  private Throwable readTop(JsonNode tree) {
+    index(tree);
+    if (read(tree) instanceof Throwable failure) {
       return failure;
     }
     throw new UnreadableFailure("its class cannot do without the values that are not stored");
@@ -213,7 +239,7 @@ final class ValueReader {
   }
 
   private Object array(Class<?> type, JsonNode node) {
-    JsonNode items = node.path("items");
+    List<JsonNode> items = itemsOf(node, 1);
     Object array = Array.newInstance(type.getComponentType(), items.size());
     objects.put(node, array);
     for (int i = 0; i < items.size(); i++) {
@@ -227,8 +253,21 @@ final class ValueReader {
         kind.create().apply(node.has("argument") ? read(node.get("argument")) : null);
     objects.put(node, node.has("readOnly") ? Containers.readOnly(container) : container);
     List<Object> items = new ArrayList<>();
-    node.path("items").forEach(it -> items.add(read(it)));
+    itemsOf(node, container instanceof Map ? 2 : 1).forEach(it -> items.add(read(it)));
     Containers.fill(container, items);
     return objects.get(node);
+  }
+
+  /** Returns the nodes in a container, which has {@code width} of them for each item. */
+  private List<JsonNode> itemsOf(JsonNode container, int width) {
+    List<JsonNode> all = container.path("items").valueStream().toList();
+    List<JsonNode> kept = new ArrayList<>();
+    for (int i = 0; i < all.size(); i += width) {
+      List<JsonNode> item = all.subList(i, i + width);
+      if (!dropsLostItems || item.stream().noneMatch(it -> it.has("lost"))) {
+        kept.addAll(item);
+      }
+    }
+    return kept;
   }
 }

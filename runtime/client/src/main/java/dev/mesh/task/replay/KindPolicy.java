@@ -3,6 +3,7 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Backoff;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.RelayedFailure;
@@ -78,15 +79,27 @@ record KindPolicy(Kind<?, ?> kind) {
   }
 
   /** Returns the exception of a failed child, if the history has it and this code knows it. */
-  static Optional<Throwable> causeOf(String child, RunHistory history, ClassLoader loader) {
+  Optional<Throwable> causeOf(String child, RunHistory history, ClassLoader loader) {
+    boolean isOfSameTeam =
+        history
+            .find(EntryKind.START.entry(child))
+            .map(it -> teamOf(Started.Child.of(it.value()).check()))
+            .equals(Optional.of(teamOf(kind.name())));
     int ended = history.positionOf(EntryKind.ENDED.entry(child));
     try {
       return history
           .find(EntryKind.CAUSE.entry(child))
           .filter(it -> it.position() == ended - 1)
-          .map(it -> FailureEntries.read(it.value(), loader));
+          .map(it -> FailureEntries.readOfChild(it.value(), loader, isOfSameTeam));
     } catch (UnreadableFailure ofOtherProgram) {
       return Optional.empty();
     }
+  }
+
+  /**
+   * Returns the beginning of a kind that may name a team, like {@code billing.}; or an empty text.
+   */
+  private static String teamOf(String kind) {
+    return kind.substring(0, kind.indexOf('.') + 1);
   }
 }

@@ -56,7 +56,7 @@ final class StoredFailures {
     }
     Optional<Throwable> cause =
         rules.get().passesExceptions()
-            ? KindPolicy.causeOf(name, history, loader)
+            ? rules.get().policy().orElseThrow().causeOf(name, history, loader)
             : Optional.empty();
     return cause.orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why));
   }
@@ -109,8 +109,8 @@ final class StoredFailures {
       return FailureEntries.read(entry, loader);
     } catch (UnreadableFailure e) {
       throw end.wrongVersion(
-          "an earlier run has got a failure from '%s', which this code cannot create again: %s; restore that class as it was, and retry this task"
-              .formatted(step, e.getMessage()));
+          "an earlier run has got a failure from '%s', which this code cannot create again: %s; %s, and retry this task"
+              .formatted(step, e.getMessage(), e.remedy()));
     }
   }
 

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.json.JsonValues;
 import dev.mesh.json.MeshJson;
@@ -289,6 +291,22 @@ class FailureEntriesTest {
       assertEquals(Shapes.of(failure), Shapes.of(read(entry)));
     } finally {
       MeshJson.useDefault();
+    }
+  }
+
+  @Test
+  void theCopyOfAnErrorOfJacksonHasAMessage() {
+    for (String json : List.of("{\"must\":1,\"may\":2}", "{\"must\":[", "[]", "{}")) {
+      JacksonException error =
+          assertThrows(
+              JacksonException.class, () -> new ObjectMapper().readValue(json, Strict.class));
+      for (Throwable it :
+          List.of(
+              read(copy(error).entry()),
+              read(copy(new IOException("outer", error)).entry()).getCause())) {
+        assertEquals(error.getClass(), it.getClass());
+        assertTrue(it.getMessage().startsWith(error.getOriginalMessage()), it.getMessage());
+      }
     }
   }
 }
