@@ -2,6 +2,7 @@ package dev.mesh.testkit.workflow;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
@@ -61,6 +62,11 @@ final class DryRun implements RunHost {
   /** Whether the run has taken the new way at a version that the task has no mark of. */
   private volatile boolean hasNewVersion;
 
+  /** The note with the stack of the handler's exception, if this run has made one. */
+  private volatile Optional<Bytes> stack = Optional.empty();
+
+  private Compat compat = Compat.RELEASE_05;
+
   DryRun(Claiming.Run claim, Map<String, Bytes> values, Interceptors interceptors) {
     this.interceptors = interceptors;
     this.claim = claim;
@@ -80,6 +86,12 @@ final class DryRun implements RunHost {
     this.run = new HandlerRun(input, this);
   }
 
+  /** Chooses the release whose behaviour the handler gets, and returns this run. */
+  DryRun with(Compat chosen) {
+    compat = chosen;
+    return this;
+  }
+
   /**
    * Returns nothing if the task would go on with this handler.
    *
@@ -92,10 +104,13 @@ final class DryRun implements RunHost {
     Optional<RunOutput> end =
         (hasBegun ? Optional.of(handler) : reader).map(run::run).filter(any -> !run.isStopped());
     Outcome outcome = end.map(RunOutput::outcome).orElse(Outcome.STEP);
-    if (outcome.isFailure() || outcome == Outcome.WRONG_VERSION) {
+    end.ifPresent(it -> store(it.requests()));
+    if (outcome.isFailure() && hasBegun && run.hasMetWholeHistory()) {
+      return judgeFailure(end.orElseThrow().output().asUtf8());
+    } else if (outcome.isFailure() || outcome == Outcome.WRONG_VERSION) {
       return Finding.stop(end.orElseThrow().output().asUtf8());
     } else if (end.isPresent()) {
-      store(end.get().requests());
+
       awaited =
           outcome == Outcome.SUSPENDED
               ? History.Wait.fromBytes(end.get().output()).entries()
@@ -105,6 +120,29 @@ final class DryRun implements RunHost {
         .flatMap(Finding::stop)
         .or(() -> unread.check(valuesLeftAfter(outcome)))
         .or(() -> hasBegun ? openVersion(signals) : unreplayedCall());
+  }
+
+  /** Lets a failure pass if the task has had it before, because the code has not caused it. */
+  private Optional<Finding> judgeFailure(String error) {
+    List<Claiming.Entry> entries = claim.steps();
+    boolean hasFailed =
+        !entries.isEmpty() && EntryKind.RETRIED.matches(entries.get(entries.size() - 1).name());
+    Optional<String> before =
+        entries.stream()
+            .filter(it -> EntryKind.STACK.matches(it.name()))
+            .findFirst()
+            .flatMap(it -> firstLineOf(it.value()));
+    Optional<String> now = stack.flatMap(DryRun::firstLineOf);
+    if ((hasFailed && run.hasThrownFailureOfCall()) || (now.isPresent() && now.equals(before))) {
+      return Optional.empty();
+    }
+    return hasFailed && (before.isEmpty() || now.isEmpty())
+        ? Finding.doubt("it would fail again, perhaps as before: " + error)
+        : Finding.stop(error);
+  }
+
+  private static Optional<String> firstLineOf(Bytes stack) {
+    return stack.asUtf8().lines().findFirst();
   }
 
   /** An export lacks the wait that a signal has just ended, and a version depends on that wait. */
@@ -219,6 +257,8 @@ final class DryRun implements RunHost {
           awaited = WaitNote.fromBytes(it.value()).awaited();
         } else if (EntryKind.VERSION.matches(it.name())) {
           hasNewVersion = true;
+        } else if (EntryKind.STACK.matches(it.name())) {
+          stack = Optional.of(it.value());
         }
       }
     }
@@ -246,6 +286,11 @@ final class DryRun implements RunHost {
 
   @Override
   public void later(long millis, Runnable action) {}
+
+  @Override
+  public Compat compat() {
+    return compat;
+  }
 
   @Override
   public int level() {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.json.runs.Claiming;
@@ -57,14 +58,16 @@ final class ExportReplay {
 
   private final Path file;
   private final KitWorker worker;
+  private final Compat compat;
   private final Map<String, Bytes> values = new HashMap<>();
   private final Findings stopped = new Findings();
   private final Findings unchecked = new Findings();
   private int tasks;
 
-  ExportReplay(Path file, KitWorker worker) {
+  ExportReplay(Path file, KitWorker worker, Compat compat) {
     this.file = file;
     this.worker = worker;
+    this.compat = compat;
   }
 
   /** Throws if any task would stop. */
@@ -129,6 +132,7 @@ final class ExportReplay {
         handler.isEmpty()
             ? Finding.stop("its kind has no handler; register one, or export only other kinds")
             : new DryRun(claim, values, worker.interceptorsOf(claim.task().kind()))
+                .with(compat)
                 .check(handler.get(), line.path("begun").asBoolean(), signals);
     values.clear();
     tasks++;

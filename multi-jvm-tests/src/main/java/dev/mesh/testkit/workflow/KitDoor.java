@@ -110,7 +110,9 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
     kit.call(kit.signalOf(id, name, Optional.of(requestId), value));
     return () ->
         SignalCalls.replyIn(
-            kit.call(number -> new Call.GetReply(number, id, name, requestId, 0)), requestId);
+            kit.call(number -> new Call.GetReply(number, id, name, requestId, 0)),
+            requestId,
+            ledger.compat());
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.Desk;
@@ -45,6 +46,7 @@ class KitLedger {
   private final HeapRows rows = new HeapRows();
   private final DeskSettings settings;
   private final Map<String, KindRetention> declared = new HashMap<>();
+  private final Compat compat = Compat.chosenIn(System.getenv()).orElse(Compat.RELEASE_05);
   private LedgerState state = new LedgerState(rows);
   private Desk desk;
   private long nowMillis;
@@ -80,6 +82,11 @@ class KitLedger {
   /** Returns the feature level of the mesh. Tests of the kit also choose that of release 0.3. */
   int level() {
     return Build.LATEST_LEVEL;
+  }
+
+  /** Returns the release whose behaviour handlers and callers get. */
+  Compat compat() {
+    return compat;
   }
 
   /**
@@ -159,6 +166,12 @@ class KitLedger {
   final void declare(KindRetention retention) {
     if (!retention.equals(declared.put(retention.kind(), retention))) {
       call(number -> new Call.SetRetention(number, retention));
+    }
+  }
+
+  final void declareCompat(String kind) {
+    if (state.compat().contains(kind) != (compat() == Compat.RELEASE_04)) {
+      LedgerClient.accepted(call(number -> new Call.SetCompat(number, kind, compat())));
     }
   }
 

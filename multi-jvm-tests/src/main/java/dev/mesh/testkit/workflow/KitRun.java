@@ -2,6 +2,7 @@ package dev.mesh.testkit.workflow;
 
 import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.History;
@@ -163,6 +164,16 @@ final class KitRun implements RunHost {
   @Override
   public Bytes getValue(LargeValue value) {
     return ledger.getValue(value);
+  }
+
+  @Override
+  public Compat compat() {
+    return ledger.compat();
+  }
+
+  @Override
+  public void declareCompat() {
+    ledger.declareCompat(kind);
   }
 
   @Override

@@ -134,7 +134,7 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
    */
   public ReplayResult replay(Path export) {
     try {
-      return new ExportReplay(export, worker).run();
+      return new ExportReplay(export, worker, ledger.compat()).run();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

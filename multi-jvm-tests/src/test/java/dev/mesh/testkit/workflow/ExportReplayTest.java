@@ -10,8 +10,9 @@ import dev.mesh.cli.Main;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.cli.node.MeshNode;
 import dev.mesh.client.worker.RemoteWorkflows;
-import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.directory.Build;
 import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.workflow.Handler;
 import dev.mesh.workflow.Kind;
@@ -83,7 +84,7 @@ class ExportReplayTest {
             Ports.free());
     peer = MeshNode.start(MeshNode.configuration(ConfigFactory.parseMap(settings)));
     peer.mesh().orElseThrow().ready().toCompletableFuture().join();
-    awaitOutput("upgrade --json", "\"level\":" + Behaviour.LATE_RESULTS.level());
+    awaitOutput("upgrade --json", "\"level\":" + Build.LATEST_LEVEL);
     try (Workflows worker = RemoteWorkflows.at(peer.url())) {
       worker.handle(ORDER, order("pay", "go"));
       worker.start(ORDER.task(LARGE).id("large"));
@@ -163,6 +164,41 @@ class ExportReplayTest {
     Path all = folder.resolve("all.jsonl");
     run(0, "export --failed --kind order", all.toString());
     assertEquals(6, replay(all, ORDER, order("pay", "go")));
+  }
+
+  private static Handler<String, String> saga(String complaint) {
+    return (way, steps) -> {
+      try {
+        return steps.step("pay", String.class, () -> effect("failed"));
+      } catch (PermanentFailure e) {
+        steps.step("undo", EFFECTS::incrementAndGet);
+        throw way.equals("same") ? e : new PermanentFailure(complaint);
+      }
+    };
+  }
+
+  @Test
+  void aFailedTaskPassesIfItFailsAsBefore() {
+    Kind<String, String> kind = Kind.of("saga", String.class, String.class);
+    try (Workflows worker = RemoteWorkflows.at(peer.url())) {
+      worker.handle(kind, saga("not paid"));
+      for (String way : List.of("same", "own")) {
+        assertThrows(TasksException.class, worker.start(kind.task(way))::result);
+      }
+    }
+    Path file = folder.resolve("sagas.jsonl");
+    run(0, "export --failed --kind saga", file.toString());
+    assertEquals(2, replay(file, kind, saga("not paid")));
+
+    String other =
+        assertThrows(AssertionError.class, () -> replay(file, kind, saga("a bug"))).getMessage();
+    assertTrue(other.startsWith("1 of 2"), other);
+    Handler<String, String> early =
+        (way, steps) -> {
+          throw new PermanentFailure("not paid");
+        };
+    String both = assertThrows(AssertionError.class, () -> replay(file, kind, early)).getMessage();
+    assertTrue(both.startsWith("2 of 2"), both);
   }
 
   @Test

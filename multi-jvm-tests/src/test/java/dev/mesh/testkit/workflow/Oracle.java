@@ -2,6 +2,7 @@ package dev.mesh.testkit.workflow;
 
 import static dev.mesh.testkit.workflow.Interpreter.CANCELLED;
 
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.testkit.workflow.Op.Flag;
 import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.testkit.workflow.Story.End;
@@ -324,6 +325,7 @@ final class Oracle {
   /** From level 3 on, the failure of a child ends its parent at once. */
   private boolean mayHaveDeadChild(Run run) {
     return plan.level() > 2
+        && plan.compat() != Compat.RELEASE_04
         && run.all(Saw.class)
             .filter(it -> run.thrown.equals(Optional.of(it.outcome())))
             .flatMap(it -> it.awaited().stream())

@@ -34,6 +34,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.MDC;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -43,6 +45,7 @@ import reactor.core.publisher.Mono;
  */
 class OrdinaryCodeTest extends KitFixture {
   private static final Kind<Void, Object> JOB = Kind.of("job", Void.class, Object.class).retries(3);
+  private static final Kind<String, String> COPY = Kind.of("copy", String.class, String.class);
   private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
 
   private final KillingLedger ledger = new KillingLedger();
@@ -131,24 +134,22 @@ class OrdinaryCodeTest extends KitFixture {
   }
 
   @Test
-  void aValueObjectTellsCallsApartAndAnIndexIntoAnotherListWarns() {
+  void aValueObjectTellsCallsApart() {
     TaskHandle<Object> task =
         start(
             (none, steps) -> {
               List<String> users = runs.get() == 1 ? List.of("ada", "bob") : List.of("bob", "ada");
               List<String> got = new ArrayList<>();
               for (int i = 0; i < users.size(); i++) {
-                int index = i;
+
                 Email email = new Email(users.get(i));
                 got.add(steps.step("value", String.class, () -> email.address));
-                steps.step("indexed", String.class, () -> users.get(index));
               }
               steps.sleep(HOUR);
               return got;
             });
     assertEquals(List.of("bob", "ada"), task.result());
-    assertEquals(1, task.view().warnings().size());
-    assertContains("'indexed' has other arguments", task.view().warnings().get(0));
+    assertEquals(List.of(), task.view().warnings());
   }
 
   @Test
@@ -181,7 +182,53 @@ class OrdinaryCodeTest extends KitFixture {
               return seen;
             });
     assertEquals(List.of(1, 2, 3, 4, 5), task.result());
-    assertContains("'poll' has other arguments", task.view().warnings().toString());
+    assertEquals(List.of(), task.view().warnings());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 4, 5})
+  void aLoopWithAChildMayRotateItsHosts(int hosts) {
+    AtomicInteger picks = new AtomicInteger();
+    AtomicInteger polls = new AtomicInteger();
+    kit.workflows().handle(COPY, (text, steps) -> text);
+    TaskHandle<Object> task =
+        start(
+            (none, steps) -> {
+              StringBuilder seen = new StringBuilder();
+              for (int i = 0; i < 7; i++) {
+                int host = picks.getAndIncrement() % hosts;
+                int page =
+                    steps.step("poll", Integer.class, () -> host < 0 ? 0 : polls.incrementAndGet());
+                seen.append(steps.start("keep", COPY.task("" + page)).get());
+              }
+              return seen.toString();
+            });
+    assertEquals("1234567", task.result());
+    assertEquals(List.of(), task.view().warnings());
+  }
+
+  /** Starts a loop with a step and a child for each user, whose order changes in one run. */
+  private TaskHandle<Object> startLoopThatTurnsIn(int run) {
+    kit.workflows().handle(COPY, (text, steps) -> text);
+    return start(
+        (none, steps) -> {
+          List<String> got = new ArrayList<>();
+          for (String user : runs.get() < run ? List.of("ada", "bob") : List.of("bob", "ada")) {
+            got.add(steps.start("mail", COPY.task(tokenOf(steps, user))).get());
+          }
+          return got;
+        });
+  }
+
+  @Test
+  void aFinishedLoopWithChildrenMayChangeItsOrder() {
+    assertEquals(List.of("bob:bob", "ada:ada"), startLoopThatTurnsIn(3).result());
+  }
+
+  @Test
+  void aSwapThatReachesAChildStopsTheTask() {
+    startLoopThatTurnsIn(2);
+    assertContains("calls named 'token' in another order", error("t"));
   }
 
   @Test
@@ -229,7 +276,7 @@ class OrdinaryCodeTest extends KitFixture {
               return seen;
             });
     assertEquals(all, task.result());
-    assertContains("too many calls to note", task.view().warnings().toString());
+    assertEquals(List.of(), task.view().warnings());
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.mesh.testkit.workflow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.json.MeshJson;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.history.CachedPart;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -83,6 +84,7 @@ final class Play extends KitLedger {
       Optional<Api.Policy> typed,
       boolean isSticky,
       int level,
+      Compat compat,
       boolean isForgetful,
       boolean replaysEveryStep) {}
 
@@ -146,6 +148,11 @@ final class Play extends KitLedger {
   @Override
   int level() {
     return plan.level();
+  }
+
+  @Override
+  Compat compat() {
+    return plan.compat();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.testkit.workflow.Op.Flag;
 
 /** The manual's promises to the handlers of a play, with or without a typed kind. */
@@ -25,7 +26,7 @@ record Promises(Play.Plan plan) {
 
   /** Returns whether a stream keeps the text before a checkpoint, and none of a failed step. */
   boolean hasExactStreams() {
-    return Behaviour.TEXT_THAT_COUNTS.isAt(plan.level());
+    return Behaviour.TEXT_THAT_COUNTS.isAt(plan.level()) && plan.compat() != Compat.RELEASE_04;
   }
 
   int retriesOf(Op step) {

@@ -124,7 +124,8 @@ final class Replays {
         SuiteRun.largeValuesIn(history)
             .distinct()
             .collect(Collectors.toMap(LargeValue::name, play::getValue));
-    DryRun run = new DryRun(claimOf(task.id(), stored), values, new Interceptors());
+    DryRun run =
+        new DryRun(claimOf(task.id(), stored), values, new Interceptors()).with(play.compat());
     List<Exception> failures = new ArrayList<>();
     // The play may be inside a handler, and a replay interrupts its thread.
     Optional<Finding> finding =

@@ -3,6 +3,7 @@ package dev.mesh.testkit.workflow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.testkit.workflow.Play.Disturbance;
 import dev.mesh.testkit.workflow.Play.Plan;
 import dev.mesh.testkit.workflow.Programs.Deploy;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Plays each random program undisturbed, and then with disturbances and deploys at random points.
  * The {@link Oracle} judges each play. Half of the seeds have typed kinds, and each seed plays at
- * all three feature levels.
+ * all feature levels, and with {@code MESH_COMPAT=0.4}.
  *
  * <p>{@code mesh.sim.seeds} sets the number of seeds, and {@code mesh.sim.factor} multiplies it;
  * {@code mesh.sim.seed} runs only one.
@@ -36,6 +37,10 @@ class WorkflowSimulationTest {
 
   /** The plays from this one on have an operator. */
   private static final int FIRST_RERUN = 8;
+
+  /** The levels of the plays whose mesh has peers of an earlier release. */
+  private static final Map<Integer, Integer> OLD_LEVELS =
+      Map.of(1, Build.BASE_LEVEL, 5, Build.LEVEL_2, 7, Build.LEVEL_3);
 
   private static final Disturbance[] ACCIDENTS =
       EnumSet.complementOf(EnumSet.of(Disturbance.RERUN)).toArray(Disturbance[]::new);
@@ -123,7 +128,7 @@ class WorkflowSimulationTest {
         isForJava && seed % 8 < 4 ? Optional.of(policy(random)) : Optional.empty();
     Programs programs =
         new Programs(random, isForJava, typed.isPresent(), isForJava && seed % 5 == 1);
-    int level = isForJava ? Build.LEVEL_3 : Build.LEVEL_2;
+    int level = isForJava ? Build.LATEST_LEVEL : Build.LEVEL_2;
     List<Op> program = programs.program();
     boolean isSticky = random.nextBoolean();
     List<Play> plays = new ArrayList<>();
@@ -137,6 +142,7 @@ class WorkflowSimulationTest {
                 typed,
                 isSticky,
                 level,
+                Compat.RELEASE_05,
                 false,
                 seed % 4 == 0)));
     for (int i = 0; i < PLAYS; i++) {
@@ -171,7 +177,10 @@ class WorkflowSimulationTest {
                   disturbances,
                   typed,
                   isSticky,
-                  i == 1 ? Build.BASE_LEVEL : i == 5 ? Build.LEVEL_2 : level,
+                  Math.min(level, OLD_LEVELS.getOrDefault(i, level)),
+                  isForJava && !OLD_LEVELS.containsKey(i) && (seed + i) % 3 == 0
+                      ? Compat.RELEASE_04
+                      : Compat.RELEASE_05,
                   i == 3,
                   false)));
     }
@@ -190,12 +199,13 @@ class WorkflowSimulationTest {
       new Oracle(play.play(), plan).check();
     } catch (RuntimeException | AssertionError e) {
       throw new AssertionError(
-          "seed %d fails (replay it with -Dmesh.sim.seed=%d): %s%nlevel %d, sticky %b, typed %s%n%s%n%s%n%s"
+          "seed %d fails (replay it with -Dmesh.sim.seed=%d): %s%nlevel %d, %s, sticky %b, typed %s%n%s%n%s%n%s"
               .formatted(
                   plan.seed(),
                   plan.seed(),
                   e,
                   plan.level(),
+                  plan.compat(),
                   plan.isSticky(),
                   plan.typed(),
                   Op.describe(plan.program()),

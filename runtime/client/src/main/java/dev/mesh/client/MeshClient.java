@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.client.SafeForms.Line;
+import dev.mesh.json.ProcessCompat;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.json.Place;
 import dev.mesh.task.usercode.Interceptors;
@@ -98,6 +99,7 @@ public final class MeshClient {
    */
   public MeshClient(
       List<URI> peers, Credentials credentials, Duration retryTimeout, Duration answerTimeout) {
+    ProcessCompat.check();
     HttpClient.Builder builder =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)

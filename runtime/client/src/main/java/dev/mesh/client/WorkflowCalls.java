@@ -2,9 +2,12 @@ package dev.mesh.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.json.ProcessCompat;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
+import dev.mesh.task.TasksException;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
 import dev.mesh.task.json.Answers;
@@ -12,6 +15,7 @@ import dev.mesh.task.json.HistoryJson;
 import dev.mesh.task.json.NewTask;
 import dev.mesh.task.json.Requests;
 import dev.mesh.task.json.StreamJson;
+import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,10 +52,19 @@ public record WorkflowCalls(TaskCalls tasks) {
       Duration wait,
       BiFunction<String, Duration, JsonNode> post) {
     String path = signalPath(id, name) + "?id=" + Urls.encode(requestId) + "&wait=";
-    return TaskCalls.poll(
-        wait,
-        next -> Reply.of(post.apply(path + next, next), Answers.Replied.class),
-        it -> it.reply().isPresent());
+    try {
+      return TaskCalls.poll(
+          wait,
+          next -> Reply.of(post.apply(path + next, next), Answers.Replied.class),
+          it -> it.reply().isPresent());
+    } catch (ClientException e) {
+      if (ProcessCompat.isRelease04() && e.code().equals(Optional.of(Refusal.NO_REPLY_YET))) {
+        String why = new TasksException.NoReply(id, TaskStatus.FAILED).getMessage();
+        throw new ClientException(
+            e.reason(), why, true, false, Refusal.NO_REPLY, TaskStatus.FAILED.text());
+      }
+      throw e;
+    }
   }
 
   /** Queues a signal, and does not ask for the task. */

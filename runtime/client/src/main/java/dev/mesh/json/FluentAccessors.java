@@ -1,10 +1,15 @@
 package dev.mesh.json;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMethod;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -28,6 +33,36 @@ final class FluentAccessors extends NopAnnotationIntrospector {
     @Override
     public void setupModule(SetupContext context) {
       context.appendAnnotationIntrospector(new FluentAccessors());
+      context.addBeanSerializerModifier(new Warner());
+    }
+  }
+
+  /** Names the fields that only this module writes, because a class may hide them on purpose. */
+  private static final class Warner extends BeanSerializerModifier {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public List<BeanPropertyWriter> changeProperties(
+        SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> writers) {
+      for (BeanPropertyWriter writer : writers) {
+        String field = new FluentAccessors().findImplicitPropertyName(writer.getMember());
+        if (field != null && !isWrittenByJackson(field, config, bean)) {
+          WrittenValue.log(
+              "the mesh stores the field '%s' of %s, which Jackson alone leaves out; mark its accessor with @JsonProperty, or with @JsonIgnore"
+                  .formatted(field, bean.getBeanClass().getName()));
+        }
+      }
+      return writers;
+    }
+
+    private static boolean isWrittenByJackson(
+        String field, SerializationConfig config, BeanDescription bean) {
+      return config
+          .with(new JacksonAnnotationIntrospector())
+          .introspect(bean.getType())
+          .findProperties()
+          .stream()
+          .anyMatch(it -> it.couldSerialize() && it.getInternalName().equals(field));
     }
   }
 

@@ -1,7 +1,9 @@
 package dev.mesh.json;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.type.TypeFactory;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.util.Collection;
 import java.util.List;
@@ -48,6 +50,36 @@ final class InferredTypes {
                           sorts ? PriorityQueue.class : List.class, it));
     }
     return Optional.ofNullable(value).map(Object::getClass).filter(it -> isWhole(it)).map(it -> it);
+  }
+
+  /**
+   * Replaces a subtype that only its fields tell from its siblings by their supertype, also inside
+   * a collection or a map. Read as the subtype itself, a sibling would only seem to have unknown
+   * fields.
+   */
+  static Type withSiblings(Type type) {
+    JavaType own = TYPES.constructType(type);
+    if (own.isContainerType()) {
+      Type element = withSiblings(own.getContentType().getRawClass());
+      return element.equals(own.getContentType().getRawClass())
+          ? type
+          : own.withContentType(TYPES.constructType(element));
+    }
+    return own.isEnumType()
+        ? type
+        : Comparison.supertypesOf(own.getRawClass())
+            .filter(InferredTypes::deducesSubtypes)
+            .<Type>map(it -> it)
+            .reduce(type, (lower, higher) -> higher);
+  }
+
+  private static boolean deducesSubtypes(Class<?> type) {
+    return Comparison.supertypesOf(type)
+        .map(it -> it.getAnnotation(JsonTypeInfo.class))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .map(it -> it.use() == JsonTypeInfo.Id.DEDUCTION)
+        .orElse(hasKnownSubtypes(type) && Modifier.isAbstract(type.getModifiers()));
   }
 
   private static Optional<Class<?>> shared(Collection<?> values, boolean allowsObject) {

@@ -33,7 +33,9 @@ final class MapKeys extends SimpleModule {
 
   MapKeys() {
     super(MapKeys.class.getName());
-    setSerializerModifier(new Writers());
+    if (!ProcessCompat.isRelease04()) {
+      setSerializerModifier(new Writers());
+    }
   }
 
   @Override

@@ -54,11 +54,14 @@ public final class MeshJson {
    */
   public static ObjectMapper newMapper() {
     // A later module comes before the earlier ones, so any other reader of keys is preferred.
-    return asInRelease04(JsonMapper.builder().addModule(new MapKeys()))
-        .addModule(new FixedOrder())
-        .addModule(new Jackson3Trees())
-        .addModule(new FluentAccessors.Setup())
-        .build();
+    JsonMapper.Builder builder =
+        asInRelease04(JsonMapper.builder().addModule(new MapKeys()))
+            .addModule(new FixedOrder())
+            .addModule(new Jackson3Trees());
+    if (!ProcessCompat.isRelease04()) {
+      builder.addModule(new FluentAccessors.Setup());
+    }
+    return builder.build();
   }
 
   /** Adds the modules and settings that release 0.4 had. */
@@ -91,7 +94,7 @@ public final class MeshJson {
 
   static byte[] write(Object value, Type type) {
     try {
-      return mapper.write(value, type);
+      return ProcessCompat.isRelease04() ? mapper.write(value) : mapper.write(value, type);
     } catch (Exception e) {
       throw unwritable(value, e);
     }

@@ -29,8 +29,9 @@ public final class UnknownFields {
    * The next state of a key.
    *
    * @param doubts the places where only newer code knows which object has which fields
+   * @param kept the names of the unknown fields that stay, and have a value
    */
-  public record Next(Bytes bytes, List<Loss> losses, List<Loss> doubts) {}
+  public record Next(Bytes bytes, List<Loss> losses, List<Loss> doubts, List<String> kept) {}
 
   /** Beyond this, a run knows the objects of its first and its latest readings. */
   private static final int MAX_READINGS = 16;
@@ -78,7 +79,16 @@ public final class UnknownFields {
   /** Writes the next value of an entry of the shared memory. */
   public static <T> byte[] writeOver(byte[] stored, Class<T> type, T next) {
     byte[] plain = MeshJson.write(next);
-    return new UnknownFields().merge(stored, type, next, type, plain).json();
+    if (ProcessCompat.isRelease04()) {
+      return plain;
+    }
+    Merged merged = new UnknownFields().merge(stored, type, next, type, plain);
+    if (!merged.names().isEmpty()) {
+      WrittenValue.log(
+          "an update of the memory keeps the fields %s, which %s does not know; to erase them, use put or compareAndSet"
+              .formatted(merged.names(), type.getSimpleName()));
+    }
+    return merged.json();
   }
 
   /** Notes the objects of a state, before the handler can change them. */
@@ -115,9 +125,11 @@ public final class UnknownFields {
     WrittenValue plain = WrittenValue.of(next, declared, classes);
     List<Loss> losses = new ArrayList<>(plain.loss().stream().toList());
     if (stored.length == 0) {
-      return new Next(plain.bytes(), losses, List.of());
+      return new Next(plain.bytes(), losses, List.of(), List.of());
     }
-    Type type = declared.or(() -> InferredTypes.of(next, true)).orElse(next.getClass());
+    Type type =
+        declared.orElseGet(
+            () -> InferredTypes.withSiblings(InferredTypes.of(next, true).orElse(next.getClass())));
     byte[] json = plain.bytes().toArray();
     Merged merged = merge(stored, readAs.orElse(type), next, type, json);
     List<Loss> doubts = new ArrayList<>(merged.doubts());
@@ -151,7 +163,8 @@ public final class UnknownFields {
     return new Next(
         Bytes.wrap(bytes),
         losses.stream().distinct().toList(),
-        doubts.stream().distinct().toList());
+        doubts.stream().distinct().toList(),
+        mayKeep ? merged.names() : List.of());
   }
 
   private static boolean isJson(byte[] bytes) {
@@ -193,6 +206,14 @@ public final class UnknownFields {
   private record Merged(Bytes bytes, List<Field> fields, List<Loss> doubts) {
     byte[] json() {
       return bytes.toArray();
+    }
+
+    List<String> names() {
+      return fields.stream()
+          .filter(it -> !isUnset(it.value()))
+          .map(Field::name)
+          .distinct()
+          .toList();
     }
   }
 

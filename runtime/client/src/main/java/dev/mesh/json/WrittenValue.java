@@ -141,7 +141,9 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
       if (weight == Loss.Weight.OTHER_SUBTYPE || (isStrict && weight == Loss.Weight.CHANGE)) {
         throw new IllegalArgumentException(loss.get().describe(place));
       }
-      warn.accept("the mesh " + loss.get().describe(place));
+      if (isStrict || !ProcessCompat.isRelease04()) {
+        warn.accept("the mesh " + loss.get().describe(place));
+      }
     }
     return bytes;
   }

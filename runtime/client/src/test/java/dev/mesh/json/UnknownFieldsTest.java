@@ -267,4 +267,31 @@ class UnknownFieldsTest {
   private static NewCart newCartOf(List<NewItem> items) {
     return new NewCart(items.get(0), items.subList(2, items.size()), Map.of("k", items.get(1)));
   }
+
+  sealed interface Door {}
+
+  record Open(A by, int minutes) implements Door {}
+
+  record Shut(A by) implements Door {}
+
+  private static String setWithoutReading(String stored, Object value) {
+    byte[] json = stored.replace('\'', '"').getBytes(UTF_8);
+    UnknownFields.Next next =
+        new UnknownFields()
+            .writeOver(json, Optional.empty(), value, Optional.empty(), WrittenValue.Classes.KEPT);
+    assertEquals(List.of(), next.doubts());
+    return next.bytes().asUtf8().strip().replace('"', '\'');
+  }
+
+  @Test
+  void aSubtypeNeverGetsTheFieldsOfAnother() {
+    Shut shut = new Shut(new A(1));
+    String json = "{'by':{'a':1}}";
+    for (String old : List.of("{'by':{'a':1},'minutes':5}", "{'by':{'a':1},'ofNewSubtype':5}")) {
+      assertEquals(json, setWithoutReading(old, shut));
+      assertEquals("[" + json + "]", setWithoutReading("[" + old + "]", List.of(shut)));
+      assertEquals("{'k':" + json + "}", setWithoutReading("{'k':" + old + "}", Map.of("k", shut)));
+    }
+    assertEquals("{'by':{'a':1,'x':2}}", setWithoutReading("{'by':{'a':1,'x':2}}", shut));
+  }
 }

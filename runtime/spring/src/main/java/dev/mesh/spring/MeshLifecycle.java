@@ -2,6 +2,7 @@ package dev.mesh.spring;
 
 import dev.mesh.client.RemoteSchedule;
 import dev.mesh.json.MeshJson;
+import dev.mesh.json.ProcessCompat;
 import dev.mesh.json.ValueMapper;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.HandlerThreads;
@@ -43,6 +44,7 @@ public abstract class MeshLifecycle implements InitializingBean, SmartLifecycle 
   /** Reads Spring's switch for virtual threads, which Spring ignores before JDK 21. */
   public static boolean usesVirtualThreads(Environment environment) {
     return HandlerThreads.VIRTUAL.isAvailable()
+        && !ProcessCompat.isRelease04()
         && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false);
   }
 

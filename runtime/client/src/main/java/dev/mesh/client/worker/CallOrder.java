@@ -1,5 +1,6 @@
 package dev.mesh.client.worker;
 
+import dev.mesh.json.ProcessCompat;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import java.util.Map;
@@ -44,7 +45,9 @@ final class CallOrder {
               room.release();
               Throwable cause =
                   failure instanceof CompletionException ? failure.getCause() : failure;
-              answered.complete(!(cause instanceof TasksException it && it.code().isTemporary()));
+              answered.complete(
+                  ProcessCompat.isRelease04()
+                      || !(cause instanceof TasksException it && it.code().isTemporary()));
             });
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.client.worker;
 
+import dev.mesh.json.ProcessCompat;
 import dev.mesh.task.replay.RunInput;
 import dev.mesh.task.telemetry.RunCounts;
 import dev.mesh.task.telemetry.TaskSpans;
@@ -17,8 +18,13 @@ record Instruments(Supplier<Optional<OpenTelemetry>> telemetry, RunCounts counts
     this(telemetry, new RunCounts());
   }
 
-  /** A claim does not tell when its task began to wait, so the wait gets no span. */
+  /**
+   * A claim does not tell when its task began to wait, so the wait gets no span. A program of 0.4
+   * records its own spans.
+   */
   TaskSpans startSpans(RunInput task) {
-    return TaskSpans.start(task.id(), task.kind(), task.attempt(), task.metadata(), telemetry);
+    return ProcessCompat.isRelease04()
+        ? TaskSpans.NONE
+        : TaskSpans.start(task.id(), task.kind(), task.attempt(), task.metadata(), telemetry);
   }
 }

@@ -1,6 +1,7 @@
 package dev.mesh.task.cache;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.replay.RunHost;
@@ -42,6 +43,11 @@ abstract class ForwardingHost implements RunHost {
   @Override
   public Compat compat() {
     return host().compat();
+  }
+
+  @Override
+  public boolean allows(Behaviour behaviour) {
+    return host().allows(behaviour);
   }
 
   @Override

@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 
 /** Gives each call of a handler the same name in every run. Used by one thread at a time. */
 final class CallNames {
+  private final RunHost host;
   private final RunEnd end;
   private final Supplier<HandlerRules> rules;
   private final Namesakes namesakes;
@@ -32,7 +33,13 @@ final class CallNames {
 
   private final List<String> children = new ArrayList<>();
 
-  CallNames(RunEnd end, Supplier<HandlerRules> rules, Namesakes namesakes, RunWarnings warnings) {
+  CallNames(
+      RunHost host,
+      RunEnd end,
+      Supplier<HandlerRules> rules,
+      Namesakes namesakes,
+      RunWarnings warnings) {
+    this.host = host;
     this.end = end;
     this.rules = rules;
     this.namesakes = namesakes;
@@ -49,9 +56,13 @@ final class CallNames {
     String first = kind.entry(Task.checkStep(name));
     String entry = first;
     if (rules.get().numbersRepeatedNames()) {
-      String print = fingerprint.get();
-      checkThread(first, print);
-      entry = free(namesakes.take(first, print, isAtMostOnce || isStrict()));
+      if (!isAtMostOnce && rules.get().followsRelease04(host)) {
+        entry = free(namesakes.takeNext(first));
+      } else {
+        String print = fingerprint.get();
+        checkThread(first, print);
+        entry = free(namesakes.take(first, print, isAtMostOnce || isStrict()));
+      }
       Task.checkStep(kind.subjectOf(entry));
     }
     if (!used.add(entry)) {
@@ -102,7 +113,7 @@ final class CallNames {
   }
 
   boolean isStrict() {
-    return rules.get().policy().filter(it -> it.kind().isStrict()).isPresent();
+    return rules.get().isStrict();
   }
 
   /** Notes that the handler has asked for a timer or a signal. */

@@ -98,7 +98,7 @@ final class ChildCalls {
     checks.check(request);
     if (calls.flow().isNew(entry)) {
       Bytes payload =
-          calls.values().hasAdditions()
+          calls.values().takesAdditions()
               ? child.payload()
               : calls.accept(
                   "the payload of child '%s'".formatted(entry),

@@ -49,7 +49,8 @@ final class FailureLog {
   }
 
   /** Lets the next report replace the task's stack, or remove it. */
-  void note(Optional<Throwable> failure) {
+  void note(Optional<Throwable> thrown) {
+    Optional<Throwable> failure = thrown.filter(any -> host.allows(Behaviour.STACKS));
     if (host.isForApplication()
         && Behaviour.STACKS.isAt(host.level())
         && (failure.isPresent() || hasStack())) {

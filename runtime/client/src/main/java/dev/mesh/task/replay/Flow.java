@@ -228,6 +228,7 @@ final class Flow {
   private Optional<Throwable> failureOf(Awaitable awaitable) {
     String name = awaitable.entry();
     cancels.got(awaitable);
+    waits.got(awaitable);
     if (awaitable instanceof StepWork step) {
       step.isSeen = true;
     }
@@ -350,6 +351,7 @@ final class Flow {
       }
     }
     cancels.got(awaitables.get(first));
+    waits.got(awaitables.get(first));
     return first;
   }
 

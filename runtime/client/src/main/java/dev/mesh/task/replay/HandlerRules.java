@@ -1,5 +1,6 @@
 package dev.mesh.task.replay;
 
+import dev.mesh.protocols.tasks.data.Compat;
 import java.util.Optional;
 
 /**
@@ -29,5 +30,14 @@ record HandlerRules(
 
   static HandlerRules typed(KindPolicy policy) {
     return new HandlerRules(Optional.of(policy), true, true, true, true, true, true);
+  }
+
+  boolean isStrict() {
+    return policy.filter(it -> it.kind().isStrict()).isPresent();
+  }
+
+  /** Returns whether values and calls are treated as in 0.4, which had no strict kinds. */
+  boolean followsRelease04(RunHost host) {
+    return host.compat() == Compat.RELEASE_04 && !isStrict();
   }
 }

@@ -105,6 +105,7 @@ public final class HandlerRun implements KindHandler.Run {
   private volatile String id;
 
   private volatile boolean isCleanup;
+  private volatile Optional<Throwable> thrown = Optional.empty();
 
   public HandlerRun(RunInput task, RunHost host) {
     this(task, host, Parking.NONE);
@@ -130,7 +131,7 @@ public final class HandlerRun implements KindHandler.Run {
         new InterceptedRun(() -> this.task, () -> id, context, host.interceptors(), steps.sources);
     cancels = new Cancellation(history, steps, end, present);
     ReadTypes types = new ReadTypes(history);
-    namesakes = new Namesakes(history, host, end, warnings);
+    namesakes = new Namesakes(history, host, end);
     Waits waits =
         new Waits(task, host, history, unsent, steps, end, cancels, types, namesakes, this::park);
     flow = new Flow(history, steps, end, failures, cancels, waits, host);
@@ -141,11 +142,12 @@ public final class HandlerRun implements KindHandler.Run {
     RunValues typed = new RunValues(host, warnings, defaults, present);
     keyState = new KeyState(history, gate, typed, end, cancels);
     Handles handles = new Handles(host, gate, flow, types, values, typed, end, present);
-    CallNames names = new CallNames(end, present, namesakes, warnings);
+    CallNames names = new CallNames(host, end, present, namesakes, warnings);
     Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
     repeats = new Repeats(history, steps, failures, names, end, warnings);
-    returned = new ReturnedWork(end, gate, threads, repeats, warnings);
+    returned =
+        new ReturnedWork(end, gate, threads, repeats, warnings, () -> rules.followsRelease04(host));
     stepCalls =
         new StepCalls(
             calls,
@@ -194,6 +196,7 @@ public final class HandlerRun implements KindHandler.Run {
               Thread.currentThread().getContextClassLoader(), handler.getClass().getClassLoader()));
       return report.ofResult(resultOf(handler));
     } catch (Throwable failure) {
+      thrown = Optional.of(failure);
       return report.ofFailure(StoredFailures.unwrap(failure), isCleanup);
     } finally {
       steps.close();
@@ -329,6 +332,16 @@ public final class HandlerRun implements KindHandler.Run {
     return end.isStopped();
   }
 
+  /** Returns whether an ended run has come across all that earlier runs have done. */
+  public boolean hasMetWholeHistory() {
+    return history.isReplayed();
+  }
+
+  /** Returns whether a run has ended with the failure of a step or of another task. */
+  public boolean hasThrownFailureOfCall() {
+    return thrown.filter(it -> !failures.sourcesOf(it).isEmpty()).isPresent();
+  }
+
   /** Returns the thread that runs the handler now. */
   public Optional<Thread> thread() {
     return threads.own();
@@ -379,7 +392,12 @@ public final class HandlerRun implements KindHandler.Run {
   public void enterAgain(Throwable failure) {
     if (!gate.isClosed()) {
       end.checkGoesOn();
-      gate.quietRun(() -> repeats.checkEntry(failure, waitCalls.hasTakenSignal()));
+      gate.quietRun(
+          () -> {
+            if (!rules.followsRelease04(host) || repeats.hasFinalStep()) {
+              repeats.checkEntry(failure, waitCalls.hasTakenSignal());
+            }
+          });
     }
   }
 

@@ -115,6 +115,9 @@ final class KeyState {
 
   private Bytes jsonOf(Object value, Bytes present) {
     Optional<Type> declared = readAs.filter(it -> TypeFactory.rawClass(it).isInstance(value));
+    if (values.isPlain()) {
+      return values.accept(PLACE, WrittenValue.of(value, declared, values.classes()));
+    }
     UnknownFields.Next state =
         unknown.writeOver(present.toArray(), readAs, value, declared, values.classes());
     if (values.isStrict() && !state.doubts().isEmpty()) {
@@ -122,12 +125,17 @@ final class KeyState {
     }
     Stream.concat(state.losses().stream(), state.doubts().stream())
         .forEach(it -> values.accept(PLACE, new WrittenValue(state.bytes(), Optional.of(it))));
+    if (!state.kept().isEmpty()) {
+      values.log(
+          "the state of the key keeps the fields %s, which this code does not know; to erase them, set the state to null first"
+              .formatted(state.kept()));
+    }
     return values.hasAdditions() ? StateClass.note(state.bytes(), value) : state.bytes();
   }
 
   /** Returns the requests that must go with a result; none if the state stays as it is. */
-  List<StepRequest> change(int level, RunWarnings warnings) {
-    boolean isAfterCancel = cancels.isSeen() && Behaviour.STATE_OF_CLEANUP.isAt(level);
+  List<StepRequest> change(RunHost host, RunWarnings warnings) {
+    boolean isAfterCancel = cancels.isSeen() && host.allows(Behaviour.STATE_OF_CLEANUP);
     Optional<Bytes> state =
         (isAfterCancel ? despiteCancel : next).filter(it -> !it.equals(stored()));
     if (state.isEmpty()) {

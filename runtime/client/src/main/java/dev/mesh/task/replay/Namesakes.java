@@ -27,6 +27,10 @@ import java.util.stream.Stream;
  * <p>A sign of a swap may also come from a loop that picks one of a few hosts. A true swap does
  * harm only in a loop that has calls left to make, so a <i>suspect</i> run stops at such a call.
  * The uses of a finished loop never become loose, so any order of the same calls still matches.
+ *
+ * <p>Each wait for a child brings a replay, in which such a loop picks other hosts. So calls with
+ * that wait between them keep their order once their arguments have differed. That does not hold if
+ * a child's own arguments differ, as they do when a list has changed its order.
  */
 final class Namesakes {
   private static final String FIRM = "=";
@@ -45,6 +49,9 @@ final class Namesakes {
     /** The number of the run's waits at the latest call. */
     int waits;
 
+    /** The number of the run's waits for children at the latest call. */
+    int childWaits;
+
     /** The uses before this one are loose. */
     int loosened;
   }
@@ -52,19 +59,19 @@ final class Namesakes {
   private final RunHistory history;
   private final RunHost host;
   private final RunEnd end;
-  private final RunWarnings warnings;
+
   private final Map<String, Uses> byName = new HashMap<>();
   private final Map<String, List<String>> noted = new LinkedHashMap<>();
   private Optional<String> suspect = Optional.empty();
   private int waits;
+  private int childWaits;
   private int noteBytes;
   private boolean isChanged;
 
-  /** Whether a wait lies between the latest call and the previous one of its name. */
-  private boolean isInSequence;
+  /** Whether a child has got the outcome of one with another fingerprint. */
+  private boolean hasOtherChild;
 
-  Namesakes(RunHistory history, RunHost host, RunEnd end, RunWarnings warnings) {
-    this.warnings = warnings;
+  Namesakes(RunHistory history, RunHost host, RunEnd end) {
     this.history = history;
     this.host = host;
     this.end = end;
@@ -90,6 +97,14 @@ final class Namesakes {
     suspect = Optional.empty();
   }
 
+  /** Notes that the handler has got the outcome of a child. */
+  void countChildWait() {
+    if (!hasOtherChild) {
+      childWaits++;
+      suspect = Optional.empty();
+    }
+  }
+
   int waits() {
     return waits;
   }
@@ -102,8 +117,14 @@ final class Namesakes {
    */
   String take(String name, String print, boolean isExact) {
     Uses uses = byName.computeIfAbsent(name, any -> new Uses());
-    isInSequence = !isExact && !uses.taken.isEmpty() && uses.waits != waits;
+    boolean isInSequence =
+        !isExact
+            && !uses.taken.isEmpty()
+            && (uses.waits != waits
+                || (uses.childWaits != childWaits
+                    && (!uses.displaced.isEmpty() || hasLooseUse(name))));
     uses.waits = waits;
+    uses.childWaits = childWaits;
     int next = uses.taken.nextClearBit(0);
     if (isInSequence) {
       uses.displaced.clear();
@@ -117,6 +138,14 @@ final class Namesakes {
         note(name, uses.loosened, LOOSE + String.join(",", owners));
       }
     }
+    return entryOf(name, use);
+  }
+
+  /** Returns the entry of the next use, whatever the note says. */
+  String takeNext(String name) {
+    BitSet taken = byName.computeIfAbsent(name, any -> new Uses()).taken;
+    int use = taken.nextClearBit(0);
+    taken.set(use);
     return entryOf(name, use);
   }
 
@@ -137,9 +166,7 @@ final class Namesakes {
           "the handler makes the calls named '%s' in another order than an earlier run, and with other arguments, so that one would get the result of another; give each call a name of its own, or let a step return the list that decides their order"
               .formatted(suspect.orElseThrow()));
     } else if (differs) {
-      warnings.add(
-          "a call named '%s' has other arguments than in an earlier run, and gets the outcome of that earlier call; let a step return each value or list that can differ between runs"
-              .formatted(name));
+      hasOtherChild |= EntryKind.of(entry).isChild();
       owners.stream().filter(it -> !it.equals(print)).forEach(uses.displaced::add);
       // The outcome of an unfinished step may yet come from this call.
       boolean joins = isOpen && !owners.contains(print);
@@ -212,13 +239,6 @@ final class Namesakes {
       own.set(use, word);
       noteBytes += growth;
       isChanged = true;
-    } else if (!word.equals(old)
-        && use > 0
-        && !isInSequence
-        && Behaviour.FINGERPRINTS.isAt(host.level())) {
-      warnings.add(
-          "the task has too many calls to note their arguments, so only their order tells the later ones named '%s' apart; keep that order the same in each run, or continue the task as new"
-              .formatted(name));
     }
   }
 

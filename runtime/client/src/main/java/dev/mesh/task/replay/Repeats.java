@@ -63,7 +63,7 @@ final class Repeats {
     boolean wouldRepeat =
         hasTakenSignal
             || StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance)
-            || steps.all().stream().anyMatch(it -> it.hasFinalFailure)
+            || hasFinalStep()
             || Stream.concat(ownSteps, names.children().stream())
                 .anyMatch(it -> !sources.contains(it) && !history.has(EntryKind.FAILED.entry(it)));
     if (wouldRepeat && !(failures.comesAgain(failure) && !history.isReplayed())) {
@@ -74,6 +74,11 @@ final class Repeats {
       warnings.add(
           "advice has called the handler again, and its calls count as new ones; remove the retry advice, and give the kind retries");
     }
+  }
+
+  /** Returns whether the run has a step that must not be tried again. */
+  boolean hasFinalStep() {
+    return steps.all().stream().anyMatch(it -> it.hasFinalFailure);
   }
 
   /** Notes that the handler has returned reactive work that subscribes again after a failure. */

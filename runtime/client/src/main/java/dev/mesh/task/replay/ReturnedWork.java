@@ -7,6 +7,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 /** Waits for the work that the handler and the steps of one run return. Thread-safe. */
 final class ReturnedWork {
@@ -18,14 +19,21 @@ final class ReturnedWork {
   private final RunThreads threads;
   private final Repeats repeats;
   private final RunWarnings warnings;
+  private final BooleanSupplier awaitsOnlyStages;
 
   ReturnedWork(
-      RunEnd end, CallGate gate, RunThreads threads, Repeats repeats, RunWarnings warnings) {
+      RunEnd end,
+      CallGate gate,
+      RunThreads threads,
+      Repeats repeats,
+      RunWarnings warnings,
+      BooleanSupplier awaitsOnlyStages) {
     this.end = end;
     this.gate = gate;
     this.threads = threads;
     this.repeats = repeats;
     this.warnings = warnings;
+    this.awaitsOnlyStages = awaitsOnlyStages;
   }
 
   /** Ends the wait for a handler's work that has lost the error with which its run has ended. */
@@ -48,7 +56,13 @@ final class ReturnedWork {
   }
 
   Object ofHandler(Object returned) throws Exception {
-    return Returned.valueOf(returned, new HandlerWatcher());
+    return valueOf(returned, new HandlerWatcher());
+  }
+
+  private Object valueOf(Object returned, Returned.Watcher watcher) throws Exception {
+    return awaitsOnlyStages.getAsBoolean() && !(returned instanceof CompletionStage)
+        ? returned
+        : Returned.valueOf(returned, watcher);
   }
 
   /**
@@ -87,7 +101,7 @@ final class ReturnedWork {
       return returned;
     }
     Object value =
-        Returned.valueOf(
+        valueOf(
             returned,
             new Returned.Watcher() {
               @Override

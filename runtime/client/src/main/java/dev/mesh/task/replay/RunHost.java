@@ -133,6 +133,13 @@ public interface RunHost extends ValueTransfers.Store {
   /** Returns the feature level that the mesh had when the run began. */
   int level();
 
+  /**
+   * Returns whether the level has a behaviour that contradicts 0.4, and {@link #compat} allows it.
+   */
+  default boolean allows(Behaviour behaviour) {
+    return behaviour.isAt(level()) && compat() != Compat.RELEASE_04;
+  }
+
   @Override
   default boolean takesNotes() {
     return Behaviour.NOTES.isAt(level());

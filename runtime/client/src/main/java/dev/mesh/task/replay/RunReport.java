@@ -211,7 +211,7 @@ final class RunReport {
   private void prepareRetry(Throwable failure) throws InterruptedException {
     if (failures.sourcesOf(failure).stream().anyMatch(it -> EntryKind.of(it).isChild())
         && !gate.allowsOtherWay()
-        && Behaviour.LAST_ATTEMPT.isAt(host.level())) {
+        && host.allows(Behaviour.LAST_ATTEMPT)) {
       unsent.add(UnsentRequests.store(EntryKind.LAST_ATTEMPT.entry(), Bytes.EMPTY));
     } else if (rules.get().policy().filter(it -> it.kind().retries() > 0).isPresent()) {
       stepsBehind(failure)
@@ -246,7 +246,7 @@ final class RunReport {
     history.addTags();
     history.addState();
     if (outcome == Outcome.SUCCESS || outcome == Outcome.CONTINUED) {
-      for (StepRequest request : keyState.change(host.level(), warnings)) {
+      for (StepRequest request : keyState.change(host, warnings)) {
         unsent.add(request);
       }
     } else if (outcome == Outcome.PERMANENT_FAILURE) {

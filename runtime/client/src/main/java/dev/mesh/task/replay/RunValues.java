@@ -30,9 +30,19 @@ final class RunValues {
     this.rules = rules;
   }
 
-  /** Returns whether the mesh's level lets a run store more than release 0.4 did. */
-  boolean hasAdditions() {
+  /** Returns whether the mesh's level lets a value have more than it had in release 0.4. */
+  boolean takesAdditions() {
     return Behaviour.VALUE_ADDITIONS.isAt(host.level());
+  }
+
+  /** Returns whether this run adds to the JSON of its own values. */
+  boolean hasAdditions() {
+    return takesAdditions() && !isPlain();
+  }
+
+  /** Returns whether values are their JSON alone, without a warning, as in release 0.4. */
+  boolean isPlain() {
+    return rules.get().followsRelease04(host);
   }
 
   /**
@@ -41,11 +51,11 @@ final class RunValues {
    * @param place what the value is, like "the result"
    */
   Bytes accept(String place, WrittenValue value) {
-    return value.accept(place, isStrict(), warnings::add);
+    return value.accept(place, isStrict(), this::warn);
   }
 
   boolean isStrict() {
-    return rules.get().policy().filter(it -> it.kind().isStrict()).isPresent();
+    return rules.get().isStrict();
   }
 
   /** Writes a value that only this library reads again, such as the result of a step. */
@@ -59,7 +69,17 @@ final class RunValues {
   }
 
   void warn(String place, Loss loss) {
-    warnings.add("the mesh " + loss.describe(place));
+    warn("the mesh " + loss.describe(place));
+  }
+
+  private void warn(String warning) {
+    if (!isPlain()) {
+      warnings.add(warning);
+    }
+  }
+
+  void log(String warning) {
+    warnings.log(warning);
   }
 
   /** Reads JSON, but keeps no default that this generates. */
@@ -77,8 +97,7 @@ final class RunValues {
   <T> T read(String source, byte[] json, Type type, Consumer<ReadValue> check) {
     ReadValue read = defaults.read(source, json, type);
     check.accept(read);
-    return (T)
-        (defaults.keep(source, read, isStrict()) ? defaults.read(source, json, type) : read)
-            .value();
+    boolean hasDefaults = !isPlain() && defaults.keep(source, read, isStrict());
+    return (T) (hasDefaults ? defaults.read(source, json, type) : read).value();
   }
 }

@@ -32,15 +32,20 @@ final class RunWarnings {
   /** Adds a warning, and logs it unless another task of this kind has had it. */
   void add(String warning) {
     String line = warning.replaceAll("\\R", " ");
+    log(line);
+    keep(line);
+  }
+
+  /** Logs a warning that is about the kind's code, and not about this task. */
+  void log(String line) {
     // The steps of a loop differ only in their numbers.
     if (WrittenValue.isNew(kind + " " + line.replaceAll("\\d+", ""))) {
       host.warn(line); // outside the monitor, because a logger may wait for a lock
     }
-    keep(line);
   }
 
   private synchronized void keep(String line) {
-    if (!Behaviour.WARNINGS.isAt(host.level()) || lines.contains(line) || lines.contains(MORE)) {
+    if (!host.allows(Behaviour.WARNINGS) || lines.contains(line) || lines.contains(MORE)) {
       return;
     }
     int bytes = note().length() + Bytes.utf8("\n" + line + "\n" + MORE).length();

@@ -74,6 +74,13 @@ final class Waits {
     return hasRunStep && !unsent.isBegunStored();
   }
 
+  /** Notes that the handler has got an outcome, in a replay or for the first time. */
+  void got(Awaitable outcome) {
+    if (outcome instanceof Awaitable.Event && EntryKind.of(outcome.entry()).isChild()) {
+      namesakes.countChildWait();
+    }
+  }
+
   /** Notes what later runs must know about this code. */
   void noteCode() {
     namesakes

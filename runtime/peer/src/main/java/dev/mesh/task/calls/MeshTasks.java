@@ -1,5 +1,6 @@
 package dev.mesh.task.calls;
 
+import dev.mesh.json.ProcessCompat;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -288,10 +289,22 @@ public final class MeshTasks
   @Override
   public CompletionStage<Optional<Bytes>> request(
       String id, String name, String requestId, byte[] value, Duration wait) {
+    Compat compat = ProcessCompat.isRelease04() ? Compat.RELEASE_04 : Compat.RELEASE_05;
+    return request(id, name, requestId, value, wait, compat);
+  }
+
+  private CompletionStage<Optional<Bytes>> request(
+      String id, String name, String requestId, byte[] value, Duration wait, Compat compat) {
     return AwaitedTasks.awaiting(
         id,
         signals.request(
-            id, name, Task.checkSignalId(requestId), value, LedgerClient.bounded(wait)));
+            id, name, Task.checkSignalId(requestId), value, LedgerClient.bounded(wait), compat));
+  }
+
+  @Override
+  public CompletionStage<Optional<Bytes>> requestForClient(
+      String id, String name, String requestId, byte[] value, Duration wait) {
+    return request(id, name, requestId, value, wait, Compat.RELEASE_05);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.mesh.task.calls;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.spec.Trace;
@@ -55,39 +56,41 @@ public final class SignalCalls {
 
   /** Asks for the reply even if the task has ended, because the request may be a repeated one. */
   CompletionStage<Optional<Bytes>> request(
-      String id, String name, String requestId, byte[] value, Duration wait) {
+      String id, String name, String requestId, byte[] value, Duration wait, Compat compat) {
     return ledgers
         .needing(
             Behaviour.REQUESTS,
             "replies",
             () -> deliver(id, name, Optional.of(requestId), value, mayBeBrief()))
-        .thenCompose(sent -> awaitReply(id, name, requestId, wait));
+        .thenCompose(sent -> awaitReply(id, name, requestId, wait, compat));
   }
 
   /** Reads the reply to an earlier request, and sends no signal. */
   CompletionStage<Optional<Bytes>> readReply(String id, String name, String requestId) {
     Task.checkStep(name);
     return ledgers.needing(
-        Behaviour.REQUESTS, "replies", () -> awaitReply(id, name, requestId, Duration.ZERO));
+        Behaviour.REQUESTS,
+        "replies",
+        () -> awaitReply(id, name, requestId, Duration.ZERO, Compat.RELEASE_05));
   }
 
   private CompletionStage<Optional<Bytes>> awaitReply(
-      String id, String name, String requestId, Duration wait) {
+      String id, String name, String requestId, Duration wait, Compat compat) {
     return ledgers
         .call(
             ledgers.ledgerOf(id),
             number -> new Call.GetReply(number, id, name, requestId, wait.toMillis()),
             wait)
-        .thenApply(answer -> replyIn(answer, requestId));
+        .thenApply(answer -> replyIn(answer, requestId, compat));
   }
 
   /** Reads the answer to {@link Call.GetReply}; empty if the wait is over. */
-  public static Optional<Bytes> replyIn(Answer answer, String requestId) {
+  public static Optional<Bytes> replyIn(Answer answer, String requestId, Compat compat) {
     if (answer instanceof Answer.Value reply) {
       return Optional.of(reply.bytes());
     }
     Answer.TaskView task = ((Answer.Found) answer).task();
-    if (task.record().hasFailed()) {
+    if (task.record().hasFailed() && compat != Compat.RELEASE_04) {
       throw new TasksException.NoReplyYet(
           "task '%s' has failed before its reply, and may still reply after a retry; then repeat the request with the same id '%s'"
               .formatted(task.record().id(), requestId));

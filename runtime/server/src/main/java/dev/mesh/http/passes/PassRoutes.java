@@ -14,6 +14,7 @@ import dev.mesh.http.workflows.StreamRoute;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
+import dev.mesh.task.calls.ReplyReads;
 import dev.mesh.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -191,7 +192,7 @@ public record PassRoutes(ServedPeer mesh, Passes passes, Duration maxWait) {
     String name = pass.grant().signal().orElseThrow();
     String id = pass.grant().signalId().orElseThrow();
     return wait.isPresent()
-        ? mesh.tasks().request(pass.task(), name, id, value, wait.get())
+        ? ((ReplyReads) mesh.tasks()).requestForClient(pass.task(), name, id, value, wait.get())
         : mesh.tasks().postSignal(pass.task(), name, id, value).thenApply(done -> Optional.empty());
   }
 }

@@ -58,8 +58,8 @@ public record SignalRoutes(
     String name = call.path("name");
     Optional<Duration> wait = call.waitUpTo(maxWait);
     if (wait.isPresent()) {
-      return mesh.tasks()
-          .request(id, name, signalId(call), call.body(), wait.get())
+      return ((ReplyReads) mesh.tasks())
+          .requestForClient(id, name, signalId(call), call.body(), wait.get())
           .thenCompose(reply -> replied(call, id, reply));
     }
     if (call.prefersMinimal() && call.parameter("id").isPresent()) {
