@@ -127,6 +127,40 @@ class OrdinaryCodeSimulationTest {
         Set.of("completed", "completed in another order", "stopped", "outcome unknown"), ends);
   }
 
+  /** A wait for a child lets steps keep their order, but not in a loop whose order changes. */
+  @Test
+  void aStepBesideAChildGetsItsOwnResult() {
+    for (int seed = 1; seed <= Integer.getInteger("mesh.sim.seeds", SEEDS); seed++) {
+      Random random = new Random(new SplittableRandom(seed).nextLong());
+      List<String> users = new ArrayList<>(USERS.subList(0, 2 + seed % 3));
+      KillingLedger ledger = new KillingLedger();
+      WorkflowKit kit = new WorkflowKit(ledger, false, 1_000_000);
+      kit.workflows().handle(TOKEN, (user, steps) -> user);
+      kit.workflows()
+          .handle(
+              JOB,
+              (none, steps) -> {
+                if (random.nextBoolean()) {
+                  Collections.shuffle(users, random);
+                }
+                boolean isRight = true;
+                for (String user : users) {
+                  isRight &= steps.start("child", TOKEN.task(user)).get().equals(user);
+                  isRight &= steps.step("step", String.class, () -> user).equals(user);
+                  if (random.nextInt(8) == 0) {
+                    ledger.killWorker();
+                  }
+                }
+                return isRight;
+              });
+      kit.workflows().start(JOB.task(null).id("t"));
+      kit.runFor(Duration.ofDays(10));
+      if (kit.view("t").status() != TaskStatus.FAILED) {
+        assertEquals(true, kit.workflows().task(JOB, "t").result(), "seed " + seed);
+      }
+    }
+  }
+
   private static final class Trial {
     private final Random random;
     private final List<Loop> loops;

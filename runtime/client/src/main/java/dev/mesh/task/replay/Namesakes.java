@@ -36,6 +36,9 @@ final class Namesakes {
   private static final String FIRM = "=";
   private static final String LOOSE = "*";
 
+  /** The note has a line for this name once any run has met a child out of its place. */
+  private static final String MOVED = "mesh.moved:";
+
   /** The uses of one name in this run, counted from 0. */
   private static final class Uses {
     final BitSet taken = new BitSet();
@@ -68,7 +71,7 @@ final class Namesakes {
   private int noteBytes;
   private boolean isChanged;
 
-  /** Whether a child has got the outcome of one with another fingerprint. */
+  /** Whether a child has had other arguments or another place than in an earlier run. */
   private boolean hasOtherChild;
 
   Namesakes(RunHistory history, RunHost host, RunEnd end) {
@@ -99,7 +102,7 @@ final class Namesakes {
 
   /** Notes that the handler has got the outcome of a child. */
   void countChildWait() {
-    if (!hasOtherChild) {
+    if (!hasOtherChild && !noted.containsKey(MOVED)) {
       childWaits++;
       suspect = Optional.empty();
     }
@@ -131,6 +134,10 @@ final class Namesakes {
     }
     int use = isInSequence ? next : find(name, print, uses).orElse(next);
     judge(name, use, print, uses, isExact);
+    if ((use != next || !uses.displaced.isEmpty()) && EntryKind.of(name).isChild()) {
+      hasOtherChild = true;
+      note(MOVED, 0, LOOSE);
+    }
     uses.taken.set(use);
     for (; isInSequence && uses.loosened <= use; uses.loosened++) {
       List<String> owners = ownersOf(name, uses.loosened);
@@ -166,7 +173,7 @@ final class Namesakes {
           "the handler makes the calls named '%s' in another order than an earlier run, and with other arguments, so that one would get the result of another; give each call a name of its own, or let a step return the list that decides their order"
               .formatted(suspect.orElseThrow()));
     } else if (differs) {
-      hasOtherChild |= EntryKind.of(entry).isChild();
+
       owners.stream().filter(it -> !it.equals(print)).forEach(uses.displaced::add);
       // The outcome of an unfinished step may yet come from this call.
       boolean joins = isOpen && !owners.contains(print);
