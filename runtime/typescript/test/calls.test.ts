@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
+import v8 from "node:v8";
 import pLimit from "p-limit";
 import { type ContextHandler, kind, type TaskContext } from "../src/index.js";
 import type { Report } from "../src/workflow/run.js";
@@ -102,12 +103,10 @@ test("other arguments alone stop nothing, but a proven swap is a wrong version",
   assert.ok((await steps(["x", "y"], ["w", "x"]))?.wrongVersion);
 });
 
-test("a call that gets the outcome of a call with other arguments gives a warning", async () => {
-  const [same, shrunk] = [atLevel3(), atLevel3()];
-  await inRuns(same, atOnce("x", "y"), atOnce("y", "x"));
-  await inRuns(shrunk, atOnce("x"), atOnce("y"));
-  assert.equal(same.notes.get("note:warnings"), undefined);
-  assert.match(shrunk.notes.get("note:warnings") ?? "", /^a call named 'a' has other arguments than in an earlier run/);
+test("arguments that merely differ from those of an earlier run give no warning", async () => {
+  const ledger = atLevel3();
+  assert.equal((await inRuns(ledger, atOnce("x"), atOnce("y")))?.result, '["x"]');
+  assert.deepEqual(ledger.warnings, []);
 });
 
 /** Returns a handler that makes a call for each argument, with a sleep after each. A step returns its place. */
@@ -228,12 +227,11 @@ test("children are matched by their payloads, and a large fan-out keeps its note
   const order = [1, 0, ...items.slice(2)];
   assert.equal((await run(order))?.result, JSON.stringify(order));
   assert.ok(ledger.notes.get("note:calls")!.length <= 4096);
-  assert.match(ledger.notes.get("note:warnings") ?? "", /^the task has too many calls .* named 'child:c' apart/);
+  assert.deepEqual(ledger.warnings, []);
 });
 
 /** Returns the end of a handler whose approval comes during its step `remind`. */
-async function approvedLate(handler: (task: TaskContext, remind: () => Promise<unknown>) => Promise<unknown>): Promise<Report | undefined> {
-  const ledger = atLevel3();
+async function approvedLate(handler: (task: TaskContext, remind: () => Promise<unknown>) => Promise<unknown>, ledger = atLevel3()): Promise<Report | undefined> {
   const remind = (task: TaskContext) => task.step("remind", () => ledger.entries.push({ name: "signal:go", value: "1" }));
   const run = () => ledger.run(job, (_, task) => handler(task, () => remind(task)));
   await run();
@@ -249,6 +247,29 @@ test("a task does not wait for a signal that the loser of a race has taken", asy
       assert.match(report?.error ?? "", /'go', but a branch that had lost a race/);
     }
   }
+});
+
+test("with the behaviour of 0.4, an uncertain order stops nothing, and a swallowed signal is only a warning", async () => {
+  const as04 = (): Ledger => Object.assign(atLevel3(), { isAs04: true });
+  assert.equal((await replayed(swapped((task) => task.step("count", () => 1)), as04()))?.result, "[1,1]");
+  assert.equal((await replayed(swapped((task, args) => task.step("token", () => args, { args })), as04()))?.result, '["ada","bob"]');
+  const ledger = as04();
+  const report = await approvedLate((task, remind) => Promise.race([task.signal("go"), task.sleep(1)]).then(remind).then(() => task.signal("go")), ledger);
+  assert.deepEqual([report?.waitFor, ledger.warnings.length], [["signal:go:2"], 1]);
+});
+
+test("children that have begun with fingerprints keep them under the behaviour of 0.4", async () => {
+  const ledger = atLevel3();
+  await inRuns(ledger, spread("ab", () => 1));
+  ledger.isAs04 = true;
+  assert.equal((await inRuns(ledger, spread("ba", () => 1)))?.result, '["b","a"]');
+});
+
+test("a runtime without promise hooks runs branches and races without a warning", async (t) => {
+  t.mock.method(v8.promiseHooks, "createHook", () => assert.fail("not implemented"));
+  const ledger = atLevel3();
+  const report = await ledger.run(job, (_, task) => Promise.all([1, 2].map((it) => Promise.race([task.step("a", () => it), task.signal(`s${it}`)]))));
+  assert.deepEqual([report?.result, ledger.warnings], ["[1,2]", []]);
 });
 
 test("a task that ends warns of a signal that the loser of a race has taken", async () => {

@@ -8,6 +8,8 @@ import { Client } from "../src/index.js";
 import { Door } from "../src/testing/door.js";
 import { Ledger } from "../src/testing/ledger.js";
 import { Scheduler } from "../src/testing/scheduler.js";
+import { encode } from "../src/values/encoding.js";
+import { stringifyJson } from "../src/values/writer.js";
 import { execute } from "../src/workflow/execution.js";
 import type { Claimed, Run } from "../src/workflow/run.js";
 import { draw, picture } from "./drawn-values.js";
@@ -49,6 +51,20 @@ async function play(seed: string): Promise<[Claimed, Record<string, string>]> {
   delete seen["payload of the child"];
   return [last!, seen];
 }
+
+test("with the behaviour of 0.4, a drawn value is written as usual, or as plain JSON without a warning", async () => {
+  const [first = 0, count = 150] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];
+  for (let seed = first; seed < first + count; seed++) {
+    const { value, parent } = draw(String(seed));
+    const written = async (isAs04: boolean): Promise<string> => {
+      const warnings: string[] = [];
+      const data = await encode("it", value, parent.payload, { isAs04, isStrict: false, keepsTypes: true, warn: (it) => warnings.push(it) });
+      return [data, ...warnings].join();
+    };
+    const as04 = await written(true);
+    if (as04 !== (await written(false))) assert.equal(as04, stringifyJson(value), `seed ${seed}`);
+  }
+});
 
 test("a drawn value arrives as it was or with a warning, also in a new process", async (context) => {
   const [first = 0, count = 150] = process.env["MESH_SEEDS"]?.split(",").map(Number) ?? [];

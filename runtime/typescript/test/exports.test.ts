@@ -5,10 +5,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { kind, signal } from "../src/index.js";
+import { type ContextHandler, kind, PermanentFailure, signal } from "../src/index.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import type { Schema } from "../src/values/schema.js";
 import type { Claimed, End } from "../src/workflow/run.js";
+import { Ledger } from "./ledger.js";
 import { register } from "./recorded-workflows.js";
 
 const folder = mkdtempSync(join(tmpdir(), "mesh-export"));
@@ -119,6 +120,23 @@ test("no recorded history stops, or runs a step", async () => {
   const { passed, unchecked } = await kit.replay(write(...lines));
   assert.equal(passed + unchecked, runs.length);
   assert.deepEqual(effects, []);
+});
+
+test("a failed saga passes if it fails as before", async () => {
+  const saga: ContextHandler = (_, task) =>
+    task.step("pay", () => Promise.reject(new PermanentFailure("no funds"))).finally(() => task.step("undo", () => 1));
+  const ledger = Object.assign(new Ledger(), { level: 3 });
+  await ledger.run(kind("order"), saga);
+  const replay = (handler: ContextHandler, notes: Iterable<[string, string]> = ledger.notes) => {
+    const kit = new WorkflowKit();
+    kit.worker.handle("order", handler);
+    const entries = ledger.entries.map(({ name, value = "" }): [string, string] => [name, value]);
+    return kit.replay(write(task("t", { ...Object.fromEntries([...entries, ...notes]), "retried:": "" })));
+  };
+  assert.equal((await replay(saga)).passed, 1);
+  assert.equal((await replay(saga, [])).unchecked, 1);
+  await assert.rejects(replay((...it) => Promise.resolve(saga(...it)).catch(() => assert.fail("a new fault"))), /would stop.*a new fault/s);
+  await assert.rejects(replay(() => Promise.reject(new PermanentFailure("no funds"))), /would stop/);
 });
 
 test("other files are refused", async () => {

@@ -11,7 +11,7 @@ import { deltaOf, HistoryCache, type RawHistory } from "../src/workflow/history-
 import { Leftovers } from "../src/workflow/leftovers.js";
 import { WaitingTasks } from "../src/workflow/waiting-tasks.js";
 import { Ledger } from "./ledger.js";
-import { atPeer, direct, through, unique, until, url } from "./peer.js";
+import { atPeer, direct, mockTimeouts, through, unique, until, url } from "./peer.js";
 
 const loop = kind("loop", { keepAlive: 2 });
 const keeping = (waiting = new WaitingTasks(1 << 20)): Ledger => Object.assign(new Ledger(), { level: 3, waiting });
@@ -87,7 +87,8 @@ test("only the delta of its own report resumes a run", async () => {
 });
 
 test("the oldest run beyond the bound is evicted, and any run after 10 minutes", async (t) => {
-  t.mock.timers.enable({ apis: ["setTimeout"] });
+  mockTimeouts(t);
+  if (typeof setTimeout(() => undefined) === "number") return t.skip("the fake timers of this Node have no unref");
   const [waiting, evicted] = [new WaitingTasks(0), [] as string[]];
   for (const [id, declared] of [["other", kind("other", { keepAlive: 1 })], ["a", loop], ["b", loop], ["c", loop]] as const) {
     const parked = { token: 1, resume: () => undefined, evict: async () => evicted.push(id) && waiting.remove(id, parked) };

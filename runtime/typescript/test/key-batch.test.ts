@@ -4,7 +4,7 @@ import { type ContextHandler, type Kind, kind, type TaskContext, Worker } from "
 import { withBatch } from "../src/worker/key-batch.js";
 import { execute } from "../src/workflow/execution.js";
 import type { Report } from "../src/workflow/run.js";
-import { atPeer, direct, unique } from "./peer.js";
+import { atPeer, direct, mockTimeouts, unique } from "./peer.js";
 
 const counter = kind("counter", { onlyState: true, timeout: "1m" });
 
@@ -69,7 +69,7 @@ test("a task that fails or needs the mesh ends the batch, and none of its steps 
 });
 
 test("a slow task is stopped, and a slow head has no batch", async (t) => {
-  t.mock.timers.enable({ apis: ["setTimeout"] });
+  mockTimeouts(t);
   let signal: AbortSignal | undefined;
   const slow: ContextHandler = (it, task) => {
     if (it !== "slow") return add(it, task);

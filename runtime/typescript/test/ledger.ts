@@ -17,6 +17,7 @@ export class Ledger {
   /** False at feature level 1. */
   takesNotes = true;
   level = 2;
+  isAs04 = false;
   interceptors: Interceptor[] = [];
   headers: TaskHeaders | undefined;
   /** The fields of the children that have started, by their entries. */
@@ -79,6 +80,7 @@ export class Ledger {
     return execute(
       {
         claimed: { id: "t", kind: kind.name, token, attempt: token, notes: this.takesNotes, level: this.level, payload, taskHeaders: this.headers, ...this.firstPage() },
+        isAs04: this.isAs04,
         waiting: this.waiting,
         interceptors: Interceptors.of(this.interceptors),
         store: (requests) => overWire(() => this.apply(requests)),

@@ -28,6 +28,11 @@ export async function until(condition: () => unknown): Promise<void> {
   }
 }
 
+/** Replaces setTimeout for one test. Node 20.5 takes a list of functions, and later releases take the option `apis`. */
+export function mockTimeouts(t: TestContext): void {
+  t.mock.timers.enable(Object.assign(["setTimeout"], { apis: ["setTimeout" as const] }));
+}
+
 export async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   const found: T[] = [];
   for await (const it of items) found.push(it);
@@ -68,7 +73,10 @@ export async function through(t: TestContext, faultOf: (line: string) => Fault |
   }
   const server = http.createServer((request, response) => void forward(request, response).catch(() => response.destroy()));
   await once(server.listen(0, "127.0.0.1"), "listening");
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close(); // returns nothing in Node 20.5
+    server.closeAllConnections();
+  });
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const warnings: string[] = [];
   return [new Client({ urls: [address, `${address}/second/`], interceptors, log: (it) => warnings.push(it) }), warnings];

@@ -12,6 +12,7 @@ import { random } from "./peer.js";
 interface Outcome {
   readonly text: string;
   readonly warnings: string;
+  readonly log: string;
   readonly error?: string;
   readonly isWrongVersion: boolean;
 }
@@ -21,7 +22,7 @@ async function run(stored: string, handler: ContextHandler, strict: boolean): Pr
   ledger.entries.push({ name: "key:", value: stored });
   const report = await ledger.run(kind("old", { strict }), handler);
   const text = report?.steps?.find((it) => it.name === "note:key")?.value ?? stored;
-  return { text, warnings: ledger.warnings.join("\n"), error: report?.error, isWrongVersion: report?.wrongVersion === true };
+  return { text, warnings: ledger.notes.get("note:warnings") ?? "", log: ledger.warnings.join("\n"), error: report?.error, isWrongVersion: report?.wrongVersion === true };
 }
 
 function update<T>(stored: unknown, schema: Schema<T> | undefined, change: (it: T) => unknown, strict = true): Promise<Outcome> {
@@ -133,6 +134,20 @@ test("another variant of a union gets no unknown fields", async () => {
     [v.object({ p: v.array(valibot) }), { p: [card] }, { p: [cash] }],
   ];
   for (const [schema, stored, next] of cases) await gives(update(stored, schema, () => next), next);
+});
+
+test("a variant that is written with its own schema gets no fields of the variant that was read", async () => {
+  const Paid = N.extend({ receipt: z.string() });
+  const reopen: ContextHandler = async (_, task) => task.setKeyState({ n: (await task.keyState(z.union([Paid, N])))!.n }, N);
+  await gives(run('{"n":1,"receipt":"r"}', reopen, true), { n: 1 });
+});
+
+test("the log names each unknown field that is stored again, and never its value", async () => {
+  const stored = { a: { n: 1, pin: "secret" }, b: { n: 2, gone: 1 } };
+  const { log } = await update(stored, z.record(z.string(), N), ({ a }) => ({ a }));
+  assert.match(log, /^the state of the key still has a field at '\*.pin'.*$/);
+  assert.doesNotMatch(log, /secret/);
+  assert.equal((await update({ n: 1 }, N, () => ({ n: 2 }))).log, "");
 });
 
 test("an uncertain copy is a warning, and with strict a wrong version", async () => {

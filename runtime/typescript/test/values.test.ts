@@ -167,6 +167,13 @@ test("where a schema admits anything, a type travels only in a step's result, wi
   }
 });
 
+test("a published date is a warning, also in a strict kind", async () => {
+  const task = await kitWith(strict, (_, task) => task.publish({ at: new Date(0) })).client.start(strict, null);
+  await task.result();
+  assert.deepEqual(await task.state(), { at: new Date(0).toJSON() });
+  assert.match(String((await task.describe()).warnings), /^the published state changes at 'at'/);
+});
+
 test("a client that signals without a kind is not strict", async () => {
   const meta = signal("meta", { value: z.unknown() });
   const kit = kitWith(strict, async (_, task) => typeof (await task.signal(meta)));

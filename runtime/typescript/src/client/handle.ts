@@ -83,6 +83,7 @@ export class TaskHandle<R = unknown> {
       const answer = await this.#blocking(signal, () => this.#api.transport.send({ method: "POST", path: path + query({ id, wait }), body, signal, timeoutMillis }));
       const { error, message = "", status } = answer.status >= 400 ? problemOf(answer) : {};
       if (error === "no-reply" || error === "gone") throw new NoReply(message, status);
+      if (error === "no-reply-yet" && this.#api.isAs04) throw new NoReply(message, "failed");
       if (answer.status !== 202) return decode(`the reply to '${request.name}'`, dataOf(this.#api.read(answer), "reply"), request.reply);
     }
   }

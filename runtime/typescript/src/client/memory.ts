@@ -125,7 +125,7 @@ export class Memory<T = unknown> {
       origins.addStored(value);
       const next = await change(value);
       const own = { trace: origins.trace(next), data: await this.#encode(key, next), schema: this.#schema };
-      const data = await keepUnknownFields(`the value of '${key}'`, old?.data ?? "", own, this.#api.rules());
+      const data = await keepUnknownFields(`a value in '${this.namespace}'`, old?.data ?? "", own, this.#api.rules());
       if (await this.#put(key, data, { ...options, ifVersion: old?.version ?? 0 }).catch(unless("mismatch"))) return next;
       await pause(backoffMillis(tries) / 10, signal);
     }

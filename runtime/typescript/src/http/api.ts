@@ -4,6 +4,7 @@ import { decode, type Rules } from "../values/encoding.js";
 import { parseJson } from "../values/json.js";
 import { isNewToLog } from "../values/losses.js";
 import type { Schema } from "../values/schema.js";
+import { chosenCompat } from "../workflow/compat.js";
 import { MeshError } from "../workflow/errors.js";
 import type { Interceptors } from "../workflow/interceptors.js";
 import { query, route } from "./routes.js";
@@ -29,6 +30,8 @@ export type Log = (message: string, error?: unknown, fields?: LogFields) => void
 
 /** What all routes share: refusals, JSON, warnings, pages and large values. */
 export class Api {
+  readonly isAs04 = chosenCompat() === "0.4";
+
   constructor(readonly transport: Transport, readonly warn: Log, public interceptors?: Interceptors, readonly teamPrefix = "") {}
 
   async send(call: Call): Promise<Answer> {
@@ -67,7 +70,7 @@ export class Api {
 
   /** Returns the rules for the values that a client sends. A client can only log a loss. */
   rules(isStrict = false): Rules {
-    return { isStrict, keepsTypes: true, warn: (it) => isNewToLog(this, it) && this.warn(it) };
+    return { isStrict, keepsTypes: true, isAs04: this.isAs04, warn: (it) => isNewToLog(this, it) && this.warn(it) };
   }
 
   /** Stores a large value for a task, and returns its name. A new task needs its kind. */

@@ -8,13 +8,16 @@ import { type Data, dataOf } from "../values/data.js";
 import { InvalidValue } from "../values/errors.js";
 import type { Registered } from "../worker/remote-run.js";
 import { execute } from "../workflow/execution.js";
-import type { Interceptors } from "../workflow/interceptors.js";
 import type { Claimed, End, Run } from "../workflow/run.js";
+import { STACK_NOTE, stackOf } from "../workflow/stacks.js";
 import { type Finding, PAYLOAD, UnreadValues } from "./unread.js";
 
 const FORMAT = 1;
 const MAX_NAMED = 1000;
 const NO_HANDLER: Finding = { stops: true, why: "its kind has no handler; register one, or export only other kinds" };
+
+/** The parts that all runs of a kit share. */
+export type RunSettings = Pick<Run, "interceptors" | "isAs04">;
 
 interface Exported {
   readonly claim: Claimed;
@@ -49,7 +52,7 @@ class Findings {
 }
 
 /** Rejects if any task would stop. */
-export async function replayExport(file: string | URL, handlers: ReadonlyMap<string, Registered>, interceptors?: Interceptors): Promise<ReplayResult> {
+export async function replayExport(file: string | URL, handlers: ReadonlyMap<string, Registered>, settings: RunSettings): Promise<ReplayResult> {
   const values = new Map<string, Uint8Array>();
   const [stopped, unchecked] = [new Findings(), new Findings()];
   let tasks = 0;
@@ -59,7 +62,7 @@ export async function replayExport(file: string | URL, handlers: ReadonlyMap<str
       continue;
     }
     const registered = handlers.get(line.claim.kind);
-    const finding = registered ? await check(line, values, registered, interceptors) : NO_HANDLER;
+    const finding = registered ? await check(line, values, registered, settings) : NO_HANDLER;
     values.clear();
     tasks++;
     if (finding) (finding.stops ? stopped : unchecked).add(line.claim, finding.why);
@@ -107,20 +110,22 @@ async function check(
   { claim, begun, signals }: Exported,
   values: ReadonlyMap<string, Uint8Array>,
   { kind, handler }: Registered,
-  interceptors: Interceptors | undefined,
+  settings: RunSettings,
 ): Promise<Finding | undefined> {
   const unread = new UnreadValues(values);
   if (begun || kind.payload) unread.read.add(PAYLOAD);
   let noted: readonly string[] = [];
+  let hasFailedAtEnd = false;
   const stored = new Set<string>();
   const halt = (): void => execution.abort();
   const run: Run = {
     claimed: claim,
-    interceptors,
+    ...settings,
     isSerial: true,
     work: halt,
     noteSchema: (entry, schema) => unread.schemas.set(entry, schema),
     noteRead: (entry) => unread.read.add(entry),
+    noteFailureAtEnd: () => (hasFailedAtEnd = true),
     store: async (steps) => {
       for (const { name, value = "" } of steps) {
         stored.add(name);
@@ -140,10 +145,22 @@ async function check(
   for (const { name } of end?.steps ?? []) stored.add(name);
   const awaited = end ? (end.waitFor ?? []) : noted;
   const lost = signals.find((name) => !awaited.some((it) => `${it}:`.startsWith(`signal:${name}:`)));
-  if (end?.error !== undefined) return { stops: true, why: end.error };
+  if (end?.error !== undefined) {
+    const mayBeOld = hasFailedAtEnd && !end.wrongVersion && lost === undefined;
+    return mayBeOld ? newFailure(claim, execution.thrown, end.error) : { stops: true, why: end.error };
+  }
   if (lost === undefined) return (await unread.check(valuesLeft(claim, end))) ?? (begun ? openVersion(claim, signals, stored) : unreplayedCall(claim));
   const why = `it waits for the signal '${lost}', which the handler no longer awaits at that point; keep that wait for older tasks (task.version tells them apart)`;
   return { stops: true, why };
+}
+
+/** Returns nothing if the handler fails as its last attempt did, like a saga that has compensated. */
+function newFailure({ steps = [] }: Claimed, thrown: unknown, error: string): Finding | undefined {
+  const [before] = (steps.findLast((it) => it.name === STACK_NOTE)?.value ?? "").split("\n");
+  const [now] = stackOf(thrown).split("\n");
+  if (before) return before === now ? undefined : { stops: true, why: error };
+  const hasFailed = steps.at(-1)?.name === "retried:";
+  return hasFailed ? { stops: false, why: `it fails again (${error}), and its history lacks the earlier error` } : { stops: true, why: error };
 }
 
 /** Returns the values that a later run could still read. */

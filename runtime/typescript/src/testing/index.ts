@@ -8,12 +8,13 @@
 import { apiOf } from "../client/client.js";
 import { Client, type Interceptor, Worker } from "../index.js";
 import { type Duration, millis } from "../values/durations.js";
+import { chosenCompat } from "../workflow/compat.js";
 import { outsideCaller } from "../workflow/contexts.js";
 import { execute } from "../workflow/execution.js";
 import { checkOptions } from "../workflow/kinds.js";
 import type { Run } from "../workflow/run.js";
 import { Door } from "./door.js";
-import { replayExport, type ReplayResult } from "./exports.js";
+import { replayExport, type ReplayResult, type RunSettings } from "./exports.js";
 import { Ledger } from "./ledger.js";
 import { check, NotModelled } from "./refusals.js";
 import { Scheduler } from "./scheduler.js";
@@ -50,7 +51,7 @@ export class WorkflowKit {
   readonly client: Client;
   /** Takes handlers, and needs no start. */
   readonly worker: Worker;
-  readonly #ledger = new Ledger();
+  readonly #ledger = new Ledger(chosenCompat() === "0.4");
   readonly #scheduler: Scheduler;
   readonly #hasOwnInterceptors: boolean;
 
@@ -58,13 +59,17 @@ export class WorkflowKit {
     checkOptions("the test kit", options, ["replayEveryStep", "interceptors"]);
     const handlerOf = (kind: string) => {
       const found = this.worker.handlers.get(kind);
-      return found && ((run: Run) => execute({ ...run, interceptors: apiOf(this.client).interceptors }, found.kind, found.handler));
+      return found && ((run: Run) => execute({ ...run, ...this.#settings }, found.kind, found.handler));
     };
     this.#scheduler = new Scheduler(this.#ledger, handlerOf, options.replayEveryStep ?? false);
     // A test of interceptors must not pass because the kit shows a handler its caller's context. Other tests may rely on that.
     this.#scheduler.isolatesRuns = this.#hasOwnInterceptors = options.interceptors !== undefined;
     this.client = new Client({ transport: new Door(this.#ledger, this.#scheduler), interceptors: options.interceptors });
     this.worker = new KitWorker(this.client);
+  }
+
+  get #settings(): RunSettings {
+    return { interceptors: apiOf(this.client).interceptors, isAs04: this.#ledger.isAs04 };
   }
 
   /** Takes the handlers that a worker has now. They replace those of the same kinds, like a deploy. A kit without `interceptors` takes the worker's, too. */
@@ -81,7 +86,7 @@ export class WorkflowKit {
    * Rejects with an AssertionError that names each task that would stop with the kit's handlers, and why.
    */
   replay(file: string | URL): Promise<ReplayResult> {
-    const replay = (): Promise<ReplayResult> => replayExport(file, this.worker.handlers, apiOf(this.client).interceptors);
+    const replay = (): Promise<ReplayResult> => replayExport(file, this.worker.handlers, this.#settings);
     return this.#scheduler.isolatesRuns ? outsideCaller(replay) : replay();
   }
 

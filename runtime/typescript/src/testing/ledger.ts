@@ -10,6 +10,7 @@ import { BY_HANDLER, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./rec
 import { check, checkName, NotModelled, Refusal } from "./refusals.js";
 
 const VOTE_KIND = "mesh.vote";
+const KEY_WAIT_OF_04_MILLIS = 60_000;
 const CLEANUP_WAIT_MILLIS = 600_000;
 const MAX_ENTRIES = 25_000;
 const MAX_HISTORY_BYTES = 4 << 20;
@@ -30,6 +31,9 @@ export class Ledger {
   /** The open tasks that wait for a winner. */
   readonly #followers = new Set<TaskRecord>();
   #numbers = 0;
+
+  /** @param isAs04 whether all kinds have the rules of release 0.4 for streams, signals and keys */
+  constructor(readonly isAs04 = false) {}
 
   find(id: string): TaskRecord {
     const task = this.tasks.get(id);
@@ -110,12 +114,17 @@ export class Ledger {
       const queue = this.queueOf(task.key);
       if (!queue.includes(task)) {
         queue.push(task);
-        if (task.parent && task.fields.serialWait !== undefined) task.givesUpAt = this.now + millis(task.fields.serialWait);
+        if (task.parent) task.givesUpAt = this.now + this.#keyWaitMillis(task);
         this.#endDeadlocks(task);
       } else if (task !== queue[0] && task.parent && task.givesUpAt <= this.now) {
         this.#checkKeyWait(task, task.parent, queue[0]!);
       }
     }
+  }
+
+  #keyWaitMillis({ fields: { serialWait } }: TaskRecord): number {
+    if (serialWait !== undefined) return millis(serialWait);
+    return this.isAs04 ? KEY_WAIT_OF_04_MILLIS : Infinity;
   }
 
   /** The bound holds while the parent is open, and keeps a key from others for this child. */
@@ -124,7 +133,7 @@ export class Ledger {
     task.givesUpAt = Infinity;
     if (!held || !(task.isAttached || awaitedChildren(this, parent).includes(task))) return;
     const error =
-      `it did not run: it has waited ${millis(task.fields.serialWait ?? 0)} ms for the key '${task.key}', which task '${head.id}' has,` +
+      `it did not run: it has waited ${this.#keyWaitMillis(task)} ms for the key '${task.key}', which task '${head.id}' has,` +
       ` while its ancestors hold '${held}', which may be a deadlock; call both keys from a task without a key, or allow a longer wait`;
     this.fail(task, { error, permanent: true });
   }
@@ -191,8 +200,8 @@ export class Ledger {
         const sender = task.senders.get(name.slice("reply:".length));
         if (sender) task.replies.set(sender, value);
       } else {
-        if (name === "note:checkpoints") task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
-        else if (name.startsWith("failed:")) task.stream.finish(undefined, name.slice("failed:".length));
+        if (name === "note:checkpoints" && !this.isAs04) task.stream.followCheckpoints(task.token, task.history.get(name) ?? "", value);
+        else if (name.startsWith("failed:") && !this.isAs04) task.stream.finish(undefined, name.slice("failed:".length));
         task.store(name, value);
         task.stream.complete(task.token, name);
       }
@@ -225,7 +234,7 @@ export class Ledger {
     } else {
       const hasOutrunCancel = this.#commit(task) && !task.history.has("cancelled:");
       this.#end(task, "completed", dataOf(end, "result"), hasOutrunCancel);
-      passSignalsOn(this, task);
+      if (!this.isAs04) passSignalsOn(this, task);
     }
     task.token = 0;
   }
@@ -235,13 +244,14 @@ export class Ledger {
     const [{ key = "" }, state] = [task, task.history.get("note:key")];
     const counts = state !== undefined && stateCounts(task, this.states.get(key));
     if (counts) this.states.set(key, state);
-    else if (state !== undefined) {
+    else if (state !== undefined && !this.isAs04) {
       const warning =
         `the state that the handler has set for the key '${key}' is not stored, because the cancelled task had passed its key on,` +
         " or its parent hears only of the cancel; compare that state with the effects of the task";
       task.store("note:warnings", `${task.text("note:warnings")}\n${warning}`.trim());
     }
-    task.stream.conclude(task.token);
+    if (this.isAs04) task.stream.finish(task.token, "");
+    else task.stream.conclude(task.token);
     this.releaseKey(task);
     return counts;
   }
@@ -336,7 +346,7 @@ export class Ledger {
     [cleanup.payload, cleanup.timers, cleanup.signals] = [task.payload, task.timers, new Map(task.signals)];
     [cleanup.stopped, cleanup.keyedResults, cleanup.senders] = [task, new Set(task.keyedResults), new Map(task.senders)];
     for (const sender of task.firstSignals) cleanup.firstSignals.add(sender);
-    cleanup.hasInheritedKey = !!task.key && this.queueOf(task.key)[0] === task;
+    cleanup.hasInheritedKey = !this.isAs04 && !!task.key && this.queueOf(task.key)[0] === task;
     cleanup.putResultsBeforeCancel();
     for (const child of task.children) child.parent = cleanup;
     return cleanup;

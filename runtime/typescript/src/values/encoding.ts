@@ -13,7 +13,7 @@ import { InvalidValue, messageOf } from "./errors.js";
 import { describeLosses, isSibling, placeOf } from "./losses.js";
 import { bytes, inputFor, type Issue, type Schema, type Validated } from "./schema.js";
 import { parseTagged, withoutTags } from "./tags.js";
-import { undeclaredAmong } from "./undeclared.js";
+import { undeclaredAmong, wasWrittenBy04 } from "./undeclared.js";
 import { write, type Written } from "./writer.js";
 
 /** How a place treats its values. */
@@ -26,8 +26,17 @@ export interface Rules {
   readonly admitsMisfit?: boolean;
   /** Whether a type travels where the schema admits anything, as it does with `isStrict`. */
   readonly keepsUndeclared?: boolean;
+  /** Whether MESH_COMPAT asks for the behaviour of release 0.4; see `hasValuesOf04`. */
+  readonly isAs04?: boolean;
   readonly maxBytes?: number;
   readonly warn: (warning: string) => void;
+  /** Takes a warning about what the program may well intend, which no task shows. By default, `warn` does. */
+  readonly log?: (warning: string) => void;
+}
+
+/** Returns whether values travel as in release 0.4. That release had no strict kinds, so those keep their rules. */
+export function hasValuesOf04({ isAs04 = false, isStrict }: Rules): boolean {
+  return isAs04 && !isStrict;
 }
 
 /** Only an asynchronous schema leads to a promise. */
@@ -52,6 +61,23 @@ export function encode(what: string, value: unknown, schema: Schema<unknown> | u
     if (!(value instanceof Uint8Array)) throw new InvalidValue(`${what} has the schema 'bytes', but is no Uint8Array; convert it`);
     return checkSize(what, new Uint8Array(value), rules);
   }
+  const json = hasValuesOf04(rules) ? jsonOf04(what, value, schema) : undefined;
+  if (json === undefined) return encodeClosest(what, value, schema, rules);
+  return soon(schema && validate(schema, parse(json)), (read) => (read?.issues ? encodeClosest(what, value, schema, rules) : checkSize(what, json, rules)));
+}
+
+/** Returns the JSON that release 0.4 wrote; undefined if that release refused the value. */
+function jsonOf04(what: string, value: unknown, schema: Schema<unknown> | undefined): string | undefined {
+  try {
+    const { text, isPlain } = write(what, value, false);
+    return isPlain || wasWrittenBy04(value, schema !== undefined) ? text : undefined;
+  } catch (error) {
+    if (error instanceof InvalidValue) return undefined; // a codec may yet write this value
+    throw error;
+  }
+}
+
+function encodeClosest(what: string, value: unknown, schema: Schema<unknown> | undefined, rules: Rules): Soon<Data> {
   if (schema) {
     const staysPlain = rules.keepsTypes && !rules.isStrict && !rules.keepsUndeclared;
     return soon(closest(formsOf(what, value, schema, rules), value, schema, staysPlain), (it) => accept(what, it, true, rules));

@@ -6,15 +6,16 @@
  */
 
 import { type Data, textOf } from "./data.js";
-import { differences, isSameJson } from "./differences.js";
+import { type Difference, differences, isSameJson } from "./differences.js";
 import type { Doubt } from "./doubts.js";
-import { encode, parse, reportLosses, type Rules, validate } from "./encoding.js";
+import { encode, hasValuesOf04, parse, reportLosses, type Rules, validate } from "./encoding.js";
 import { InvalidValue } from "./errors.js";
 import { placeOf } from "./losses.js";
 import { Merger } from "./merger.js";
 import { Origins, type Trace } from "./origins.js";
-import { type Part, partOf, partsIn, withFields, withoutFields } from "./parts.js";
+import { fieldsOf, type Part, partOf, partsIn, withFields, withoutFields } from "./parts.js";
 import { bytes, type Schema } from "./schema.js";
+import { shapeOf } from "./shapes.js";
 import { hasForeignTypes, parseTagged } from "./tags.js";
 import { write } from "./writer.js";
 
@@ -30,19 +31,28 @@ export interface NextState {
   readonly data: Data;
   readonly trace: Trace | undefined;
   readonly schema: Schema<unknown> | undefined;
+  /** The schema with which the code has read the state, which may be a union that includes `schema`. */
+  readonly readWith?: Schema<unknown>;
 }
 
 /** Returns the next state with the unknown fields of the stored one. Rejects with InvalidValue or UncertainField. */
 export async function keepUnknownFields(what: string, stored: Data, next: NextState, rules: Rules): Promise<Data> {
   const { data, schema } = next;
-  if (schema === bytes || stored.length === 0 || data.length === 0) return data;
-  const root = schema && (await divide(stored, schema, rules.keepsTypes));
+  if (schema === bytes || stored.length === 0 || data.length === 0 || hasValuesOf04(rules)) return data;
+  const root = schema && (isOtherVariant(stored, next) ? undefined : await divide(stored, schema, rules.keepsTypes));
   const { merged, unchanged } = root ? await merge(what, root, { ...next, schema }, rules) : { merged: undefined, unchanged: undefined };
   if (hasForeignTypes(textOf(stored))) {
     if (differences(unchanged ?? parse(stored), merged ?? parse(data)).length === 0) return stored;
     reportLosses([`${what} loses the types that another language's library has added; change it in one language only, or remove it first`], rules);
   }
   return merged === undefined ? data : encode(what, merged, undefined, rules);
+}
+
+/** Returns whether the code has read one variant of a union, and writes another with that variant's own schema. */
+function isOtherVariant(stored: Data, { data, schema, readWith }: NextState): boolean {
+  if (!readWith || readWith === schema) return false;
+  const [was, is] = [stored, data].map((it) => shapeOf(readWith, parse(it)).variant);
+  return Boolean(was && is) && was !== is;
 }
 
 /** Returns the parts of a stored state, unless the schema reads it as it is or not at all. */
@@ -78,8 +88,9 @@ async function merge(
     return passes;
   });
   reportDoubts(what, result.doubts, rules);
-  const isAdded = result.merged !== undefined && differences(parse(data), result.merged).length > 0;
-  return { merged: isAdded ? result.merged : undefined, unchanged: withFields(root, kept) };
+  const added = result.merged === undefined ? [] : differences(parse(data), result.merged);
+  logKept(what, root, kept, added, rules);
+  return { merged: added.length > 0 ? result.merged : undefined, unchanged: withFields(root, kept) };
 }
 
 /** Adds as many ids as pass a test together. It tries all at once, and then halves. */
@@ -108,6 +119,15 @@ async function readsSame(schema: Schema<unknown>, one: unknown, other: unknown):
     if (steady.length === 0) return true;
   }
   return first.issues !== undefined;
+}
+
+/** A field that newer code has added looks the same as one that this code has dropped, so the log names each. */
+function logKept(what: string, root: Part, kept: ReadonlySet<string>, added: readonly Difference[], { warn, log = warn }: Rules): void {
+  const names = new Set(added.map((it) => it.path.at(-1)));
+  const places = partsIn(root).flatMap((part) => fieldsOf(part, kept).flatMap(([name]) => (names.has(name) ? placeOf([...part.place, name]) : [])));
+  for (const place of new Set(places)) {
+    log(`${what} still has a field${place} that its schema does not know; to erase that field, remove the stored value before you write the new one`);
+  }
 }
 
 function reportDoubts(what: string, doubts: readonly Doubt[], rules: Rules): void {

@@ -7,16 +7,15 @@ import { backoffMillis, pause } from "../http/peers.js";
 import { route } from "../http/routes.js";
 import { hasCode } from "../http/transport.js";
 import { Session } from "../session/session.js";
-import { durationText } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";
+import type { Compat } from "../workflow/compat.js";
 import { MeshError, OutcomeUnknown } from "../workflow/errors.js";
 import type { Claimed } from "../workflow/run.js";
 import type { WaitingTasks } from "../workflow/waiting-tasks.js";
+import { Declarations } from "./declarations.js";
 import { type Host, type Registered, RemoteRun } from "./remote-run.js";
 import { Reports } from "./reports.js";
 import { CHECK_MILLIS, Runs } from "./runs.js";
-
-const DECLARE_AGAIN_MILLIS = 60_000;
 
 const MAX_CLAIM = 100;
 const STRAY_SEARCH_MILLIS = 5_000;
@@ -28,6 +27,7 @@ export interface Settings {
   readonly leaseMillis: number;
   readonly graceMillis: number;
   readonly cacheBytes: number;
+  readonly compat: Compat | undefined;
   readonly handlers: ReadonlyMap<string, Registered>;
 }
 
@@ -44,8 +44,7 @@ export class Claims {
   readonly #host: Host;
   readonly #stopped = new AbortController();
   readonly #retired = new Set<Session>();
-  /** By kind: when to declare its retention next, by the monotonic clock. */
-  readonly #declareAt = new Map<string, number>();
+  readonly #declarations: Declarations;
   #asking = new AbortController();
   #session: Session | undefined;
   /** Undefined if the token has a name, which the mesh then uses. */
@@ -60,7 +59,8 @@ export class Claims {
     // Parked runs get no slot in a jam, so the mesh will soon give their tasks to other workers.
     this.#runs = new Runs(api, settings.concurrency, () => settings.handlers.forEach((_, kind) => waiting.evictKind(kind)));
     const block: Host["block"] = (run, kind) => (settings.handlers.has(kind) ? this.#runs.block(run, kind) : () => undefined);
-    this.#host = { api, signal, block, waiting, reports: new Reports(api, signal) };
+    this.#host = { api, signal, block, waiting, reports: new Reports(api, signal), isAs04: settings.compat === "0.4" };
+    this.#declarations = new Declarations(api, settings.handlers, settings.compat);
     this.ended = this.#claimAll().finally(() => this.#shutDown());
     void this.#supervise();
   }
@@ -100,11 +100,13 @@ export class Claims {
   }
 
   async #claim(signal: AbortSignal): Promise<void> {
-    await this.#declareKinds(signal);
+    await this.#declarations.send(signal);
     if (this.#session && (!this.#session.isAlive || this.#runs.doubted.has(this.#session))) this.#retire();
     const session = (this.#session ??= await this.#openSession(signal));
     try {
-      for (const task of await this.#ask(session, this.#demand(), signal)) this.#start(task, session);
+      const tasks = await this.#ask(session, this.#demand(), signal);
+      if (this.#declarations.noteLevel(tasks)) await this.#declareForClaimed(session);
+      for (const task of tasks) this.#start(task, session);
     } catch (error) {
       if (!(error instanceof MeshError) || error instanceof OutcomeUnknown || hasCode(error, "conflict", "not-found", "")) this.#retire();
       const mayHaveNamedToken = hasCode(error, "forbidden") && !this.#wasAccepted && this.#name !== this.settings.name;
@@ -135,15 +137,14 @@ export class Claims {
     void this.#runs.follow(new RemoteRun(task, session, this.#host, this.settings.handlers.get(task.kind)!));
   }
 
-  /** Lets the mesh keep ended tasks for the retention of their kind. A mesh with peers of 0.3 refuses, so the worker asks again. */
-  async #declareKinds(signal: AbortSignal): Promise<void> {
-    for (const [kind, { kind: { retention } }] of this.settings.handlers) {
-      if ((this.#declareAt.get(kind) ?? 0) > performance.now()) continue;
-      const body = JSON.stringify({ retention: retention && durationText(retention) });
-      const { status } = await this.api.transport.send({ method: "POST", path: route`/v1/work/kinds/${kind}`, body, signal, patienceMillis: 0 });
-      const isRefused = status >= 300;
-      if (retention && isRefused && !this.#declareAt.has(kind)) this.api.warn(`the mesh has refused the retention of '${kind}' with the status ${status}; set it with 'mesh retention'`);
-      this.#declareAt.set(kind, isRefused ? performance.now() + DECLARE_AGAIN_MILLIS : Infinity);
+  /** Sends the declarations that the tasks of a claim wait for. After a failure, those tasks are strays. */
+  async #declareForClaimed(session: Session): Promise<void> {
+    try {
+      await this.#declarations.send(session.lost);
+      session.checkAlive();
+    } catch (error) {
+      this.#retire();
+      throw error;
     }
   }
 

@@ -14,7 +14,7 @@ const END_MILLIS = 250;
 const MAX_REPORT_BYTES = 128 * 1024;
 
 /** The run of a key's head. */
-export interface Head extends Pick<Run, "claimed" | "interceptors"> {
+export interface Head extends Pick<Run, "claimed" | "interceptors" | "isAs04"> {
   /** By the monotonic clock. */
   readonly startedAt: number;
   /** Calls the kind's handler for a task of the batch. */
@@ -62,6 +62,7 @@ function cutOff(head: Head, kind: Kind, task: Claimed, state: Data): Run {
   return {
     claimed: { ...task, notes, level, steps },
     interceptors: head.interceptors,
+    isAs04: head.isAs04,
     store: refuse,
     read: refuse,
     upload: refuse,

@@ -34,6 +34,7 @@ export interface Host {
   readonly api: Api;
   readonly reports: Reports;
   readonly waiting: WaitingTasks;
+  readonly isAs04: boolean;
   /** Aborts when the worker has stopped. */
   readonly signal: AbortSignal;
   /** Notes that a run waits for a task of a kind, until the returned function is called. */
@@ -82,6 +83,10 @@ export class RemoteRun implements Run, Head {
 
   get waiting(): WaitingTasks {
     return this.host.waiting;
+  }
+
+  get isAs04(): boolean {
+    return this.host.isAs04;
   }
 
   takeOver(earlier: RemoteRun): void {

@@ -1,6 +1,7 @@
 import { apiOf, Client } from "../client/client.js";
 import { type Duration, millis } from "../values/durations.js";
 import { InvalidValue } from "../values/errors.js";
+import { chosenCompat } from "../workflow/compat.js";
 import { checkName, checkOptions, checkRange, type Kind, kindOf } from "../workflow/kinds.js";
 import { noteHandler } from "../workflow/policies.js";
 import type { ContextHandler, Handler } from "../workflow/task.js";
@@ -51,6 +52,7 @@ export class Worker implements AsyncDisposable {
       leaseMillis: checkRange("the lease in ms", millis(lease), 2_000, 600_000),
       graceMillis: millis(grace),
       cacheBytes: checkRange("historyCacheBytes", historyCacheBytes, 0, Number.MAX_SAFE_INTEGER),
+      compat: chosenCompat(),
     };
   }
 

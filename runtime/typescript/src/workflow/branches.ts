@@ -6,7 +6,7 @@
  * those that have led to that promise's end.
  */
 
-import { promiseHooks } from "node:v8";
+import v8 from "node:v8";
 import { type Place, placeIn } from "./places.js";
 import { joined, nextCall, type Point, START } from "./points.js";
 import { scopes } from "./scope.js";
@@ -56,7 +56,7 @@ class Linked extends Carrier {
 
 let reacting: Link | undefined;
 let runs = 0;
-let stopHooks: () => void;
+let stopHooks: (() => void) | undefined;
 
 const HOOKS = {
   init(promise: object, parent: object | undefined): void {
@@ -73,8 +73,19 @@ const HOOKS = {
   },
 };
 
+/** Returns undefined in a runtime without promise hooks. Deno has them only in the module's default export. */
+function startHooks(): (() => void) | undefined {
+  try {
+    return v8.promiseHooks.createHook(HOOKS) as () => void;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The branches of one run: which calls the present code follows, and which signals went to the loser of a race. */
 export class Branches {
+  /** Whether the runtime reports promises. If not, all calls seem to come from one branch. */
+  isWatched = false;
   /** The number of turns that the library has caused. */
   turn = 0;
   /** Whether the event loop has run since the library's latest turn. */
@@ -106,10 +117,10 @@ export class Branches {
 
   /** Turns the hooks on, and returns what turns them off. They cost time, so they are on only while a handler runs. */
   static watch(): () => void {
-    if (runs++ === 0) stopHooks = promiseHooks.createHook(HOOKS) as () => void;
+    if (runs++ === 0) stopHooks = startHooks();
     return () => {
       if (--runs > 0) return;
-      stopHooks();
+      stopHooks?.();
       reacting = undefined;
     };
   }
@@ -162,9 +173,9 @@ export class Branches {
     return this.losers.has(signal);
   }
 
-  /** Returns whether a promise that has lost a race is still pending. */
-  hasPendingLoser(): boolean {
-    return [...this.members].some((it) => it.head?.isDecided);
+  /** Returns whether a promise that has lost a race may still be pending. */
+  mayHavePendingLoser(): boolean {
+    return !this.isWatched || [...this.members].some((it) => it.head?.isDecided);
   }
 
   /** Skips the promise in which Promise.race has just wrapped a thenable. */
@@ -186,6 +197,7 @@ export class Branches {
       isSettled: false,
       isDecided: false,
     };
+    this.isWatched = true;
     this.clearSuspect();
     if (!parent) [this.formerHead, this.head] = [this.head, link];
     else if (this.losers.size > 0) {

@@ -302,8 +302,8 @@ export class Calls implements TaskContext {
   publish(state: unknown): void {
     this.#door.call(() => {
       if (state === undefined) throw new InvalidValue("the published state is undefined; publish null for none");
-      // The peers show this state as JSON of their own, without tags.
-      const rules = { ...this.#flow.values.rules, keepsTypes: false, maxBytes: MAX_STATE_BYTES };
+      // The peers show this state as JSON of their own, without tags. No handler reads it, so a lost type fails no task.
+      const rules = { ...this.#flow.values.rules, isStrict: false, keepsTypes: false, maxBytes: MAX_STATE_BYTES };
       this.#flow.history.state = encode("the published state", state, undefined, rules);
     });
   }

@@ -37,7 +37,8 @@ export class Defaults {
   private readonly unstored: Data[] = [];
   private steps = 0;
 
-  constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings) {}
+  /** @param keepsNew whether this run adds defaults to those that the history has */
+  constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings, private readonly keepsNew: boolean) {}
 
   load(): void {
     const names = [NOTE];
@@ -69,7 +70,7 @@ export class Defaults {
 
   private async settle<T>(what: string, of: string, data: Data, schema: Schema<T>, value: T, filled: Difference[]): Promise<T> {
     const kept = new Map(this.kept.get(of)?.flatMap((it) => (parse(it) as Kept).defaults.map(([path, old]) => [keyOf(path), old])));
-    const generated = await generatedAmong(filled.filter((it) => !kept.has(keyOf(it.path))), data, schema);
+    const generated = await generatedAmong(filled.filter((it) => this.keepsNew && !kept.has(keyOf(it.path))), data, schema);
     if (generated.length > 0) await this.keep(what, of, generated);
     return filled.reduce((it, { path }) => (kept.has(keyOf(path)) ? (replaced(it, path, kept.get(keyOf(path))) as T) : it), value);
   }

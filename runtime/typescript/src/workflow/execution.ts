@@ -17,7 +17,6 @@ import { Flow } from "./flow.js";
 import { Host, ignore, LEFT } from "./host.js";
 import { type Keepable, Keeping } from "./keeping.js";
 import type { Kind } from "./kinds.js";
-import { Leftovers } from "./leftovers.js";
 import { BY_HANDLER, storing } from "./outbox.js";
 import { Door } from "./pending.js";
 import { policyOf } from "./policies.js";
@@ -121,7 +120,7 @@ class HandlerRun implements Keepable {
     } catch (error) {
       if (error !== LEFT) host.leave({ error: describe(error) });
     }
-    if (host.end?.error !== undefined && host.end !== own) await this.drainAfterEnd(host.end);
+    if (host.end?.error !== undefined && host.end !== own && this.drainsAfterEnd) await this.drainAfterEnd(host.end);
     host.isDrained = true;
     this.keeping.rest();
     if (interception?.failure && interception.failure.end === host.end) ({ end: own, thrown: this.thrown } = interception.failure);
@@ -132,6 +131,11 @@ class HandlerRun implements Keepable {
     if (host.loss) return undefined;
     const error = host.end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
     return { ...host.end, ...(error !== undefined && { error: error || "an error without a message" }), steps: this.keeping.withCache(host.end, rest) };
+  }
+
+  /** Release 0.4 aborted the steps at once, but it had neither interceptors nor steps that start at most once. */
+  private get drainsAfterEnd(): boolean {
+    return !this.host.isAs04 || this.flow.interception !== undefined || this.flow.steps.working.some((it) => it.plan.isAtMostOnce);
   }
 
   /** Treats the steps as after an error of the handler. */
@@ -146,7 +150,7 @@ class HandlerRun implements Keepable {
     if (!this.isInHandler && !this.wasAwaited && !this.turns.hasParked) return;
     const values = [dataOf(this.host.run.claimed, "payload"), ...Array.from(this.flow.history.entries.values(), (it) => it.value)];
     const bytes = values.reduce((sum, it) => sum + it.length + ENTRY_BYTES, this.host.transferredBytes);
-    Leftovers.of(this.kind).add(this.turns.unwind, bytes, this.host.branches.mayHoldPermit);
+    this.keeping.addLeftover(this.turns.unwind, bytes);
   }
 
   private warnOfLevel1(): void {
@@ -211,6 +215,7 @@ class HandlerRun implements Keepable {
     const { host } = this;
     host.checkGoesOn();
     this.thrown = error;
+    if (this.flow.history.isReplayed) host.run.noteFailureAtEnd?.();
     await this.flow.steps.drain();
     const chain = withCauses(error);
     const sources = chain.flatMap((it) => this.flow.failedSources.get(it) ?? []);
@@ -219,13 +224,13 @@ class HandlerRun implements Keepable {
     const end = this.endAfter(error, chain, steps);
     const isRetried = host.takesNotes && !end.permanent && !end.wrongVersion;
     this.flow.steps.dropUnseenFailures((it) => isRetried && !chain.includes(it));
-    if (isRetried) this.warnOfZeroRetries(steps);
+    if (isRetried && !host.isAs04) this.warnOfZeroRetries(steps);
     if (isRetried && this.kind.retries > 0 && chain.some((it) => it instanceof RetryAfter)) {
       this.flow.values.warnings.add("a RetryAfter has ended the handler, but the task's retries follow only its back-off; throw that error in a step with enough retries");
     }
     // Every later attempt would get the child's failure, too, unless the attempt's number leads to another child.
     const hasDeadChild = sources.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt;
-    if (isRetried && hasDeadChild && host.isAtLevel3) this.flow.history.outbox.add(storing("note:last"));
+    if (isRetried && hasDeadChild && host.isAtLevel3 && !host.isAs04) this.flow.history.outbox.add(storing("note:last"));
     // The state of the key may lack an effect, and a permanent failure would pass that key on.
     if (end.permanent && host.isAtLevel3 && host.run.claimed.serialKey && chain.some(isOutcomeUnknown)) {
       this.flow.history.outbox.add(storing("note:last"));

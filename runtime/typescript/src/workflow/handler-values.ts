@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { bytesOf, type Data, MAX_VALUE_BYTES } from "../values/data.js";
-import { decode, encode, parse, type Rules, type Soon } from "../values/encoding.js";
+import { decode, encode, hasValuesOf04, parse, type Rules, type Soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
 import { Origins, type Trace } from "../values/origins.js";
 import { bytes, type Schema } from "../values/schema.js";
@@ -36,13 +36,14 @@ export class HandlerValues {
   /** The latest state from inside `uncancellable`, or from after the cancel. */
   private writtenDespiteCancel: Written | undefined;
   private keySchema: Schema<unknown> | undefined;
+  private readSchema: Schema<unknown> | undefined;
   private readonly origins = new Origins();
   private keyWrites = 0;
 
   constructor(private readonly host: Host, private readonly history: History, kind: Kind) {
     this.warnings = new Warnings(host, history, kind);
-    this.defaults = new Defaults(host, history, this.warnings);
-    this.rules = { isStrict: kind.strict === true, keepsTypes: host.isAtLevel3, warn: this.warnings.add };
+    this.rules = { isStrict: kind.strict === true, keepsTypes: host.isAtLevel3, isAs04: host.isAs04, warn: this.warnings.add };
+    this.defaults = new Defaults(host, history, this.warnings, !hasValuesOf04(this.rules));
   }
 
   /** Encodes a value, or fails the task for good. The handler must not take that for the failure of a call. */
@@ -86,6 +87,7 @@ export class HandlerValues {
   keyState<T>(schema: Schema<T> | undefined): () => Promise<T | undefined> {
     this.requireKey();
     this.keySchema = schema ?? this.keySchema;
+    this.readSchema = schema ?? this.readSchema;
     const [state, of] = [this.written?.data ?? this.history.value("key:"), `key:${this.keyWrites}`];
     this.host.run.noteRead?.("key:");
     const [isStored, trace] = [this.keyWrites === 0, this.written?.trace];
@@ -112,7 +114,7 @@ export class HandlerValues {
   async finishKeyState(cancels: Cancellation): Promise<void> {
     const isAfterCancel = cancels.isSeen && this.host.isAtLevel3;
     const written = isAfterCancel ? this.writtenDespiteCancel : this.written;
-    if (!written) return;
+    if (!written || (isAfterCancel && this.host.isAs04)) return;
     const state = await this.withUnknownFields(written);
     if (Buffer.compare(bytesOf(state), bytesOf(this.history.value("key:"))) === 0) return;
     if (isAfterCancel && !written.isAfterCancel && cancels.hasStartedSince) {
@@ -126,10 +128,10 @@ export class HandlerValues {
   }
 
   private async withUnknownFields({ data, trace, isAfterRemoval }: Written): Promise<Data> {
-    const next = { data: await data, trace, schema: this.keySchema };
+    const next = { data: await data, trace, schema: this.keySchema, readWith: this.readSchema };
     const stored = isAfterRemoval ? "" : this.history.value("key:");
     try {
-      return await keepUnknownFields(KEY_STATE, stored, next, { ...this.rules, maxBytes: MAX_VALUE_BYTES });
+      return await keepUnknownFields(KEY_STATE, stored, next, { ...this.rules, log: this.warnings.log, maxBytes: MAX_VALUE_BYTES });
     } catch (error) {
       if (error instanceof UncertainField) throw this.host.wrongVersion(error.message);
       return this.refuse(error);

@@ -18,6 +18,7 @@ export class Host implements Owner {
   readonly takesNotes: boolean;
   /** Whether a history may get what release 0.4 has not stored: tags, warnings and generated defaults. */
   readonly isAtLevel3: boolean;
+  readonly isAs04: boolean;
   readonly headers: TaskHeaders;
   readonly branches = new Branches();
   readonly unhandled = new Map<object, unknown>();
@@ -43,6 +44,7 @@ export class Host implements Owner {
   constructor(public run: Run) {
     this.takesNotes = run.claimed.notes === true;
     this.isAtLevel3 = (run.claimed.level ?? 0) >= 3;
+    this.isAs04 = run.isAs04 === true;
     this.headers = Object.freeze({ ...run.claimed.taskHeaders });
   }
 

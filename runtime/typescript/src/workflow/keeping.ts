@@ -68,6 +68,12 @@ export class Keeping {
     this.stopWatching = undefined;
   }
 
+  /** Lets a stall of another run unwind this one, which release 0.4 never did. Returns what takes that back. */
+  addLeftover(unwind: () => boolean, valueBytes: number): (() => void) | undefined {
+    const { host, kind, values } = this.flow;
+    return host.isAs04 ? undefined : Leftovers.of(kind).add(unwind, valueBytes, host.branches.mayHoldPermit, values.warnings.log);
+  }
+
   /** Returns the last requests of a run, with `note:cached` if the worker keeps the history. */
   withCache(end: End | undefined, steps: StepRequest[], isKept = false): StepRequest[] {
     const { history: { raw }, host: { isEvicted, run: { claimed } } } = this.flow;
@@ -139,7 +145,7 @@ export class Keeping {
         leave(false);
         return host.isEvicted && this.run.unwind();
       };
-      forget = Leftovers.of(kind).add(unwind, 0, host.branches.mayHoldPermit);
+      forget = this.addLeftover(unwind, 0);
     });
   }
 

@@ -5,6 +5,8 @@ const MAX_BYTES = 16 * 1024 * 1024;
 /** An estimate of what a run keeps besides its values. */
 const RUN_BYTES = 16 * 1024;
 
+export const LIMITER_ADVICE = "a wait ends a run without freeing its permits, so use a limiter or a mutex only inside a step";
+
 // The fake timers of a user's test must not end a wait.
 const [startInterval, stopInterval, nextLoop] = [setInterval, clearInterval, setImmediate];
 
@@ -18,6 +20,7 @@ interface EndedRun {
   readonly bytes: number;
   /** Returns whether the run had pending promises. */
   readonly unwind: () => boolean;
+  readonly log: (warning: string) => void;
 }
 
 /** The latest ended runs, up to MAX_BYTES. */
@@ -38,12 +41,34 @@ class EndedRuns {
     if (this.runs.delete(run)) this.bytes -= run.bytes;
   }
 
-  /** Returns the owners of the runs that had pending promises. */
-  unwind(): Leftovers[] {
+  /** Returns the runs that had pending promises. */
+  unwind(): EndedRun[] {
     const runs = [...this.runs];
     this.runs.clear();
     this.bytes = 0;
-    return runs.filter((it) => it.unwind()).map((it) => it.owner);
+    return runs.filter((it) => it.unwind());
+  }
+}
+
+/**
+ * The moment after a stall has unwound some runs. The stalled code may just be slow, so its task gets a warning only
+ * if it goes on in that moment. Otherwise the log names the unwound runs.
+ */
+export class Rescue {
+  private hasFreed = false;
+
+  constructor(private unwound: readonly EndedRun[]) {
+    nextLoop(() => {
+      for (const run of this.hasFreed ? [] : unwound) {
+        run.log(`an ended run may hold a permit while another run takes long, so its promises are rejected; ${LIMITER_ADVICE}`);
+      }
+      this.unwound = [];
+    });
+  }
+
+  /** Notes that the stalled code goes on, and returns whether the rescue has freed it. */
+  noteProgress(): boolean {
+    return (this.hasFreed = this.unwound.length > 0);
   }
 }
 
@@ -71,21 +96,21 @@ export class Leftovers {
   }
 
   /** Watches the tries of a run's steps, until the returned function is called. */
-  static watchSteps<T>(working: () => Iterable<T>, onUnwound: (stalled: T) => void): () => void {
+  static watchSteps<T>(working: () => Iterable<T>, onStall: (rescue: Rescue) => void): () => void {
     let [young, old]: [T[], T[]] = [[], []];
     const timer = startInterval(() => {
       const all = new Set(working());
-      const stalled = old.find((it) => all.has(it));
+      const hasStalled = old.some((it) => all.has(it));
       [young, old] = [[...all], young];
-      if (stalled !== undefined && likelyHolders.unwind().length > 0) onUnwound(stalled);
+      if (hasStalled) onStall(new Rescue(likelyHolders.unwind()));
     }, STALL_MILLIS / 2).unref();
     return () => stopInterval(timer);
   }
 
   /** Returns what forgets the run, for a kept one that goes on. */
-  add(unwind: () => boolean, valueBytes: number, isLikelyHolder: boolean): (() => void) | undefined {
+  add(unwind: () => boolean, valueBytes: number, isLikelyHolder: boolean, log: EndedRun["log"]): (() => void) | undefined {
     if (this.holdsPermits || (isLikelyHolder && hasFreedHandler)) return void unwind();
-    const run = { owner: this, bytes: valueBytes + RUN_BYTES, unwind };
+    const run = { owner: this, bytes: valueBytes + RUN_BYTES, unwind, log };
     this.runs.add(run);
     if (isLikelyHolder) likelyHolders.add(run);
     return () => {
@@ -95,29 +120,34 @@ export class Leftovers {
   }
 
   /** Watches a handler that waits for a promise which is not its task's. */
-  async watch(waiting: Promise<void>, onStall: (hasUnwound: boolean) => void): Promise<void> {
-    const timer = startInterval(() => onStall(this.unwindAll()), STALL_MILLIS).unref();
+  async watch(waiting: Promise<void>, onStall: (isFreed: boolean) => void): Promise<void> {
+    let rescue: Rescue | undefined;
+    const timer = startInterval(() => {
+      rescue = this.unwindAll();
+      if (!rescue) onStall(false);
+    }, STALL_MILLIS).unref();
     try {
       await waiting;
       this.resumptions++;
+      if (rescue?.noteProgress()) onStall(true);
     } finally {
       stopInterval(timer);
     }
   }
 
-  private unwindAll(): boolean {
+  private unwindAll(): Rescue | undefined {
     const { resumptions } = this;
-    const owners = new Set([...this.runs.unwind(), ...likelyHolders.unwind()]);
-    if (owners.size === 0) return false;
+    const unwound = [...this.runs.unwind(), ...likelyHolders.unwind()];
+    if (unwound.length === 0) return undefined;
     nextLoop(() => {
       if (this.resumptions === resumptions) return;
       hasFreedHandler = true;
       likelyHolders.unwind();
-      for (const owner of owners) {
+      for (const { owner } of unwound) {
         owner.holdsPermits = true;
         owner.runs.unwind();
       }
     });
-    return true;
+    return new Rescue(unwound);
   }
 }

@@ -111,7 +111,7 @@ export class Names {
    */
   named(prefix: string, name: string, args?: unknown, isExact = true): string {
     const base = prefix + checkName(name);
-    const fingerprint = args !== undefined && this.host.isAtLevel3 ? fingerprintOf(args) : "";
+    const fingerprint = args !== undefined && this.usesFingerprints(base, isExact) ? fingerprintOf(args) : "";
     const uses = this.usesOf(base);
     const previous = this.uncertain.has(base) ? undefined : this.series.get(base)?.last;
     const isInSequence = !isExact && uses.waits !== this.waits && previous !== undefined && follows(this.host.branches.point, previous);
@@ -133,18 +133,8 @@ export class Names {
     if (fingerprint) this.follow(`${base} ${fingerprint}`, isMatch);
     else this.checkOvertaking(base, number, isTraced);
     for (const other of others) if (other) uses.displaced.add(other);
-    if (others.length > 0) {
-      uses.doubtful.set(number, isOpen ? [...owners, fingerprint] : owners);
-      this.warnings.add(
-        `a call named '${base}' has other arguments than in an earlier run, and gets the outcome of that earlier call;` +
-          " let a step return each value or list that can differ between runs",
-      );
-    } else if (!isTraced && !this.note(base, number, fingerprint) && number > 1) {
-      this.warnings.add(
-        `the task has too many calls to note their arguments, so only their order tells the later ones named '${base}' apart;` +
-          " keep that order the same in each run, or continue the task as new",
-      );
-    }
+    if (others.length > 0) uses.doubtful.set(number, isOpen ? [...owners, fingerprint] : owners);
+    else if (!isTraced) this.note(base, number, fingerprint);
     if (isOpen && (others.length > 0 ? !owners.includes(fingerprint) : !isTraced)) {
       for (const [use, itsOwners] of uses.doubtful) this.loosen(base, use, itsOwners);
       uses.doubtful.clear();
@@ -155,6 +145,11 @@ export class Names {
       if (earlier.length > 0) this.loosen(base, uses.loosened, earlier);
     }
     return entry;
+  }
+
+  /** Release 0.4 knew children only by their order. A name that has fingerprints from an earlier run keeps its rules. */
+  private usesFingerprints(base: string, isExact: boolean): boolean {
+    return this.host.isAtLevel3 && (isExact || !this.host.isAs04 || this.noted.has(base));
   }
 
   /** Returns the entry of a call without a name. */
@@ -185,7 +180,7 @@ export class Names {
     series.last = branches.point;
     series.hasReplayed ||= isReplayed;
     this.series.set(name, series);
-    if (!series.hasReplayed || !this.uncertain.has(name)) return;
+    if (!series.hasReplayed || !this.uncertain.has(name) || this.host.isAs04) return;
     throw this.host.refuse(
       `several branches call '${name.replace(/[:.]$| .*/, "")}' after promises that are not their task's, so a replay cannot tell the calls apart;` +
         " await those promises inside steps, or give each call its own name or 'args'",
@@ -204,7 +199,7 @@ export class Names {
    * That is no proof of a swap, because branches may share their work, as those of a pool do.
    */
   private checkOvertaking(base: string, number: number, isTraced: boolean): void {
-    if (!this.host.isAtLevel3 || number > MAX_RANKED_USES) return;
+    if (!this.host.isAtLevel3 || !this.host.branches.isWatched || number > MAX_RANKED_USES) return;
     const { isAfterIo, place, turn } = this.host.branches;
     const [line, known] = [`<${base}`, this.bursts.get(base)];
     const burst = known?.turn === turn ? known : { turn, places: [], hasReplayed: false, wasAfterIo: false };
@@ -212,6 +207,7 @@ export class Names {
     burst.hasReplayed ||= isTraced;
     const overtakers = String(insert(burst.places, place) || "");
     if (!burst.hasReplayed) return void this.note(line, number, overtakers + (isAfterIo && this.room > MAX_FINGERPRINT_BYTES / 2 ? AFTER_IO : ""));
+    if (this.host.isAs04) return;
     const earlier = this.noted.get(line)?.[number - 1] ?? "";
     // The earlier run has ended before the lookup of this call, so any branch may have made the calls before it.
     const wasCutOff = burst.wasAfterIo && !earlier && !isTraced;

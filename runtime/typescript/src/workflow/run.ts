@@ -76,6 +76,8 @@ export interface Report extends End {
 export interface Run {
   readonly claimed: Claimed;
   readonly interceptors?: Interceptors;
+  /** Whether MESH_COMPAT asks for the behaviour of release 0.4. */
+  readonly isAs04?: boolean;
   /** Without this, each wait leads to a replay of a history that comes from the mesh. */
   readonly waiting?: WaitingTasks;
   /** Learns that this claim resumes the handler of an earlier one. */
@@ -101,6 +103,8 @@ export interface Run {
   noteSchema?(entry: string, schema: Schema<unknown>): void;
   /** Learns that the handler gets the value of an entry. */
   noteRead?(entry: string): void;
+  /** Learns that the handler has thrown after it has met its whole history. */
+  noteFailureAtEnd?(): void;
   /** Whether each step ends before the next one begins. */
   readonly isSerial?: boolean;
   /** Whether only the first call after a cancel throws, as for an untyped handler in Java. */

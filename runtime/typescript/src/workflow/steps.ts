@@ -9,7 +9,7 @@ import type { HandlerValues } from "./handler-values.js";
 import type { Entry, History } from "./history.js";
 import { type Host, LEFT } from "./host.js";
 import type { Kind } from "./kinds.js";
-import { Leftovers } from "./leftovers.js";
+import { Leftovers, LIMITER_ADVICE, type Rescue } from "./leftovers.js";
 import { ADDITIONS, storing, unsent } from "./outbox.js";
 import { scopes } from "./scope.js";
 import type { Failure, Step } from "./sources.js";
@@ -85,6 +85,7 @@ export class Steps {
   private readonly ending = new Set<Promise<void>>();
   private readonly halvesOutsideSteps = new Halves();
   private stopWatching: (() => void) | undefined;
+  private rescue: Rescue | undefined;
 
   constructor(
     private readonly host: Host,
@@ -230,7 +231,7 @@ export class Steps {
       this.host.checkGoesOn();
       this.host.hasRunStep = true;
       this.begun.add(step);
-      this.stopWatching ??= Leftovers.watchSteps(() => this.tries.keys(), this.warnOfStall);
+      if (!this.host.isAs04) this.stopWatching ??= Leftovers.watchSteps(() => this.tries.keys(), (it) => (this.rescue = it));
       const ended = this.work(step);
       if (this.mayEndLate(step)) {
         this.ending.add(ended);
@@ -245,12 +246,9 @@ export class Steps {
     return plan.isShielded && this.host.isAtLevel3;
   }
 
-  private readonly warnOfStall = ({ name }: Try): void => {
-    this.values.warnings.add(
-      `step '${name}' takes long, so the promises of ended runs that may hold a permit are rejected;` +
-        " a wait ends a run without freeing its permits, so use a limiter or a mutex only inside a step",
-    );
-  };
+  private warnOfStall(name: string): void {
+    this.values.warnings.add(`step '${name}' takes long, so the promises of ended runs that may hold a permit are rejected; ${LIMITER_ADVICE}`);
+  }
 
   /** Calls the work of a step. Resolves when that has returned, and its outcome is kept. */
   private work(source: Step): Promise<void> {
@@ -269,6 +267,7 @@ export class Steps {
       clearTimeout(timer);
       step.isOver = true;
       this.tries.delete(step);
+      if (this.rescue?.noteProgress()) this.warnOfStall(name);
       return !hasExpired;
     };
     const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));

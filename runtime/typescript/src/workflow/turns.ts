@@ -2,7 +2,7 @@ import { dataOf, referenceIn, sizeOf } from "../values/data.js";
 import type { Soon } from "../values/encoding.js";
 import type { Flow } from "./flow.js";
 import { OLD_WAY } from "./history.js";
-import { Leftovers, RunEnded } from "./leftovers.js";
+import { Leftovers, LIMITER_ADVICE, RunEnded } from "./leftovers.js";
 import { storing } from "./outbox.js";
 import type { End } from "./run.js";
 import { NextSignal, type Source, Step } from "./sources.js";
@@ -145,14 +145,16 @@ export class Turns {
       this.isBetweenTurns = this.isAwaited;
       if (this.isAwaited) await this.giveTurn();
       else if (end) return code;
+      else if (host.isAs04) await host.pause();
       else await Leftovers.of(this.flow.kind).watch(host.pause(), this.warnOfStall);
     }
   }
 
   /** Warns if the handler has left waits behind, unless they may belong to the loser of a race. */
   warnOfOpenWaits(): void {
+    const { branches, isAs04 } = this.flow.host;
     const waits = [...this.abandoned, ...this.open];
-    if (waits.length === 0 || this.flow.host.branches.hasPendingLoser()) return;
+    if (waits.length === 0 || isAs04 || branches.mayHavePendingLoser()) return;
     const entries = [...new Set(waits.flatMap((it) => it.wait.sources.map((source) => `'${source.entry}'`)))];
     this.flow.values.warnings.add(
       `the handler has returned while a branch still waits for ${entries.slice(0, 3).join(", ")}, so the rest of that branch never runs;` +
@@ -160,13 +162,10 @@ export class Turns {
     );
   }
 
-  private readonly warnOfStall = (hasUnwound: boolean): void => {
-    if (!hasUnwound && this.flow.history.isAtEnd) return;
-    const outcome = hasUnwound ? "the promises of ended runs are rejected" : "its replay does not go on";
-    this.flow.values.warnings.add(
-      `the handler has long waited for a promise that is not its task's, so ${outcome};` +
-        " a wait ends a run without freeing its permits, so use a limiter or a mutex only inside a step",
-    );
+  private readonly warnOfStall = (isFreed: boolean): void => {
+    if (!isFreed && this.flow.history.isAtEnd) return;
+    const outcome = isFreed ? "the promises of ended runs are rejected" : "its replay does not go on";
+    this.flow.values.warnings.add(`the handler has long waited for a promise that is not its task's, so ${outcome}; ${LIMITER_ADVICE}`);
   };
 
   private async giveTurn(): Promise<void> {
@@ -315,10 +314,11 @@ export class Turns {
     const { host } = this.flow;
     for (const source of this.open.flatMap((it) => (it.wait instanceof AllWait ? this.enter(it).missing() : []))) {
       if (!(source instanceof NextSignal) || !host.branches.hasSwallowed(source.signal)) continue;
-      throw host.refuse(
+      const why =
         `the handler waits for the signal '${source.signal}', but a branch that had lost a race has taken the last one;` +
-          " use the option 'timeout' or task.first in place of the race",
-      );
+        " use the option 'timeout' or task.first in place of the race";
+      if (!host.isAs04) throw host.refuse(why);
+      this.flow.values.warnings.add(why);
     }
   }
 

@@ -16,9 +16,14 @@ export class Warnings {
 
   constructor(private readonly host: Host, private readonly history: History, private readonly kind: Kind) {}
 
+  /** Logs a warning once for the kind, and keeps it from the task. */
+  readonly log = (warning: string): void => {
+    if (isNewToLog(this.kind, warning)) this.host.run.warn(warning);
+  };
+
   readonly add = (warning: string): void => {
     const line = warning.slice(0, MAX_LINE).replace(/[\p{Control}\p{Surrogate}]/gu, "?");
-    if (isNewToLog(this.kind, line)) this.host.run.warn(line);
+    this.log(line);
     const lines = (this.lines ??= this.history.text(NOTE).split("\n").filter(Boolean));
     if (!this.host.isAtLevel3 || lines.includes(line) || lines.includes(OVERFLOW)) return;
     lines.push(sizeOf([...lines, line, OVERFLOW].join("\n")) <= MAX_NOTE_BYTES ? line : OVERFLOW);
