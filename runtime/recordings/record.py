@@ -225,6 +225,7 @@ class Caller:
         for kind in ("sets", "contexts", "agent-questions", "agent-failures"):
             self.run(kind, "", "go")
         self.await_result(self.submit("agent-broken", ""), "failed")
+        self.change_state("twins", "rotated")
 
     def play_python(self) -> None:
         for kind in ("sets", "branches", "time-outs", "expiry", "shielded", "blocked"):
@@ -373,7 +374,8 @@ def record(checkout: Path, work: Path, language: str) -> str:
             caller.play_04()
             caller.play_05(language)
         proxy.shutdown()
-    return notes.text().replace(str(work), "/worker")  # stored failures have stack traces
+    # Stored failures have stack traces, which may be cut in the middle of a path.
+    return re.sub(r"file:///(?!worker)[\w/.-]*", "file:///worker", notes.text().replace(str(work), "/worker"))
 
 
 def main(arguments: list[str]) -> None:

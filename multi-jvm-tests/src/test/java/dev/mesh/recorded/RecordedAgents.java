@@ -73,6 +73,7 @@ final class RecordedAgents {
     }
   }
 
+  @SuppressWarnings("DoNotCallSuggester") // some tools are meant to fail
   static final class Tools {
     private final transient Witness witness;
     private final Steps steps;

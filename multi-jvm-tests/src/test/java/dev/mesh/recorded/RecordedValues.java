@@ -51,6 +51,8 @@ final class RecordedValues {
     registry.handle(kind("sets"), (unused, steps) -> sets(steps));
     registry.handle(kind("cart-newer"), RecordedValues::newerCart);
     registry.handle(kind("cart-older").onlyState(), RecordedValues::olderCart);
+    registry.handle(kind("twins-newer"), RecordedValues::newerTwins);
+    registry.handle(kind("twins-older"), RecordedValues::olderCart);
   }
 
   private static String rows(Steps steps) throws Exception {
@@ -102,13 +104,20 @@ final class RecordedValues {
     return change;
   }
 
+  /** Stores items that older code can tell apart only by their identity. */
+  private static String newerTwins(String change, Steps steps) throws Exception {
+    List<NewerItem> twins = List.of(new NewerItem("tea", 1, 10), new NewerItem("tea", 1, 20));
+    steps.setKeyState(new NewerCart(twins, Map.of(), new NewerItem("tea", 1, 30), "spring"));
+    return change;
+  }
+
   private static String olderCart(String change, Steps steps) throws Exception {
     Cart cart = steps.keyState(Cart.class).orElseThrow();
     Item tea = cart.items().get(0);
     Item jam = cart.items().get(1);
     Cart next =
         switch (change) {
-          case "moved" -> new Cart(List.of(jam, cart.gift()), cart.saved(), tea);
+          case "moved", "rotated" -> new Cart(List.of(jam, cart.gift()), cart.saved(), tea);
           case "copied" ->
               new Cart(List.of(new Item("jam", 2), new Item("tea", 1)), cart.saved(), cart.gift());
           case "keyed" -> new Cart(cart.items(), Map.of("later", new Item("oil", 9)), cart.gift());
