@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -72,7 +73,7 @@ def work_folder() -> Iterator[Path]:
 
 def environment(**more: str) -> dict[str, str]:
     """Returns the variables of a child. The caller's mesh, token, seeds and MESH_COMPAT do not reach it."""
-    inherited = {name: it for name, it in os.environ.items() if not name.startswith(("MESH_", "SEED"))}
+    inherited = {name: it for name, it in os.environ.items() if not re.match("MESH_(?!TEST_)|SEED", name)}
     return {**inherited, "MESH_SKIP_BUILD": "1", "MESH_SKIP_ARCHIVE": "1", "PYTHONDONTWRITEBYTECODE": "1", **more}
 
 

@@ -3,6 +3,7 @@
 import importlib
 import json
 import os
+import re
 import sys
 import unittest
 
@@ -13,7 +14,8 @@ def write(name: str, status: str, detail: str) -> None:
 
 
 def name_of(test: unittest.TestCase) -> str:
-    return f"{sys.argv[1]} > " + test.id().removeprefix(sys.argv[1] + ".").replace(" ", " > ", 1)
+    name = re.sub(r"(?s)^(\S+ \[.*?\]) \(.*", r"\1", test.id())  # a case with a label needs no parameters
+    return f"{sys.argv[1]} > " + name.removeprefix(sys.argv[1] + ".").replace(" ", " > ", 1)
 
 
 class Outcomes(unittest.TestResult):
