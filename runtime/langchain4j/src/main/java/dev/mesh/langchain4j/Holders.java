@@ -88,10 +88,6 @@ final class Holders {
   /** Takes a snapshot. Its paths begin with the names of the roots, as in {@code Shop.cart}. */
   Holders(Map<String, Object> roots, Steps run) {
     this.run = run;
-    for (Reference<?> gone = COLLECTED.poll(); gone != null; gone = COLLECTED.poll()) {
-      RUNS.remove(gone);
-      SHARED.remove(gone);
-    }
     roots.forEach((name, it) -> addLeaf(name, it, true));
     roots.forEach((name, it) -> inData.add(new Found(name, it, ownerOf(it), true, false)));
     while (isWhole() && !(inData.isEmpty() && inLibraries.isEmpty())) {
@@ -148,7 +144,7 @@ final class Holders {
     if (isOwn) {
       variables.putAll(Contents.variablesOf(value.getClass()));
     }
-    if (run == null || !isShared(value)) {
+    if (run == null || !isShared(value, run)) {
       read(found, application, isOwn || Contents.isOfJdk(value.getClass()));
     }
   }
@@ -224,7 +220,12 @@ final class Holders {
         || value instanceof Thread;
   }
 
-  private boolean isShared(Object value) {
+  /** Notes that a run uses an object, and returns whether another run has used that object. */
+  static boolean isShared(Object value, Steps run) {
+    for (Reference<?> gone = COLLECTED.poll(); gone != null; gone = COLLECTED.poll()) {
+      RUNS.remove(gone);
+      SHARED.remove(gone);
+    }
     Identity identity = new Identity(value);
     if (!RUNS.computeIfAbsent(identity, it -> new Identity(run)).refersTo(run)) {
       SHARED.add(identity);

@@ -70,6 +70,7 @@ final class ToolState {
   private final String remedy;
   private final Map<String, Object> roots;
   private final Map<String, Object> parameters;
+  private final boolean sharesParameters;
   private final Steps steps;
   private final boolean isParallel;
 
@@ -87,6 +88,7 @@ final class ToolState {
     this.remedy = remedy;
     this.roots = roots;
     this.parameters = parameters;
+    this.sharesParameters = Holders.isShared(parameters, steps);
     this.steps = steps;
     this.isParallel = isParallel;
   }
@@ -250,8 +252,7 @@ final class ToolState {
                 .formatted(subject, path, remedy)));
   }
 
-  /** Deals with the changes of a step that this run has skipped. */
-  void replay(Changes changes) {
+  private void restoreParameters(Changes changes) {
     changes.removed().forEach(parameters::remove);
     for (Parameter it : changes.set()) {
       if (PARSERS.containsKey(it.type())) {
@@ -259,6 +260,13 @@ final class ToolState {
       } else {
         lose("the parameter " + it.name(), changes.isAlone());
       }
+    }
+  }
+
+  /** Deals with the changes of a step that this run has skipped. */
+  void replay(Changes changes) {
+    if (!sharesParameters) { // other tasks may have set newer values
+      restoreParameters(changes);
     }
     if (!changes.variables().isEmpty()) {
       throw lostVariable(changes.variables().get(0));

@@ -103,6 +103,10 @@ final class ToolSteps {
         .forEach(
             (name, it) -> fixed.put(name, new DurableTool(name, it, service.returnBehavior(name))));
     service.toolExecutors().putAll(fixed);
+    if (!service.toolExecutors().equals(fixed)) {
+      throw AgentBuilder.unsupported(
+          "a release of LangChain4j that calls tools outside steps", "use the one of the manual");
+    }
     providers.forEach(it -> service.toolProvider(new DurableProvider(it)));
     service.argumentsErrorHandler((cause, context) -> rethrow(context));
     service.executionErrorHandler((cause, context) -> rethrow(context));

@@ -7,8 +7,11 @@ import dev.langchain4j.agent.tool.ReturnBehavior;
 import dev.langchain4j.agent.tool.Tool;
 import dev.langchain4j.data.message.ToolExecutionResultMessage;
 import dev.langchain4j.invocation.InvocationParameters;
+import dev.langchain4j.service.AiServiceContext;
 import dev.langchain4j.service.Result;
 import dev.langchain4j.service.UserMessage;
+import dev.langchain4j.service.tool.ToolExecutor;
+import dev.langchain4j.service.tool.ToolService;
 import dev.mesh.langchain4j.ScriptedProvider.Call;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Step;
@@ -20,6 +23,7 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -209,6 +213,48 @@ class ToolReplayTest extends AgentFixture {
             });
 
     assertEquals("ada", resultOf(task));
+  }
+
+  @Test
+  void aReplayLeavesSharedInvocationParametersAlone() throws Exception {
+    serveCalls(new Call("logIn", "ada"));
+    InvocationParameters shared = new InvocationParameters();
+    TaskHandle<String> task =
+        start(
+            (it, steps) -> {
+              DurableAgents.builder(Session.class, steps)
+                  .chatModel(model)
+                  .tools(new Cart())
+                  .build()
+                  .chat(it, shared);
+              steps.step("switch", String.class, () -> (String) shared.asMap().put("user", "bob"));
+              replay(steps);
+              return it;
+            });
+
+    resultOf(task);
+    assertEquals("bob", shared.<String>get("user"));
+  }
+
+  @Test
+  void refusesAFrameworkThatKeepsItsOwnExecutors() {
+    AiServiceContext context = AiServiceContext.create(Session.class);
+    context.toolService =
+        new ToolService() {
+          @Override
+          public Map<String, ToolExecutor> toolExecutors() {
+            return new HashMap<>(super.toolExecutors());
+          }
+        };
+    context.toolService.tools(List.<Object>of(new Cart()));
+
+    assertFailsWith(
+        "calls tools outside steps",
+        start(
+            (it, steps) -> {
+              new ToolSteps(steps, context, false).install(List.of());
+              return it;
+            }));
   }
 
   @ParameterizedTest
