@@ -39,8 +39,22 @@ record Libraries(Path home) {
           "spring-boot-starter",
           "client-spring-boot-starter");
 
+  /** The end of Python's copy, which lies in the folder where unittest looks for tests. */
+  private static final String NO_TESTS =
+      """
+
+
+      def load_tests(loader: object, tests: T, pattern: object) -> T:
+          \"""Keeps the discovery of unittest from importing the subpackages, which need optional packages.\"""
+          return tests
+      """;
+
   Map<String, byte[]> python() throws IOException {
-    return read(home.resolve("python/mesh"), ".*\\.py|py\\.typed", "mesh/");
+    Path source = home.resolve("python/mesh");
+    Map<String, byte[]> files = read(source, ".*\\.py|py\\.typed", "mesh/");
+    String entry = Files.readString(source.resolve("__init__.py")) + NO_TESTS;
+    files.put("mesh/__init__.py", entry.getBytes(UTF_8));
+    return files;
   }
 
   /** Returns the sources without their development tools, because the project compiles them. */
