@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Installs both packages from the mesh's package, and runs the order example with each. */
 @Tag("lane2")
+@Tag("languages")
 class InstallsIT {
   @TempDir static Path unpacked;
   @TempDir Path project;

@@ -9,43 +9,54 @@ import dev.mesh.testkit.MeshCluster;
 import dev.mesh.testkit.MeshTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the tests of both packages, which include the suite of histories. */
 @Tag("lane2")
+@Tag("languages")
+@Execution(ExecutionMode.CONCURRENT)
 class PackagesIT {
+  private static final String FIND_TESTS = "export PYTHONPATH=tests\n";
+
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
-  void pythonPassesItsTests(MeshCluster cluster) throws Exception {
-    Languages.assumePython();
-    String tests = "MESH_URL=$1 python3 -Bm unittest discover -s tests";
-    assertHas("\nOK", shell(Languages.PYTHON, tests, cluster.urls()));
+  void theOldestPythonPassesTheTests(MeshCluster cluster) throws Exception {
+    unittest(cluster, Runtimes.OLDEST_PYTHON.orSkip(), "discover -s tests");
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void theNewestPythonPassesTheTests(MeshCluster cluster) throws Exception {
+    unittest(cluster, Runtimes.NEWEST_PYTHON.orDefault(), "discover -s tests");
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void agentsOfOpenAisSdkAreDurable(MeshCluster cluster) throws Exception {
     Languages.assumePython("agents");
-    for (String module : List.of("cases", "parity", "changes", "kills")) {
-      String tests = "MESH_URL=$1 PYTHONPATH=tests python3 -Bm unittest openai_agents_$2";
-      assertHas("\nOK", shell(Languages.PYTHON, tests, cluster.urls(), module));
-    }
+    String recordings = "test_recordings.Recordings.test_histories_of_agents_go_on";
+    unittest(cluster, FIND_TESTS, "openai_agents_{cases,parity,changes} " + recordings);
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
-  void typeScriptPassesItsTests(MeshCluster cluster) throws Exception {
-    Languages.buildTypeScript();
-    String tests = "MESH_URL=$1 node --test --test-reporter=tap dist/test/*.test.js";
-    assertHas(
-        "# fail 0\n# cancelled 0\n# skipped 0", shell(Languages.TYPESCRIPT, tests, cluster.urls()));
+  void agentsOfOpenAisSdkSurviveKills(MeshCluster cluster) throws Exception {
+    Languages.assumePython("agents");
+    unittest(cluster, FIND_TESTS, "openai_agents_kills");
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void theOldestNodePassesTheTests(MeshCluster cluster) throws Exception {
+    nodeTest(cluster, Runtimes.OLDEST_NODE.orSkip(), "dist/test");
+  }
+
+  @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
+  void theNewestNodePassesTheTests(MeshCluster cluster) throws Exception {
+    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test");
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void agentsOfTheAiSdkAreDurable(MeshCluster cluster) throws Exception {
-    Languages.buildTypeScript();
-    String tests = "MESH_URL=$1 node --test --test-reporter=tap dist/test/ai-sdk/*.test.js";
-    assertHas(
-        "# fail 0\n# cancelled 0\n# skipped 0", shell(Languages.TYPESCRIPT, tests, cluster.urls()));
+    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test/ai-sdk");
   }
 
   @Test
@@ -55,9 +66,24 @@ class PackagesIT {
     assertTrue(Files.exists(built.resolve("mesh.py")), "the build has left no mesh.py in " + built);
     String tests =
         """
-        PYTHONPATH=$1 python3 -Bm unittest test_layout test_histories test_recordings test_failures \
+        PYTHONPATH=$1 python3 -Bm unittest test_layout test_histories test_failures \
+        test_recordings.Recordings.test_{each_history_goes_on_as_in_its_release,histories_with_models_go_on} \
         test_processes.Leases.test_a_lease_process_that_has_died_is_replaced
         """;
     assertHas("\nOK", shell(built, tests, Languages.PYTHON.resolve("tests")));
+  }
+
+  private static void unittest(MeshCluster cluster, String setUp, String tests) throws Exception {
+    Languages.assumePython();
+    String script = setUp + "MESH_URL=$1 python3 -Bm unittest " + tests;
+    assertHas("\nOK", shell(Languages.PYTHON, script, cluster.urls()));
+  }
+
+  private static void nodeTest(MeshCluster cluster, String setUp, String folder) throws Exception {
+    Languages.buildTypeScript();
+    String script = setUp + "MESH_URL=$1 node --test --test-reporter=tap $2/*.test.js";
+    assertHas(
+        "# fail 0\n# cancelled 0\n# skipped 0",
+        shell(Languages.TYPESCRIPT, script, cluster.urls(), folder));
   }
 }

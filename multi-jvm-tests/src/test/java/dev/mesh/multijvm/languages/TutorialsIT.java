@@ -4,6 +4,7 @@ import static dev.mesh.multijvm.support.Programs.assertHas;
 import static dev.mesh.multijvm.support.Programs.mesh;
 import static dev.mesh.multijvm.support.Programs.shell;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -27,8 +28,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Follows each tutorial with the unpacked package, and with the commands that its page shows. */
+/**
+ * Follows each tutorial with the unpacked package, and with the commands that its page shows.
+ * Python and Node are the oldest ones, and no project sees an optional package.
+ */
 @Tag("lane2")
+@Tag("languages")
 @Execution(ExecutionMode.CONCURRENT)
 class TutorialsIT {
   private static final String WORKER_PID = "kill -9 (\\d+)\n";
@@ -46,10 +51,10 @@ class TutorialsIT {
     Files.createFile(unpacked.resolve("launcher")); // so that no JVM writes a class archive
   }
 
-  /** Deletes the links to Maven's repository, because JUnit would warn of each. */
+  /** Deletes the links to Maven's repository and to Python, because JUnit would warn of each. */
   @AfterEach
   void deleteLinks() throws Exception {
-    shell(folder, "rm -rf repository");
+    shell(folder, "rm -rf repository bare");
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -92,8 +97,10 @@ class TutorialsIT {
     Languages.assumePython();
     create("python", "python");
     assertPageQuotes("orders.py");
-    assertHas("Ran 1 test", shell(project, shown("python3 -m unittest")));
-    assertSurvivesAKill(cluster.urls(), shown("python3 orders.py"));
+    shell(folder, Runtimes.OLDEST_PYTHON.orDefault() + "python3 -m venv --without-pip bare");
+    String python = "unset PYTHONPATH; source ../bare/bin/activate\n";
+    assertHas("Ran 1 test", shell(project, python + shown("python3 -m unittest")));
+    assertSurvivesAKill(cluster.urls(), python + shown("python3 orders.py"));
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
@@ -101,9 +108,11 @@ class TutorialsIT {
     Languages.assumeNode();
     create("typescript", "typescript");
     assertPageQuotes("src/orders.ts");
-    shell(project, shown("npm install") + " --prefer-offline --no-audit");
-    assertHas("pass 1", shell(project, shown("npm test")));
-    assertSurvivesAKill(cluster.urls(), shown("npm start"));
+    String node = Runtimes.OLDEST_NODE.orDefault() + "unset NODE_PATH\n";
+    shell(project, node + shown("npm install") + " --prefer-offline --no-audit");
+    assertEquals("", shell(project, "find . -name ai -o -name @opentelemetry"));
+    assertHas("pass 1", shell(project, node + shown("npm test")));
+    assertSurvivesAKill(cluster.urls(), node + shown("npm start"));
   }
 
   @Test
@@ -216,7 +225,10 @@ class TutorialsIT {
         Files.createSymbolicLink(repository.resolve(group.getFileName()), group);
       }
     }
-    return "export MAVEN_OPTS=\"$MAVEN_OPTS -XX:TieredStopAtLevel=1 -Dmaven.repo.local=%s\"\n"
+    return """
+    export MAVEN_OPTS="$MAVEN_OPTS -Dmaven.repo.local=%s"
+    export JAVA_TOOL_OPTIONS="$JAVA_TOOL_OPTIONS -XX:TieredStopAtLevel=1" # also for forked JVMs
+    """
         .formatted(repository);
   }
 

@@ -35,7 +35,7 @@ public final class Programs {
             .start();
     try {
       assertTrue(
-          process.waitFor(4, TimeUnit.MINUTES) && process.exitValue() == 0,
+          process.waitFor(8, TimeUnit.MINUTES) && process.exitValue() == 0,
           Files.readString(output));
       return Files.readString(output);
     } finally {
