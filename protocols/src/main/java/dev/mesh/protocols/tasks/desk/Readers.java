@@ -130,6 +130,12 @@ final class Readers {
     return true;
   }
 
+  /** Under the rules of release 0.4, no caller waits for the reply of a clean-up. */
+  private boolean isWorthWaitingFor(TaskRecord cleanup) {
+    return (cleanup.isOpen() || cleanup.hasFailed())
+        && !state.compat().contains(cleanup.content().readKind());
+  }
+
   /** Answers with the reply, with a task that may still reply, or with why no reply will come. */
   private boolean answerReply(PeerId caller, Call.GetReply call, boolean isOver) {
     String id = call.id();
@@ -137,13 +143,10 @@ final class Readers {
     Optional<TaskRecord> open = state.openTask(id);
     Optional<TaskRecord> cleanup =
         state.has(Behaviour.REPLIES_OF_CLEANUP) && state.findBrief(id).isEmpty()
-            ? state
-                .cleanups()
-                .find(id)
-                .filter(it -> !state.compat().contains(it.content().readKind()))
+            ? state.cleanups().find(id)
             : Optional.empty();
     Optional<TaskRecord> replier =
-        open.or(() -> cleanup.filter(it -> it.isOpen() || it.hasFailed()))
+        open.or(() -> cleanup.filter(this::isWorthWaitingFor))
             .filter(it -> Requests.isUnanswered(it.history(), sent));
     if (replier.isPresent()) {
       boolean answers = isOver || replier.get().hasFailed();

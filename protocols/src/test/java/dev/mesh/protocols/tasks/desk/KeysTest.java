@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -23,6 +24,8 @@ import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * The rules for keys that need a peer's worker, or that are about cost. {@code TaskSimulationTest}
@@ -184,5 +187,26 @@ class KeysTest {
     desk.call(new Call.Deliver(desk.nextCall(), new Letter.Batch(1, 2, List.of(start))));
 
     assertFalse(desk.state.isKnown("k~child"), "the child is started again");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Compat.class)
+  void onlyAChildOf04GivesUpItsWaitForAKeyAfterAMinute(Compat compat) {
+    desk.level = Build.LEVEL_4;
+    desk.call(new Call.SetCompat(desk.nextCall(), "work", compat));
+    desk.offer(A, 1);
+    desk.submit("k~busy", DeskFixture.spec().kind("other").key("k").build(), "");
+    desk.submit("p~parent", DeskFixture.spec().key("p").build(), "");
+    desk.end(
+        A,
+        desk.award(A),
+        Outcome.SUSPENDED,
+        History.Wait.forSignal("go").toBytes(),
+        DeskFixture.child("c", DeskFixture.spec().key("k"), 0));
+    desk.pass(Serial.DEFAULT_WAIT_MILLIS + 1_000);
+    desk.pass(1_000);
+    assertEquals(
+        compat == Compat.RELEASE_04 ? 0 : 1,
+        desk.state.keys().view("k", desk.state.stamp()).next().size());
   }
 }

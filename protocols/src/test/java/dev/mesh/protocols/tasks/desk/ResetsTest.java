@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
@@ -102,5 +103,15 @@ class ResetsTest {
     report(chunk(1), FAILURE);
     desk.end(A, run, Outcome.SUCCESS, "");
     assertEquals("1", text());
+  }
+
+  @Test
+  void aKindOf04KeepsTheTextOfItsLastTryOnly() {
+    startAt(Build.LEVEL_4);
+    desk.call(new Call.SetCompat(desk.nextCall(), "work", Compat.RELEASE_04));
+    report(chunk(1), checkpoints("{'a':'1'}"), new StepCommand.Store("retry:a:1", Bytes.EMPTY));
+    report(chunk(2), FAILURE);
+    desk.end(A, run, Outcome.SUCCESS, "");
+    assertEquals("2", text());
   }
 }

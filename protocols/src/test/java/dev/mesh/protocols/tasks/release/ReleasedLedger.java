@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /**
  * The {@link LedgerState} of a released build, which a class loader of its own takes from its jar.
@@ -63,7 +64,13 @@ final class ReleasedLedger implements AutoCloseable {
   /** Does the same with bounds, levels and discards, which a release has from 0.4 on. */
   List<Bytes> apply(MemoryRows disk, LedgerBounds bounds, List<LedgerLog.Entry> entries) {
     try {
-      Class<?> boundsType = loader.loadClass("dev.mesh.protocols.tasks.ledger.LedgerBounds");
+      // The bounds lie in another package in each release.
+      Class<?> boundsType =
+          Stream.of(stateType.getConstructors())
+              .filter(it -> it.getParameterCount() == 2)
+              .findFirst()
+              .orElseThrow()
+              .getParameterTypes()[1];
       List<Integer> numbers = Recording.numbersOf(bounds);
       Object theirs = create(boundsType, Collections.nCopies(numbers.size(), int.class), numbers);
       Object state =

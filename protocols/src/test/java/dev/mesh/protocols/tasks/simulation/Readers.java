@@ -145,7 +145,7 @@ final class Readers {
     private Optional<ModelTask> cleanupOf(ModelTask task) {
       return world.model.all.stream()
           .filter(it -> it.cleansUpAfter == task && !it.isDeleted)
-          .filter(any -> world.ledgerOf(task.id).hasRulesOf05(task))
+          .filter(any -> world.ledgerOf(task.id).isAtLevel3())
           .findFirst();
     }
 
@@ -170,7 +170,8 @@ final class Readers {
 
     private void check(ModelTask task, Answer answer) {
       Optional<ModelTask> cleanup = cleanupOf(task);
-      if (cleanup.filter(this::mayGetReply).isPresent()) {
+      if (cleanup.filter(this::mayGetReply).isPresent()
+          && world.ledgerOf(task.id).hasRulesOf05(task)) {
         Answer.Found found = assertInstanceOf(Answer.Found.class, answer);
         assertEquals(cleanup.get().id, found.task().record().id(), "the task that may reply");
         return;
@@ -179,6 +180,8 @@ final class Readers {
           && cleanup.isPresent()) {
         check(cleanup.get(), answer);
         return;
+      } else if (cleanup.isPresent() && answer instanceof Answer.Found it) {
+        assertEquals(task.id, it.task().record().id(), "the task that has not replied");
       }
       List<ModelStream.Reply> replies = task.stream.replies;
       int index = replies.stream().map(it -> isRequest(it.request())).toList().lastIndexOf(true);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.Requests;
@@ -181,5 +182,39 @@ class NextTasksTest {
     assertEquals(Optional.empty(), ledger.state.find("t"));
     send("c");
     assertFalse(ledger.state.isKnown("t:earlier.0"));
+  }
+
+  private Verdict choose(String kind, Compat compat) {
+    ledger.level = Build.LEVEL_4;
+    return ledger.apply(it -> it.add(new Change.SetCompat(kind, compat)));
+  }
+
+  @Test
+  void aKindOf04PassesNoSignalOnUntilItGivesThoseRulesUp() {
+    send("a");
+    send("b");
+    choose("work", Compat.RELEASE_04);
+    ledger.restore();
+    completeAfter("signal:go");
+    assertEquals(Verdict.EXISTS, send("b"));
+    assertEquals(Optional.empty(), ledger.state.find("t"));
+
+    choose("work", Compat.RELEASE_05);
+    choose("other", Compat.RELEASE_04);
+    send("c");
+    send("d");
+    completeAfter("signal:go");
+    assertEquals(List.of("signal:go=d"), signals());
+  }
+
+  @Test
+  void theKindsOf04HaveABound() {
+    for (int i = 0; i < Compat.MAX_KINDS; i++) {
+      assertEquals(Verdict.DONE, choose("kind" + i, Compat.RELEASE_04));
+    }
+    assertEquals(Verdict.TOO_MANY, choose("work", Compat.RELEASE_04));
+    assertEquals(Verdict.DONE, choose("kind0", Compat.RELEASE_04));
+    choose("kind0", Compat.RELEASE_05);
+    assertEquals(Verdict.DONE, choose("work", Compat.RELEASE_04));
   }
 }
