@@ -87,6 +87,9 @@ final class SampleChecks {
         new KeyChecks(opened, client, round).finishesAll();
         new ConversationChecks(opened, client, round).finishesAll();
       }
+      if (opened.sample().facts().containsKey(Sample.HAS_LEVEL_3)) {
+        new Level3Checks(opened, client, round).finishesAll();
+      }
       finishesTheOpenTasks(round);
       runsTheSchedule(round);
       passesTheLockOn(round);

@@ -53,6 +53,10 @@ final class Contents {
       facts.put(Sample.HAS_TYPED_WORKFLOWS, "yes");
       new KeysAndTenants(client, recorder, facts, round, wakesAt).store();
       new Conversations(client, recorder, facts, round, wakesAt).store();
+      if (call(get("/v1/upgrade")).path("level").asInt() >= 3) {
+        facts.put(Sample.HAS_LEVEL_3, "yes");
+        new Level3Data(client, recorder, facts, round, wakesAt).store();
+      }
     }
     storeSchedules();
     storeDecisions();

@@ -33,6 +33,9 @@ public record Sample(long wakesAtMillis, List<Probe> probes, Map<String, String>
    */
   public static final String HAS_TYPED_WORKFLOWS = "has-typed-workflows";
 
+  /** The fact that exists if the sample has the {@link Level3Data}: from 62b0f2dd on. */
+  public static final String HAS_LEVEL_3 = "has-level-3";
+
   private static final String FILE = "sample.json";
 
   /**

@@ -13,19 +13,24 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiConsumer;
 
 /**
- * The handlers of the {@link KeysAndTenants} and the {@link Conversations}. Each step's result says
- * in which phase the step has run. This class needs the API of dc99c2f7; see {@link Handlers}.
+ * The handlers of the {@link KeysAndTenants}, the {@link Conversations} and the {@link Level3Data}.
+ * Each step's result says in which phase the step has run. This class needs the API of dc99c2f7;
+ * see {@link Handlers}.
  */
 public final class SampleTypedWorkflows implements BiConsumer<Mesh, String> {
   private static final Request<String, String> ASK = Request.of("ask", String.class, String.class);
 
   /** So many chunks of 64 KiB are more than a stream keeps. */
   private static final int FLOOD = 80;
+
+  private static final int ROWS = 100;
 
   private record Account(List<String> entries) {}
 
@@ -44,6 +49,8 @@ public final class SampleTypedWorkflows implements BiConsumer<Mesh, String> {
     handle(mesh, "desk", this::desk);
     handle(mesh, "ballot", SampleTypedWorkflows::ballot);
     handle(mesh, "pages", this::pages);
+    handle(mesh, "rows", this::rows);
+    handle(mesh, "once", SampleTypedWorkflows::once);
   }
 
   private static void handle(Mesh mesh, String name, Handler<String, String> handler) {
@@ -179,6 +186,27 @@ public final class SampleTypedWorkflows implements BiConsumer<Mesh, String> {
               blockWhenWritten();
               return first + ", " + stamp("second");
             }));
+  }
+
+  /** Loads its rows backwards when opened, so that only fingerprints give each call its own row. */
+  private String rows(String unused, Steps steps) throws Exception {
+    int own = 0;
+    for (int i = 0; i < ROWS; i++) {
+      UUID id = new UUID(0, phase.equals(SampleApplication.WRITTEN) ? i : ROWS - 1 - i);
+      Map<?, ?> row = steps.step("row", Map.class, () -> Map.of("id", id, "text", ".".repeat(500)));
+      own += id.equals(row.get("id")) ? 1 : 0;
+    }
+    steps.signal("go");
+    steps.run(kind("enlarge").task("heir"));
+    return own + " rows are their own";
+  }
+
+  /** Takes one word, and leaves any further ones to a next task. */
+  private static String once(String unused, Steps steps) throws Exception {
+    String word = steps.nextSignal("word").as(String.class).get();
+    steps.publish(word);
+    steps.signal("go");
+    return word;
   }
 
   private String stamp(String what) {
