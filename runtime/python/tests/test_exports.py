@@ -138,7 +138,7 @@ class Exports(unittest.TestCase):
         self.assertRegex(result.report, "(?s)2 of 3.*'open'.*may just have woken it")
 
     def test_no_recorded_history_stops_or_runs_a_step(self) -> None:
-        recorded = json.loads(min(RECORDINGS.glob("*/python.json")).read_bytes())
+        recorded = json.loads((RECORDINGS / "dc99c2f7/python.json").read_bytes())
         kit, lines = WorkflowKit(), []
         for kind, handler in Workflows(self.effects.append, True).handlers():
             kit.worker.handle(kind)(handler)

@@ -23,6 +23,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.UnreadableFailure;
+import dev.mesh.task.service.RunCalls;
 import dev.mesh.testkit.ChildJvm;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Request;
@@ -179,7 +180,11 @@ class ProcessSettingsTest {
         try (Workflows remote = RemoteWorkflows.at(peer.url())) {
           askInVain(remote);
         }
+        RunCalls ledgers = (RunCalls) peer.mesh().orElseThrow().tasks();
+        assertEquals(List.of("fail"), ledgers.compatKinds().toCompletableFuture().join());
+        ledgers.storeCompat("fail", Compat.RELEASE_05).toCompletableFuture().join();
         String id = askInVain(peer.mesh().orElseThrow().workflows());
+        assertEquals(List.of("fail"), ledgers.compatKinds().toCompletableFuture().join());
         PrintWriter out = new PrintWriter(new StringWriter());
         assertEquals(
             1, Main.execute(out, out, "signal", id, "ask", "--wait=1m", "--mesh=" + peer.url()));

@@ -70,6 +70,10 @@ final class Cases {
           cheap("headers of a task", ValueTrials::headers),
           cheap(RETENTION, ValueTrials::retention),
           heavy(RETENTION, ValueTrials::kindsWithRetention),
+          new HeldBy(
+              "kinds that keep the rules of 0.4",
+              "NextTasksTest#theKindsOf04HaveABound",
+              "each kind takes a write in every ledger"),
           cheap("the reason of a repair; each list of its plan", ValueTrials::repair),
           new Untried("open children that one repair cancels", "the bound depends on their sizes"),
           new HeldBy(
