@@ -46,17 +46,17 @@ class PackagesIT {
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void theOldestNodePassesTheTests(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.OLDEST_NODE.orSkip(), "dist/test");
+    nodeTest(cluster, Runtimes.OLDEST_NODE.orSkip(), "dist/test", 1); // its fake timers lack unref
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void theNewestNodePassesTheTests(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test");
+    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test", 0);
   }
 
   @MeshTest(peers = 1, mode = MeshTest.Mode.ONE_JVM)
   void agentsOfTheAiSdkAreDurable(MeshCluster cluster) throws Exception {
-    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test/ai-sdk");
+    nodeTest(cluster, Runtimes.NEWEST_NODE.orDefault(), "dist/test/ai-sdk", 0);
   }
 
   @Test
@@ -79,11 +79,12 @@ class PackagesIT {
     assertHas("\nOK", shell(Languages.PYTHON, script, cluster.urls()));
   }
 
-  private static void nodeTest(MeshCluster cluster, String setUp, String folder) throws Exception {
+  private static void nodeTest(MeshCluster cluster, String setUp, String folder, int skipped)
+      throws Exception {
     Languages.buildTypeScript();
     String script = setUp + "MESH_URL=$1 node --test --test-reporter=tap $2/*.test.js";
     assertHas(
-        "# fail 0\n# cancelled 0\n# skipped 0",
+        "# fail 0\n# cancelled 0\n# skipped " + skipped + "\n",
         shell(Languages.TYPESCRIPT, script, cluster.urls(), folder));
   }
 }
