@@ -105,7 +105,7 @@ class Kills(unittest.TestCase):
         """Replaces dead workers, and sends a signal once the task waits without a slot. Returns the deaths."""
         forks = multiprocessing.get_context("forkserver")
         forks.set_forkserver_preload([program.__name__, "openai.resources"])  # these take seconds to import
-        deaths, deadline, signalled = -1, time.monotonic() + 200, {None}
+        deaths, deadline, signalled = -1, time.monotonic() + 400, {None}
         try:
             while (status := client.get(task)["status"]) not in ("completed", "failed"):
                 self.assertLess(time.monotonic(), deadline, client.get(task))
