@@ -18,23 +18,26 @@ import java.util.concurrent.TimeoutException;
 final class BodyDeadline implements BodySubscriber<byte[]> {
   private final BodySubscriber<byte[]> bytes = BodySubscribers.ofByteArray();
   private final Download download = new Download();
-  private final CompletionStage<byte[]> body;
+  private final CompletableFuture<byte[]> body = new CompletableFuture<>();
 
+  @SuppressWarnings("FutureReturnValueIgnored") // the outcome goes to the body
   BodyDeadline(long leftNanos) {
-    this.body =
-        bytes
-            .getBody()
-            .toCompletableFuture()
-            .orTimeout(leftNanos, TimeUnit.NANOSECONDS)
-            .exceptionallyCompose(this::fail);
+    bytes
+        .getBody()
+        .toCompletableFuture()
+        .orTimeout(leftNanos, TimeUnit.NANOSECONDS)
+        .whenComplete(this::end);
   }
 
-  private CompletionStage<byte[]> fail(Throwable cause) {
-    if (!(cause instanceof TimeoutException)) {
-      return CompletableFuture.failedStage(cause);
+  private void end(byte[] whole, Throwable failure) {
+    if (failure == null) {
+      body.complete(whole);
+    } else if (failure instanceof TimeoutException) {
+      body.completeExceptionally(new HttpTimeoutException("the answer has stalled"));
+      download.cancel(); // comes last, because later JDKs report the cancel as the failure
+    } else {
+      body.completeExceptionally(failure);
     }
-    download.cancel();
-    return CompletableFuture.failedStage(new HttpTimeoutException("the answer has stalled"));
   }
 
   @Override
