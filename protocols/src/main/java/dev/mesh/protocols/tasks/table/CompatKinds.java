@@ -2,7 +2,6 @@ package dev.mesh.protocols.tasks.table;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
-import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -26,9 +25,9 @@ public final class CompatKinds {
     rows.forEach(Table.COMPAT_KINDS.key(), (key, kind) -> kinds.add(kind.asUtf8()));
   }
 
-  /** Returns whether the present entry has a behaviour for the tasks of a kind. */
+  /** Returns whether the present entry has such a behaviour for the tasks of a kind. */
   public boolean has(String kind, Behaviour behaviour) {
-    return entry.has(behaviour) && (behaviour.isAt(Build.LEVEL_2) || !contains(kind));
+    return entry.has(behaviour) && !contains(kind);
   }
 
   public boolean contains(String kind) {
