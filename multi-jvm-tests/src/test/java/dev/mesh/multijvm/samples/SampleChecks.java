@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.multijvm.samples.writer.Request;
 import dev.mesh.multijvm.samples.writer.Sample;
 import dev.mesh.multijvm.samples.writer.Sample.Probe;
@@ -48,6 +49,10 @@ final class SampleChecks {
   private static void assertContains(JsonNode expected, JsonNode found, String where) {
     if (expected.isObject()) {
       assertTrue(found.isObject(), where + " is " + found);
+      if (expected.path("name").asText().equals("note:warnings")) {
+        ((ObjectNode) expected)
+            .remove("time"); // a warning about successors has the time of the read
+      }
       expected.forEachEntry(
           (name, value) -> assertContains(value, found.path(name), where + "/" + name));
     } else if (expected.isArray() && found.isArray() && expected.size() == found.size()) {

@@ -12,6 +12,8 @@ import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.Main;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.cli.node.MeshNode;
+import dev.mesh.client.Credentials;
+import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.json.MeshJson;
@@ -23,7 +25,6 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.failure.FailureEntries;
 import dev.mesh.task.failure.UnreadableFailure;
-import dev.mesh.task.service.RunCalls;
 import dev.mesh.testkit.ChildJvm;
 import dev.mesh.workflow.Kind;
 import dev.mesh.workflow.Request;
@@ -180,11 +181,13 @@ class ProcessSettingsTest {
         try (Workflows remote = RemoteWorkflows.at(peer.url())) {
           askInVain(remote);
         }
-        RunCalls ledgers = (RunCalls) peer.mesh().orElseThrow().tasks();
-        assertEquals(List.of("fail"), ledgers.compatKinds().toCompletableFuture().join());
-        ledgers.storeCompat("fail", Compat.RELEASE_05).toCompletableFuture().join();
+        MeshClient client =
+            new MeshClient(
+                List.of(URI.create(peer.url())), Credentials.NONE, Duration.ofMinutes(1));
+        assertEquals("fail", client.get("/v1/compat").at("/kinds/0").asText());
+        client.put("/v1/work/kinds/fail/compat", MeshJson.write(Map.of("release", "0.5")));
         String id = askInVain(peer.mesh().orElseThrow().workflows());
-        assertEquals(List.of("fail"), ledgers.compatKinds().toCompletableFuture().join());
+        assertEquals("fail", client.get("/v1/compat").at("/kinds/0").asText());
         PrintWriter out = new PrintWriter(new StringWriter());
         assertEquals(
             1, Main.execute(out, out, "signal", id, "ask", "--wait=1m", "--mesh=" + peer.url()));
