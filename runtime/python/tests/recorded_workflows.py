@@ -1,4 +1,4 @@
-"""The workflows whose histories are in runtime/recordings. Each result shows all that its handler has seen.
+"""The workflows whose histories are in runtime/conformance/recordings. Each result shows all that its handler has seen.
 
 The recordings need these handlers, this module's name and its classes as they are, so only add new ones.
 record.py runs this file with a release, so it uses only the public API.

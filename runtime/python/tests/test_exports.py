@@ -13,7 +13,7 @@ import mesh
 from mesh.testing import WorkflowKit
 from recorded_workflows import Workflows
 
-RECORDINGS = Path(__file__).parents[2] / "recordings"
+RECORDINGS = Path(__file__).parents[2] / "conformance/recordings"
 ORDER = mesh.Kind("order", int, str)
 
 

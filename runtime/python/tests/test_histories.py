@@ -1,4 +1,4 @@
-"""Runs the suite in runtime/histories, which docs/histories.md defines, without a peer."""
+"""Runs the suite in runtime/conformance/histories, which docs/histories.md defines, without a peer."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ import mesh
 
 Json = dict[str, Any]
 
-SUITE = Path(__file__).parents[2] / "histories"
+SUITE = Path(__file__).parents[2] / "conformance/histories"
 STYLES = ("plain", "async", "gather")  # the last has async work, and asyncio.gather() for all()
 TIMED_OUT = "timed out"
 PADDING = " " * 262_144

@@ -15,7 +15,7 @@ import mesh
 from recorded_worker import handlers_of, interceptors_of
 from test_histories import Json, Values
 
-RECORDINGS = Path(__file__).parents[2] / "recordings"
+RECORDINGS = Path(__file__).parents[2] / "conformance/recordings"
 EFFECT = re.compile(r"reply:.*|note:key|note:counts|note:chunk:\d+:.+")
 
 

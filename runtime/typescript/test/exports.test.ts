@@ -106,7 +106,7 @@ test("the version of a task that a signal has just woken is open", async () => {
 });
 
 test("no recorded history stops, or runs a step", async () => {
-  const text = readFileSync(new URL("../../../recordings/dc99c2f7/typescript.json", import.meta.url), "utf8");
+  const text = readFileSync(new URL("../../../conformance/recordings/dc99c2f7/typescript.json", import.meta.url), "utf8");
   const recorded = JSON.parse(text) as { values: Record<string, string>; runs: { claim: Claimed; works: string[]; end: End }[] };
   const runs = recorded.runs.filter((it) => it.works.length > 0 || it.end.error === undefined);
   const lines = runs.flatMap(({ claim }) => [

@@ -1,4 +1,4 @@
-/** Runs the suite in runtime/histories, which docs/histories.md defines. */
+/** Runs the suite in runtime/conformance/histories, which docs/histories.md defines. */
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -10,7 +10,7 @@ import { Cancelled, kind, NotCompleted, type Pending, PermanentFailure, type Req
 import { Started } from "../src/workflow/pending.js";
 import type { End, Run, StepRequest, WireEntry } from "../src/workflow/run.js";
 
-const SUITE = new URL("../../../histories/", import.meta.url);
+const SUITE = new URL("../../../conformance/histories/", import.meta.url);
 const PADDING = " ".repeat(262_144);
 
 interface Op {

@@ -1,5 +1,5 @@
 /**
- * The workflows whose histories are in runtime/recordings. Each result shows all that its handler has seen.
+ * The workflows whose histories are in runtime/conformance/recordings. Each result shows all that its handler has seen.
  *
  * The recordings need these handlers and class names as they are, so only add new ones. record.py compiles this
  * file with a release, so it uses only the public API.

@@ -10,7 +10,7 @@ import { execute } from "../src/workflow/execution.js";
 import type { Claimed, End, Run, StepRequest } from "../src/workflow/run.js";
 import { registerAll } from "./recorded-worker.js";
 
-const RECORDINGS = new URL("../../../recordings/", import.meta.url);
+const RECORDINGS = new URL("../../../conformance/recordings/", import.meta.url);
 const PADDING = " ".repeat(262_144);
 /** One run stalls for 10 s, until the worker frees its limiters. */
 const PATIENCE_MILLIS = 60_000;

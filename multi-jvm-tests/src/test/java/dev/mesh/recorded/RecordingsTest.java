@@ -48,7 +48,7 @@ class RecordingsTest {
       List.of("/value", "/valueBase64", "/task/kind", "/task/payload", "/task/payloadBase64");
 
   static List<Path> releases() throws IOException {
-    try (Stream<Path> all = Files.list(Path.of("../runtime/recordings"))) {
+    try (Stream<Path> all = Files.list(Path.of("../runtime/conformance/recordings"))) {
       return all.filter(it -> it.getFileName().toString().matches("[0-9a-f]{8}")).sorted().toList();
     }
   }

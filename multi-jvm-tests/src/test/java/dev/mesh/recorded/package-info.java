@@ -1,5 +1,5 @@
 /**
- * Replays the histories in {@code runtime/recordings}, which the Java workers of the releases have
- * written. Begin with {@code RecordingsTest}.
+ * Replays the histories in {@code runtime/conformance/recordings}, which the Java workers of the
+ * releases have written. Begin with {@code RecordingsTest}.
  */
 package dev.mesh.recorded;

@@ -27,12 +27,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs the files of {@code runtime/histories}, which every library must pass. {@code
+ * Runs the files of {@code runtime/conformance/histories}, which every library must pass. {@code
  * -Dmesh.transcripts.rewrite=true} writes the random ones again, from plays that the oracle
  * accepts.
  */
 class HistorySuiteTest {
-  private static final Path SUITE = Path.of("../runtime/histories");
+  private static final Path SUITE = Path.of("../runtime/conformance/histories");
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int FILES = 30;
 

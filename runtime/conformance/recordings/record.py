@@ -31,7 +31,7 @@ from urllib.parse import unquote
 Json = dict[str, Any]
 
 HERE = Path(__file__).resolve().parent
-RUNTIME = HERE.parent
+RUNTIME = HERE.parents[1]
 JAVA_SOURCES = RUNTIME.parent / "multi-jvm-tests/src/test/java/dev/mesh/recorded"
 PADDING = " " * 262_144
 PATIENCE_SECONDS = 120
