@@ -23,6 +23,7 @@
     <module>runtime/server</module>
     <module>runtime/cli</module>
     <module>runtime/spring</module>
+    <module>runtime/spring/peer</module>
     <module>runtime/spring/client</module>
     <module>runtime/spring/example</module>
     <module>runtime/langchain4j</module>
@@ -111,6 +112,7 @@
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-cli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mesh</groupId><artifactId>mesh-spring</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-bom_${scala.binary}</artifactId><version>${pekko.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_${scala.binary}</artifactId><version>${pekko-http.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-multi-node-testkit_${scala.binary}</artifactId><version>${pekko-multi-node.version}</version></dependency>

@@ -22,6 +22,10 @@
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-cli</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <!-- Makes Maven build both starters before the package, and adds nothing to a class path. -->
     <dependency>
+      <groupId>dev.mesh</groupId><artifactId>mesh-spring-boot-starter</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
       <groupId>dev.mesh</groupId><artifactId>mesh-client-spring-boot-starter</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>

@@ -7,11 +7,13 @@
     <version>0.6.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>mesh-spring-boot-starter</artifactId>
-  <name>Mesh starter: a peer in a Spring Boot application</name>
+  <artifactId>mesh-spring</artifactId>
+  <name>Mesh for Spring Boot: the annotations and the auto-configuration of both starters</name>
 
   <dependencies>
-    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId></dependency>
+    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-client</artifactId></dependency>
+    <!-- The peer's starter brings it, and so do the tests of a client that use @AutoConfigureTestMesh. -->
+    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>${spring-boot3.version}</version></dependency>
     <!-- The health classes of Spring Boot 3, and those of 4. -->
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator</artifactId><version>${spring-boot3.version}</version><optional>true</optional></dependency>

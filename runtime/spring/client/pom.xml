@@ -12,11 +12,7 @@
 
   <dependencies>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-client</artifactId></dependency>
-    <!-- The annotations, the outbox and the other code that both starters share, without the peer. -->
-    <dependency>
-      <groupId>dev.mesh</groupId><artifactId>mesh-spring-boot-starter</artifactId><version>${project.version}</version>
-      <exclusions><exclusion><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId></exclusion></exclusions>
-    </dependency>
+    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-spring</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>2.0.17</version></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-api</artifactId><scope>provided</scope></dependency>
 

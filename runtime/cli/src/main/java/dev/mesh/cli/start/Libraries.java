@@ -36,6 +36,7 @@ record Libraries(Path home) {
           "cli",
           "testkit",
           "langchain4j",
+          "spring",
           "spring-boot-starter",
           "client-spring-boot-starter");
 
@@ -89,7 +90,8 @@ record Libraries(Path home) {
       case "cli" -> locate(fileName("runtime", "jar"), "cli/target/" + name); // see assembly.xml
       case "testkit" -> locate("java/" + name, "../multi-jvm-tests/target/" + name);
       case "langchain4j" -> locate("java/" + name, "langchain4j/target/" + name);
-      case "spring-boot-starter" -> locate("java/" + name, "spring/target/" + name);
+      case "spring" -> locate("java/" + name, "spring/target/" + name);
+      case "spring-boot-starter" -> locate("java/" + name, "spring/peer/target/" + name);
       case "client-spring-boot-starter" -> locate("java/" + name, "spring/client/target/" + name);
       default -> locate("lib/" + name, "cli/target/lib/" + name);
     };
