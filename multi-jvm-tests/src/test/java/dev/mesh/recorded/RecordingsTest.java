@@ -13,7 +13,7 @@ import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.json.runs.NewSteps;
-import dev.mesh.task.json.runs.RunReport;
+import dev.mesh.task.json.runs.ResultJson;
 import dev.mesh.task.replay.HandlerRun;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunHost;
@@ -163,7 +163,7 @@ class RecordingsTest {
               LargeValue.MAX_BYTES);
       RunOutput output = new HandlerRun(input, this).run(handlers.get(task.kind()));
       store(output.requests());
-      return Wire.write(RunReport.of(task.token(), output));
+      return Wire.write(ResultJson.of(task.token(), output));
     }
 
     @Override

@@ -13,11 +13,11 @@ import dev.mesh.cli.Main;
 import dev.mesh.cli.client.Ports;
 import dev.mesh.cli.node.MeshNode;
 import dev.mesh.client.Credentials;
+import dev.mesh.client.MemoryUpdates;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.worker.RemoteWorkflows;
 import dev.mesh.json.MeshJson;
-import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.task.PermanentFailure;
@@ -121,7 +121,7 @@ class ProcessSettingsTest {
 
   private static String updateOfMemory() {
     byte[] stored = MeshJson.write(Map.of("name", "a", "pin", 1));
-    return KitFixture.text(UnknownFields.writeOver(stored, Name.class, new Name("b")));
+    return KitFixture.text(MemoryUpdates.writeOver(stored, Name.class, new Name("b")));
   }
 
   static final class Fields {

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.json.MeshJson;
-import dev.mesh.json.UnknownFields;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.MemoryJson;
@@ -253,7 +252,7 @@ public final class RemoteMemory {
           () ->
               found.isEmpty()
                   ? MeshJson.write(next)
-                  : UnknownFields.writeOver(found.get().value().toArray(), type, next);
+                  : MemoryUpdates.writeOver(found.get().value().toArray(), type, next);
       Supplier<?> write =
           next.equals(absent)
               ? () -> delete(key, version)

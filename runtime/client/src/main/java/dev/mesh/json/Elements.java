@@ -12,8 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apiguardian.api.API;
 
 /** Finds the stored element behind each seen one of an array. A set has them in another order. */
+@API(status = API.Status.INTERNAL)
 final class Elements {
   private static final int MAX_SEARCHED = 200;
 

@@ -47,7 +47,7 @@ final class FluentAccessors extends NopAnnotationIntrospector {
       for (BeanPropertyWriter writer : writers) {
         String field = new FluentAccessors().findImplicitPropertyName(writer.getMember());
         if (field != null && !isWrittenByJackson(field, config, bean)) {
-          WrittenValue.log(
+          ValueLog.log(
               "the mesh stores the field '%s' of %s, which Jackson alone leaves out; mark its accessor with @JsonProperty, or with @JsonIgnore"
                   .formatted(field, bean.getBeanClass().getName()));
         }

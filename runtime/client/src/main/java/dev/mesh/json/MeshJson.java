@@ -1,9 +1,7 @@
 package dev.mesh.json;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -12,7 +10,6 @@ import java.lang.reflect.Type;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.util.Objects;
-import java.util.stream.Collectors;
 
 /**
  * The JSON of payloads, results, steps, signals, published states and typed memories.
@@ -28,10 +25,6 @@ import java.util.stream.Collectors;
  * belongs to any mesh. Thread-safe.
  */
 public final class MeshJson {
-  private static final ValueMapper DEFAULT = ValueMapper.of(newMapper());
-
-  private static volatile ValueMapper mapper = DEFAULT;
-
   private MeshJson() {}
 
   /**
@@ -39,12 +32,12 @@ public final class MeshJson {
    * new mapper must be able to read the tasks and values that are stored already.
    */
   public static void use(ValueMapper own) {
-    mapper = Objects.requireNonNull(own, "own");
+    ProcessMapper.mapper = Objects.requireNonNull(own, "own");
   }
 
   /** Goes back to the default mapper. */
   public static void useDefault() {
-    mapper = DEFAULT;
+    ProcessMapper.mapper = ProcessMapper.DEFAULT;
   }
 
   /**
@@ -86,28 +79,10 @@ public final class MeshJson {
    */
   public static byte[] write(Object value) {
     try {
-      return mapper.write(value);
+      return ProcessMapper.mapper.write(value);
     } catch (Exception e) {
-      throw unwritable(value, e);
+      throw ProcessMapper.unwritable(value, e);
     }
-  }
-
-  static byte[] write(Object value, Type type) {
-    try {
-      return ProcessCompat.isRelease04() ? mapper.write(value) : mapper.write(value, type);
-    } catch (Exception e) {
-      throw unwritable(value, e);
-    }
-  }
-
-  private static IllegalArgumentException unwritable(Object value, Exception e) {
-    String type = value == null ? "null" : value.getClass().getSimpleName();
-    return new IllegalArgumentException("cannot write %s as JSON: %s".formatted(type, why(e)), e);
-  }
-
-  /** Reads JSON that was written from this type just now. */
-  static Object readUnchecked(byte[] json, Type type) throws Exception {
-    return mapper.read(json, type);
   }
 
   /**
@@ -127,24 +102,13 @@ public final class MeshJson {
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   public static <T> T read(byte[] json, Type type) {
     try {
-      Object value = mapper.read(json, type);
-      UnknownFields.checkSomeAreKnown(json, value, type);
+      Object value = ProcessMapper.mapper.read(json, type);
+      Views.checkSomeAreKnown(json, value, type);
       return (T) value;
     } catch (Exception e) {
       String name = TypeFactory.rawClass(type).getSimpleName();
       throw new IllegalArgumentException(
-          "cannot read the JSON as %s: %s".formatted(name, why(e)), e);
+          "cannot read the JSON as %s: %s".formatted(name, ProcessMapper.why(e)), e);
     }
-  }
-
-  private static String why(Exception failure) {
-    if (failure instanceof JsonMappingException it && !it.getPath().isEmpty()) {
-      return it.getPath().stream()
-          .map(part -> Objects.toString(part.getFieldName(), "" + part.getIndex()))
-          .collect(Collectors.joining(".", "at '", "': " + it.getOriginalMessage()));
-    }
-    return failure instanceof JsonProcessingException it
-        ? it.getOriginalMessage()
-        : Objects.toString(failure.getMessage(), failure.toString());
   }
 }

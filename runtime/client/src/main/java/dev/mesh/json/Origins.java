@@ -1,7 +1,7 @@
 package dev.mesh.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.json.PartMatcher.Field;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -26,18 +26,7 @@ import java.util.stream.Stream;
  *
  * <p>{@link Moves} then checks each object that only its place has decided, or that has no origin.
  */
-final class Origins {
-  /** An unknown field, and the object of the next value that it belongs to. */
-  record Field(Part owner, String name, JsonNode value, String path, boolean isCertain) {
-    void add() {
-      ((ObjectNode) owner.json).set(name, value);
-    }
-
-    void remove() {
-      ((ObjectNode) owner.json).remove(name);
-    }
-  }
-
+public final class Origins {
   /** The evidence that an object's place gives about the stored object in that place. */
   private enum Place {
     /** The place is inside an object whose content is unchanged. */
@@ -83,13 +72,8 @@ final class Origins {
   private final List<Moves.NewObject> newObjects = new ArrayList<>();
   private final List<String> possibleCopies;
 
-  /**
-   * Finds the origins.
-   *
-   * @param handedOut the readings whose objects the writer has got
-   * @param isSameTop false if the top object has become another subtype
-   */
-  Origins(Optional<Reading> present, List<Reading> handedOut, Part next, boolean isSameTop) {
+  private Origins(
+      Optional<Reading> present, List<Reading> handedOut, Part next, boolean isSameTop) {
     handedOut.forEach(this::addIdentities);
     present.stream().flatMap(Origins::allOf).forEach(this::addContent);
     next.withAllInside().forEach(it -> identical(it).ifPresent(same -> take(same, present)));
@@ -101,13 +85,11 @@ final class Origins {
     possibleCopies = moves.map(Moves::doubts).orElse(List.of());
   }
 
-  List<Field> fields() {
-    return fields;
-  }
-
-  /** Returns the paths of new objects that may be changed copies of objects from other places. */
-  List<String> possibleCopies() {
-    return possibleCopies;
+  /** Serves as a {@link PartMatcher}. */
+  public static PartMatcher.Match match(
+      Optional<Reading> present, List<Reading> handedOut, Part next, boolean isSameTop) {
+    Origins origins = new Origins(present, handedOut, next, isSameTop);
+    return new PartMatcher.Match(origins.fields, origins.possibleCopies);
   }
 
   private static Stream<Origin> allOf(Reading reading) {

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * An object or a container inside a value, with the JSON that was written for it. This works with
  * any mapper, and does not change when the value does.
  */
-final class Part {
+public final class Part {
   /** Null if the JSON has a shape that the fields of its owner do not show. */
   final Object value;
 

@@ -126,7 +126,7 @@ public final class ReadValue {
       for (String field : Trees.fieldsOf(views.seen())) {
         if (views.stored().hasNonNull(field)) {
           findFilled(views.at(field), path.appendProperty(field), filled);
-        } else if (!UnknownFields.isUnset(views.seen().get(field))) {
+        } else if (!Trees.isUnset(views.seen().get(field))) {
           filled.put(path.appendProperty(field).toString(), views.seen().get(field));
         }
       }

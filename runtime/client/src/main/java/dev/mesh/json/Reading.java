@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** The objects of a stored value as they were read, each with the fields that it does not know. */
-final class Reading {
+public final class Reading {
   private record Name(Class<?> owner, String field) {}
 
   final Part top;

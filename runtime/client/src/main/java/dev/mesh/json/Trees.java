@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Reads and writes JSON as trees, without changing a number. */
-final class Trees {
+public final class Trees {
   static final ObjectMapper MAPPER =
       JsonMapper.builder()
           .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
@@ -67,5 +67,13 @@ final class Trees {
 
   static List<String> fieldsOf(JsonNode node) {
     return node.properties().stream().map(Map.Entry::getKey).toList();
+  }
+
+  /** Returns whether a value is what a field gets that the JSON does not have. */
+  public static boolean isUnset(JsonNode value) {
+    return value.isNull()
+        || (value.isBoolean() && !value.booleanValue())
+        || (value.isNumber() && value.decimalValue().signum() == 0)
+        || (value.isContainerNode() && value.isEmpty());
   }
 }

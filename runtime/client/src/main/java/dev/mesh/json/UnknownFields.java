@@ -1,8 +1,6 @@
 package dev.mesh.json;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.json.Origins.Field;
+import dev.mesh.json.PartMatcher.Field;
 import dev.mesh.protocols.Bytes;
 import java.io.IOException;
 import java.lang.reflect.Type;
@@ -20,8 +18,8 @@ import org.apiguardian.api.API;
 
 /**
  * Keeps the stored fields that a type does not know, when old code writes the next value over that
- * of newer code. {@link Origins} says which object gets them. An instance serves one run, and is
- * thread-safe.
+ * of newer code. A {@link PartMatcher} says which object gets them. An instance serves one run, and
+ * is thread-safe.
  */
 @API(status = API.Status.INTERNAL)
 public final class UnknownFields {
@@ -42,6 +40,7 @@ public final class UnknownFields {
           "the types that another language's library has added would be lost; change this state in one language only",
           Loss.Weight.CHANGE);
 
+  private final PartMatcher matcher;
   private final List<Reading> handedOut = new ArrayList<>();
 
   /** The value that the handler has last read or set, and its bytes. */
@@ -49,42 +48,19 @@ public final class UnknownFields {
 
   private byte[] latestJson = new byte[0];
 
-  /** Returns whether a value is what a field gets that the JSON does not have. */
-  public static boolean isUnset(JsonNode value) {
-    return value.isNull()
-        || (value.isBoolean() && !value.booleanValue())
-        || (value.isNumber() && value.decimalValue().signum() == 0)
-        || (value.isContainerNode() && value.isEmpty());
-  }
-
-  /** Refuses an object that has nothing in common with the type that it was read as. */
-  static void checkSomeAreKnown(byte[] json, Object value, Type type) {
-    boolean isChecked =
-        json.length > 0
-            && json[0] == '{'
-            && value != null
-            && !(value instanceof Map)
-            && !value.getClass().isAnnotationPresent(JsonIgnoreProperties.class);
-    Views views = isChecked ? Views.of(json, value, type).orElse(null) : null;
-    if (views != null
-        && !views.stored().isEmpty()
-        && !views.seen().isEmpty()
-        && views.missing().size() == views.seen().size()) {
-      throw new IllegalArgumentException(
-          "it has the fields %s, and none of %s; read it as the type that was sent"
-              .formatted(views.unknown(), views.missing()));
-    }
+  public UnknownFields(PartMatcher matcher) {
+    this.matcher = matcher;
   }
 
   /** Writes the next value of an entry of the shared memory. */
-  public static <T> byte[] writeOver(byte[] stored, Class<T> type, T next) {
+  public synchronized <T> byte[] writeOver(byte[] stored, Class<T> type, T next) {
     byte[] plain = MeshJson.write(next);
     if (ProcessCompat.isRelease04()) {
       return plain;
     }
-    Merged merged = new UnknownFields().merge(stored, type, next, type, plain);
+    Merged merged = merge(stored, type, next, type, plain);
     if (!merged.names().isEmpty()) {
-      WrittenValue.log(
+      ValueLog.log(
           "an update of the memory keeps the fields %s, which %s does not know; to erase them, use put or compareAndSet"
               .formatted(merged.names(), type.getSimpleName()));
     }
@@ -134,13 +110,13 @@ public final class UnknownFields {
     Merged merged = merge(stored, readAs.orElse(type), next, type, json);
     List<Loss> doubts = new ArrayList<>(merged.doubts());
     for (Field field : merged.fields()) {
-      if (!mayKeep && !isUnset(field.value())) {
+      if (!mayKeep && !Trees.isUnset(field.value())) {
         losses.add(
             lossAt(
                 field.path(),
                 "the field would be erased, because this code does not know it",
                 "upgrade all peers to 0.5"));
-      } else if (!field.isCertain() && !isUnset(field.value())) {
+      } else if (!field.isCertain() && !Trees.isUnset(field.value())) {
         doubts.add(
             lossAt(
                 field.path(),
@@ -210,7 +186,7 @@ public final class UnknownFields {
 
     List<String> names() {
       return fields.stream()
-          .filter(it -> !isUnset(it.value()))
+          .filter(it -> !Trees.isUnset(it.value()))
           .map(Field::name)
           .distinct()
           .toList();
@@ -229,16 +205,16 @@ public final class UnknownFields {
       boolean isSameTop =
           present.filter(it -> readAs.equals(type) && isOtherSubtype(it.top.value, next)).isEmpty();
       Part top = new Part(next, Trees.read(plain));
-      Origins origins = new Origins(present, handedOut, top, isSameTop);
-      List<Field> kept = add(origins.fields(), top, type);
+      PartMatcher.Match match = matcher.match(present, handedOut, top, isSameTop);
+      List<Field> kept = add(match.fields(), top, type);
       byte[] json = kept.isEmpty() ? plain : Trees.MAPPER.writeValueAsBytes(top.toJson());
-      return new Merged(Bytes.wrap(json), kept, doubtsOf(present, origins));
+      return new Merged(Bytes.wrap(json), kept, doubtsOf(present, match));
     } catch (IOException | IllegalArgumentException isOtherType) {
       return new Merged(Bytes.wrap(plain), List.of(), List.of());
     }
   }
 
-  private static List<Loss> doubtsOf(Optional<Reading> present, Origins origins) {
+  private static List<Loss> doubtsOf(Optional<Reading> present, PartMatcher.Match match) {
     List<Loss> doubts = new ArrayList<>();
     for (String path : present.map(it -> it.collapsed).orElse(List.of())) {
       doubts.add(
@@ -247,7 +223,7 @@ public final class UnknownFields {
               "of two elements or keys that differ only in fields that this code does not know, one would be lost",
               "use a list"));
     }
-    for (String path : origins.possibleCopies()) {
+    for (String path : match.possibleCopies()) {
       doubts.add(
           lossAt(
               path,

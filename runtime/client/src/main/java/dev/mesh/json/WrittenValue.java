@@ -2,11 +2,9 @@ package dev.mesh.json;
 
 import com.fasterxml.jackson.databind.JsonMappingException;
 import dev.mesh.protocols.Bytes;
-import java.lang.System.Logger.Level;
 import java.lang.reflect.Type;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.apiguardian.api.API;
 
@@ -17,10 +15,6 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.INTERNAL)
 public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
-  private static final System.Logger LOG = System.getLogger(MeshJson.class.getName());
-  private static final int MAX_LOGGED = 1_000;
-  private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
-
   /** These need no check as their own type. */
   private static final Set<Type> EXACT =
       Set.of(String.class, Integer.class, Long.class, Boolean.class);
@@ -71,13 +65,13 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
       return new WrittenValue(Bytes.wrap(MeshJson.write(value)), Optional.empty());
     }
     Type type = known.get();
-    byte[] json = MeshJson.write(value, type);
+    byte[] json = ProcessMapper.write(value, type);
     if (type == value.getClass() && EXACT.contains(type)) {
       return new WrittenValue(Bytes.wrap(json), Optional.empty());
     }
     Comparison plain;
     try {
-      plain = Comparison.of(value, MeshJson.readUnchecked(json, type));
+      plain = Comparison.of(value, ProcessMapper.readUnchecked(json, type));
     } catch (Exception | LinkageError e) {
       // Without a declared type, the readers may have a better one.
       return new WrittenValue(Bytes.wrap(json), declared.map(any -> unreadable(e)));
@@ -107,7 +101,7 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
   private WrittenValue with(Trailer trailer, Object value, Type type) {
     byte[] json = trailer.appendTo(bytes.toArray());
     try {
-      Optional<Loss> rest = Comparison.of(value, MeshJson.readUnchecked(json, type)).loss();
+      Optional<Loss> rest = Comparison.of(value, ProcessMapper.readUnchecked(json, type)).loss();
       boolean isWhole = rest.filter(it -> it.weight() != Loss.Weight.ORDER).isEmpty();
       return new WrittenValue(isWhole ? Bytes.wrap(json) : bytes, rest);
     } catch (Exception slotHasTwoClasses) {
@@ -146,20 +140,5 @@ public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
       }
     }
     return bytes;
-  }
-
-  /** Logs a warning of a client, unless it is a repetition. */
-  public static void log(String warning) {
-    if (isNew(warning)) {
-      LOG.log(Level.WARNING, warning);
-    }
-  }
-
-  /** Keeps a warning from being logged twice. Forgets all after 1,000 different ones. */
-  public static boolean isNew(String warning) {
-    if (LOGGED.size() >= MAX_LOGGED) {
-      LOGGED.clear();
-    }
-    return LOGGED.add(warning);
   }
 }

@@ -2,6 +2,7 @@ package dev.mesh.task;
 
 import dev.mesh.json.EncodedBytes;
 import dev.mesh.json.MeshJson;
+import dev.mesh.json.ValueLog;
 import dev.mesh.json.WrittenValue;
 import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
@@ -260,7 +261,7 @@ public record Task(
     return of(kind)
         .payload(
             WrittenValue.of(payload, Optional.empty(), Classes.LOST)
-                .accept("the payload of kind '%s'".formatted(kind), false, WrittenValue::log));
+                .accept("the payload of kind '%s'".formatted(kind), false, ValueLog::log));
   }
 
   public Task id(String value) {

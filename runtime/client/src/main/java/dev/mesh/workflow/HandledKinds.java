@@ -1,6 +1,6 @@
 package dev.mesh.workflow;
 
-import dev.mesh.json.WrittenValue;
+import dev.mesh.json.ValueLog;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.TaskHandler;
 import java.lang.System.Logger.Level;
@@ -42,7 +42,7 @@ public final class HandledKinds {
       boolean isIgnored =
           !named.get(i).equals(DEFAULTS.get(i))
               && (handled.isEmpty() || !named.get(i).equals(handled.get(i)));
-      if (isIgnored && WrittenValue.isNew("the policy of " + kind.name())) {
+      if (isIgnored && ValueLog.isNew("the policy of " + kind.name())) {
         LOG.log(
             Level.WARNING,
             "a task of kind ''{0}'' is made with a Kind whose policy is ignored, because only that of its handler counts; set the policy where the handler is registered, as in @MeshHandler(retries = 0), or on the task",

@@ -1,6 +1,7 @@
 package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.json.ValueLog;
 import dev.mesh.json.WrittenValue;
 import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
@@ -184,7 +185,7 @@ public final class Kind<P, R> {
             "the payload of kind '%s'".formatted(name()),
             Values.write(payload, payloadType.getType(), Classes.ofKind(isStrict)),
             warnings::add);
-    warnings.forEach(WrittenValue::log);
+    warnings.forEach(ValueLog::log);
     return new TypedTask<>(this, Task.of(name()).payload(bytes), false, warnings);
   }
 

@@ -1,7 +1,7 @@
 package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.json.WrittenValue;
+import dev.mesh.json.ValueLog;
 import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.task.Task;
 import java.util.Objects;
@@ -40,7 +40,7 @@ public final class Signal<T> {
         .accept(
             "the signal '%s'".formatted(name),
             Values.write(value, type.getType(), Classes.ofKind(receiver.isStrict())),
-            WrittenValue::log)
+            ValueLog::log)
         .toArray();
   }
 

@@ -73,7 +73,7 @@ class RandomDeploysTest {
     final Random random;
     final Map<String, Tagged> expected = new TreeMap<>();
     final Map<String, Line> lines = new TreeMap<>();
-    final UnknownFields unknown = new UnknownFields();
+    final UnknownFields unknown = new UnknownFields(Origins::match);
     final byte[] stored;
 
     Deploy(int seed, boolean mayHaveTwins) {
@@ -91,7 +91,7 @@ class RandomDeploysTest {
         expected.put(kind + "8", new Tagged("twin", 0, 98));
         expected.put(kind + "9", new Tagged("twin", 0, 99));
       }
-      stored = MeshJson.write(State.of(expected), NEW);
+      stored = ProcessMapper.write(State.of(expected), NEW);
       State<Line> read = MeshJson.read(stored, OLD);
       unknown.remember(stored, read, OLD);
       List<Line> all = read.all();

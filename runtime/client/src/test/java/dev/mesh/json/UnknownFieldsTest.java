@@ -31,7 +31,7 @@ class UnknownFieldsTest {
   /** Returns the next JSON, and the paths of its losses and doubts. */
   private static <T> String update(String stored, Class<T> type, UnaryOperator<T> change) {
     byte[] json = stored.replace('\'', '"').getBytes(UTF_8);
-    UnknownFields unknown = new UnknownFields();
+    UnknownFields unknown = new UnknownFields(Origins::match);
     T old = MeshJson.read(json, type);
     unknown.remember(json, old, type);
     Optional<Type> known = Optional.of(type);
@@ -227,7 +227,7 @@ class UnknownFieldsTest {
               .map(it -> new NewItem(random.nextInt(2), it))
               .toList();
       byte[] json = MeshJson.write(newCartOf(drawn));
-      UnknownFields unknown = new UnknownFields();
+      UnknownFields unknown = new UnknownFields(Origins::match);
       Cart read = MeshJson.read(json, Cart.class);
       unknown.remember(json, read, Cart.class);
       List<Item> items = new ArrayList<>(List.of(read.first(), read.map().get("k")));
@@ -277,7 +277,7 @@ class UnknownFieldsTest {
   private static String setWithoutReading(String stored, Object value) {
     byte[] json = stored.replace('\'', '"').getBytes(UTF_8);
     UnknownFields.Next next =
-        new UnknownFields()
+        new UnknownFields(Origins::match)
             .writeOver(json, Optional.empty(), value, Optional.empty(), WrittenValue.Classes.KEPT);
     assertEquals(List.of(), next.doubts());
     return next.bytes().asUtf8().strip().replace('"', '\'');

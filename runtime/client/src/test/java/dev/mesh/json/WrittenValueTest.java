@@ -280,7 +280,7 @@ class WrittenValueTest {
   void belowItsLevelAKeysStateIsWrittenAsInRelease04WithAWarning() {
     Optional<Type> type = Optional.of(Old.class);
     UnknownFields.Next next =
-        new UnknownFields()
+        new UnknownFields(Origins::match)
             .writeOver(
                 json("{'cents':1,'frozen':true}"),
                 type,

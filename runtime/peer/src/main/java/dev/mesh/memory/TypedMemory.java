@@ -1,9 +1,9 @@
 package dev.mesh.memory;
 
 import dev.mesh.callbacks.Callbacks;
+import dev.mesh.client.MemoryUpdates;
 import dev.mesh.json.JsonValues;
 import dev.mesh.json.MeshJson;
-import dev.mesh.json.UnknownFields;
 import dev.mesh.persistence.Failures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -90,7 +90,7 @@ public final class TypedMemory<T> {
   private byte[] writeOver(Optional<KeyValue> old, T value) {
     return isInternal || old.isEmpty()
         ? write(value)
-        : UnknownFields.writeOver(old.get().value().toArray(), type, value);
+        : MemoryUpdates.writeOver(old.get().value().toArray(), type, value);
   }
 
   /**

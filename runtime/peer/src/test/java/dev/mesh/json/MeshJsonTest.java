@@ -15,6 +15,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.mesh.client.MemoryUpdates;
 import dev.mesh.protocols.Bytes;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -293,13 +294,13 @@ class MeshJsonTest {
     Orders next = new Orders(new Order("a", 9), List.of(new Order("c", 3), new Order("d", 4)));
     assertEquals(
         "{'first':{'id':'a','cents':9,'tax':0.10},'others':[{'id':'c','cents':3,'x':2},{'id':'d','cents':4}],'y':[3]}",
-        new String(UnknownFields.writeOver(stored, Orders.class, next), UTF_8).replace('"', '\''));
+        new String(MemoryUpdates.writeOver(stored, Orders.class, next), UTF_8).replace('"', '\''));
   }
 
   @Test
   void anUpdateDoesNotBringAnAliasBack() {
     Aliased next = new Aliased("a", 9);
-    byte[] written = UnknownFields.writeOver(json("{'id':'a','cents':1}"), Aliased.class, next);
+    byte[] written = MemoryUpdates.writeOver(json("{'id':'a','cents':1}"), Aliased.class, next);
     assertEquals(next, MeshJson.read(written, Aliased.class));
   }
 

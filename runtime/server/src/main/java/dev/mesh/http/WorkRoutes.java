@@ -29,7 +29,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.json.runs.NewSteps;
-import dev.mesh.task.json.runs.RunReport;
+import dev.mesh.task.json.runs.ResultJson;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.task.replay.StepRequest;
@@ -50,7 +50,7 @@ import java.util.stream.Stream;
  * The routes for external workers, written in any language. A worker claims (leases) tasks with
  * {@code POST /v1/work}, and reports on each task with {@code /v1/tasks/{id}/progress} and {@code
  * /result}. A claim may also carry the results of earlier tasks. A workflow also uses {@code
- * /steps}; {@link Claiming} and {@link RunReport} have the JSON forms.
+ * /steps}; {@link Claiming} and {@link ResultJson} have the JSON forms.
  */
 final class WorkRoutes {
 
@@ -264,12 +264,13 @@ final class WorkRoutes {
     }
   }
 
-  private Result resultOf(String id, RunReport report) {
+  private Result resultOf(String id, ResultJson report) {
     return new Result(id, report.token(), report.toOutput(mesh.now()));
   }
 
   private CompletionStage<Response> result(Call call) {
-    Result result = resultOf(call.path("id"), Wire.parse("a result", call.json(), RunReport.class));
+    Result result =
+        resultOf(call.path("id"), Wire.parse("a result", call.json(), ResultJson.class));
     return report(call, result).thenCompose(it -> reported(call, it));
   }
 

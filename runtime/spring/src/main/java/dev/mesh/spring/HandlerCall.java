@@ -1,6 +1,7 @@
 package dev.mesh.spring;
 
 import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.HandlerWork;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -70,8 +71,8 @@ final class HandlerCall {
     return with(this, invocation::call);
   }
 
-  private static <E extends Throwable> Object with(
-      HandlerCall call, HandlerRun.Work<Object, E> work) throws E {
+  private static <E extends Throwable> Object with(HandlerCall call, HandlerWork<Object, E> work)
+      throws E {
     HandlerCall before = CALLING.get();
     CALLING.set(call);
     try {

@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code mesh run}: runs many tasks in parallel. {@link Inputs} makes the tasks, {@link Job}
- * submits and follows them, and {@link RunReport} prints, counts and logs their outcomes.
+ * submits and follows them, and {@link JobOutput} prints, counts and logs their outcomes.
  */
 @Command(
     name = "run",
@@ -128,8 +128,8 @@ public final class RunCommand implements Callable<Integer> {
       }
       Tally tally = new Tally(halt, inputs.count());
       MeshClient client = mesh.client(patience);
-      RunReport report =
-          new RunReport(client, mesh, group, tally, Optional.ofNullable(log), asLines);
+      JobOutput report =
+          new JobOutput(client, mesh, group, tally, Optional.ofNullable(log), asLines);
       run(
           client,
           report,
@@ -157,7 +157,7 @@ public final class RunCommand implements Callable<Integer> {
     MeshClient client = mesh.client(patience);
     FailedSelection selection = new FailedSelection(client, failedGroups, failedIds);
     Tally tally = new Tally(flow.halt(), OptionalInt.of(selection.count()));
-    RunReport report = new RunReport(client, mesh, group, tally, Optional.empty(), asLines);
+    JobOutput report = new JobOutput(client, mesh, group, tally, Optional.empty(), asLines);
     String name = failedGroups.isEmpty() ? group : failedGroups.get(0);
     run(client, report, name, job -> job.retry(selection.ids()));
     return report.summarize(again(), Optional.of(FailedInputs.options(failedGroups, failedIds)));
@@ -172,7 +172,7 @@ public final class RunCommand implements Callable<Integer> {
         + (jobs.isPresent() ? " -j " + jobs.getAsInt() : "");
   }
 
-  private void run(MeshClient client, RunReport report, String name, Consumer<Job> tasks) {
+  private void run(MeshClient client, JobOutput report, String name, Consumer<Job> tasks) {
     Console console = report.console();
     Job.Options options =
         new Job.Options(
@@ -205,14 +205,14 @@ public final class RunCommand implements Callable<Integer> {
     new TaskCalls(client).markJob(name, hasEnded).ifPresent(it -> console.report("mesh: " + it));
   }
 
-  private static void cancel(Job job, RunReport report) {
+  private static void cancel(Job job, JobOutput report) {
     report.stop();
     int cancelled = job.cancel();
     report.console().status("");
     report.console().report("mesh: cancelled " + Plural.of(cancelled, "task"));
   }
 
-  private Iterator<ObjectNode> tasks(Inputs inputs, RunReport report, Job job) {
+  private Iterator<ObjectNode> tasks(Inputs inputs, JobOutput report, Job job) {
     AtomicBoolean hasWarned = new AtomicBoolean();
     AtomicBoolean warnsOfRetries = new AtomicBoolean(retries != null && retries == 0);
     boolean wantsWholeOutput =

@@ -11,7 +11,7 @@ import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.json.runs.Claiming;
-import dev.mesh.task.json.runs.RunReport;
+import dev.mesh.task.json.runs.ResultJson;
 import dev.mesh.task.replay.RunInput;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
@@ -202,7 +202,7 @@ final class Claims {
                 .map(
                     it ->
                         new Claiming.Result(
-                            it.run().id(), RunReport.of(it.run().token(), it.report())))
+                            it.run().id(), ResultJson.of(it.run().token(), it.report())))
                 .toList()));
   }
 

@@ -21,7 +21,7 @@ import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.cache.Turn;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.json.runs.NewSteps;
-import dev.mesh.task.json.runs.RunReport;
+import dev.mesh.task.json.runs.ResultJson;
 import dev.mesh.task.replay.HistoryPage;
 import dev.mesh.task.replay.RunHost;
 import dev.mesh.task.replay.RunInput;
@@ -309,7 +309,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
 
   private void sendResult(RunOutput report) throws InterruptedException {
     try {
-      RunReport end = RunReport.of(token(), report);
+      ResultJson end = ResultJson.of(token(), report);
       if (!isSmall(report.output(), report.requests())
           || !reports.tryWithOthers(new Claiming.Result(id(), end))) {
         post("result", end);
@@ -320,7 +320,7 @@ final class RemoteRun implements RunHost, RunRoom.Host {
       }
       // Finished steps must not run again when somebody retries the task.
       storeIfValid(report.requests());
-      post("result", RunReport.of(token(), failure(e.getMessage())));
+      post("result", ResultJson.of(token(), failure(e.getMessage())));
     }
   }
 

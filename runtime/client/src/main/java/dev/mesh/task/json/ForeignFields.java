@@ -2,7 +2,7 @@ package dev.mesh.task.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.json.UnknownFields;
+import dev.mesh.json.Trees;
 import dev.mesh.protocols.Spelling;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Headers;
@@ -236,7 +236,7 @@ public final class ForeignFields {
   /** Null, 0, false, [] and a time that has passed hold nothing back. */
   private static boolean holdsBack(Map.Entry<String, JsonNode> field, Instant now) {
     return HOLDING_BACK.matcher(plain(field.getKey())).matches()
-        && !UnknownFields.isUnset(field.getValue())
+        && !Trees.isUnset(field.getValue())
         && !hasPassed(field.getValue(), now);
   }
 
@@ -277,7 +277,7 @@ public final class ForeignFields {
   static void refuseRequests(JsonNode task) {
     for (Map.Entry<String, JsonNode> field : task.properties()) {
       Optional<String> remedy =
-          KNOWN.contains(field.getKey()) || UnknownFields.isUnset(field.getValue())
+          KNOWN.contains(field.getKey()) || Trees.isUnset(field.getValue())
               ? Optional.empty()
               : remedy(field.getKey());
       if (remedy.isPresent()) {

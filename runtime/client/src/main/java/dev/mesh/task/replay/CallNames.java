@@ -2,7 +2,7 @@ package dev.mesh.task.replay;
 
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.Task;
-import dev.mesh.task.usercode.Fingerprint;
+import dev.mesh.task.steps.Step;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -10,16 +10,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** Gives each call of a handler the same name in every run. Used by one thread at a time. */
 final class CallNames {
-  private final RunHost host;
+  /** The start of the names of the library's own steps. */
+  private static final String DRAWN = "mesh.";
+
   private final RunEnd end;
   private final Supplier<HandlerRules> rules;
-  private final Namesakes namesakes;
-  private final RunWarnings warnings;
+  private final CallNaming naming;
   private final Set<String> used = new HashSet<>();
 
   /** The entry of the latest use of each name. */
@@ -28,41 +29,43 @@ final class CallNames {
   /** How many calls without a name each prefix has had. */
   private final Map<String, Integer> counts = new HashMap<>();
 
-  /** The thread of the latest call, by its name and fingerprint. */
-  private final Map<String, Thread> threads = new HashMap<>();
-
   private final List<String> children = new ArrayList<>();
 
-  CallNames(
-      RunHost host,
-      RunEnd end,
-      Supplier<HandlerRules> rules,
-      Namesakes namesakes,
-      RunWarnings warnings) {
-    this.host = host;
+  CallNames(RunEnd end, Supplier<HandlerRules> rules, CallNaming naming) {
     this.end = end;
     this.rules = rules;
-    this.namesakes = namesakes;
-    this.warnings = warnings;
+    this.naming = naming;
   }
 
-  /** Returns the entry of a call that the handler has named, and that has no arguments. */
-  String unique(EntryKind kind, String name) {
-    return unique(kind, name, () -> Fingerprint.NONE, false);
+  String ofStep(Step<?> step) {
+    return unique(EntryKind.STEP, step.name(), first -> naming.entryOfStep(first, step, used));
+  }
+
+  String ofChild(String name, Task child) {
+    return unique(EntryKind.CHILD, name, first -> naming.entryOfChild(first, child, used));
+  }
+
+  /** Returns the entry of a timer or of a call of {@code first}. */
+  String ofWait(EntryKind kind, String name) {
+    return unique(kind, name, first -> naming.entryOfWait(first, used));
+  }
+
+  /** Returns the name of the step behind a call like {@code now}. */
+  String ofDraw(String call) {
+    naming.checkDraw(call);
+    return next(DRAWN + call + ".");
+  }
+
+  static boolean isDrawn(String entry) {
+    return entry.startsWith(DRAWN);
   }
 
   /** Returns the entry of a call that the handler has named. */
-  String unique(EntryKind kind, String name, Supplier<String> fingerprint, boolean isAtMostOnce) {
+  private String unique(EntryKind kind, String name, UnaryOperator<String> numbering) {
     String first = kind.entry(Task.checkStep(name));
     String entry = first;
     if (rules.get().numbersRepeatedNames()) {
-      if (!isAtMostOnce && rules.get().followsRelease04(host)) {
-        entry = free(namesakes.takeNext(first));
-      } else {
-        String print = fingerprint.get();
-        checkThread(first, print);
-        entry = free(namesakes.take(first, print, isAtMostOnce || isStrict()));
-      }
+      entry = numbering.apply(first);
       Task.checkStep(kind.subjectOf(entry));
     }
     if (!used.add(entry)) {
@@ -86,43 +89,9 @@ final class CallNames {
     return children;
   }
 
-  /** Steps aside where the handler's own name {@code NAME.2} meets the second use of a name. */
-  private String free(String entry) {
-    return used.contains(entry) ? free(namesakes.take(entry, Fingerprint.NONE, true)) : entry;
-  }
-
-  /**
-   * Deals with calls that only their order tells apart, if they come from several threads. A
-   * parallel stream works on its caller's thread and on those of a pool. Other threads may well
-   * take turns.
-   */
-  void checkThread(String name, String print) {
-    Thread present = Thread.currentThread();
-    Thread before = threads.put(name + " " + print, present);
-    if (before == null || before.equals(present)) {
-      return;
-    }
-    String why =
-        "the handler calls '%s' on several threads, so a later run may swap the results of these calls; give each call a name of its own, or make all calls on one thread"
-            .formatted(name);
-    if ((before instanceof ForkJoinWorkerThread) != (present instanceof ForkJoinWorkerThread)
-        || isStrict()) {
-      throw end.refuse(why);
-    }
-    warnings.add(why);
-  }
-
-  boolean isStrict() {
-    return rules.get().isStrict();
-  }
-
   /** Notes that the handler has asked for a timer or a signal. */
   void countWait() {
-    namesakes.countWait();
-  }
-
-  int waits() {
-    return namesakes.waits();
+    naming.countWait();
   }
 
   /** Returns the entry of the latest use of a name; empty if the handler has not used it. */

@@ -11,7 +11,6 @@ import dev.mesh.task.Task;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.ValueTransfers;
-import dev.mesh.task.usercode.Fingerprint;
 import dev.mesh.wire.Wire;
 import java.util.Optional;
 
@@ -73,17 +72,7 @@ final class ChildCalls {
     return calls
         .gate()
         .quietCall(
-            () ->
-                start(
-                    calls.names().unique(EntryKind.CHILD, name, () -> fingerprintOf(child), false),
-                    child.kind(),
-                    isDetached,
-                    child));
-  }
-
-  private static String fingerprintOf(Task child) {
-    String key = child.metadata().turns().key().orElse("");
-    return Fingerprint.ofTask(child.kind() + " " + key, child.payload().toArray());
+            () -> start(calls.names().ofChild(name, child), child.kind(), isDetached, child));
   }
 
   private Awaitable start(String entry, String check, boolean isDetached, Task child)

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.json.UnknownFields;
+import dev.mesh.json.Trees;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.Started;
 import dev.mesh.task.Task;
@@ -137,7 +137,7 @@ final class ChildChecks {
   private static JsonNode withoutUnsetFields(JsonNode json) {
     json.forEach(ChildChecks::withoutUnsetFields);
     if (json instanceof ObjectNode object) {
-      object.properties().removeIf(it -> UnknownFields.isUnset(it.getValue()));
+      object.properties().removeIf(it -> Trees.isUnset(it.getValue()));
     }
     return json;
   }

@@ -1,6 +1,7 @@
 package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import dev.mesh.json.Origins;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Compat;
@@ -131,7 +132,7 @@ public final class HandlerRun implements KindHandler.Run {
         new InterceptedRun(() -> this.task, () -> id, context, host.interceptors(), steps.sources);
     cancels = new Cancellation(history, steps, end, present);
     ReadTypes types = new ReadTypes(history);
-    namesakes = new Namesakes(history, host, end);
+    namesakes = new Namesakes(history, host, end, present, warnings);
     Waits waits =
         new Waits(task, host, history, unsent, steps, end, cancels, types, namesakes, this::park);
     flow = new Flow(history, steps, end, failures, cancels, waits, host);
@@ -140,12 +141,12 @@ public final class HandlerRun implements KindHandler.Run {
     checks = new CallChecks(task, host, values, end);
     defaults = new StoredDefaults(history, host, gate, values, warnings, this::isOnHandlerThread);
     RunValues typed = new RunValues(host, warnings, defaults, present);
-    keyState = new KeyState(history, gate, typed, end, cancels);
+    keyState = new KeyState(history, gate, typed, end, cancels, Origins::match);
     Handles handles = new Handles(host, gate, flow, types, values, typed, end, present);
-    CallNames names = new CallNames(host, end, present, namesakes, warnings);
+    CallNames names = new CallNames(end, present, namesakes);
     Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);
     payloads = new PayloadCalls(task, host, calls, types, values, present);
-    repeats = new Repeats(history, steps, failures, names, end, warnings);
+    repeats = new Repeats(history, steps, failures, names, namesakes, host, present, end, warnings);
     returned =
         new ReturnedWork(end, gate, threads, repeats, warnings, () -> rules.followsRelease04(host));
     stepCalls =
@@ -353,11 +354,6 @@ public final class HandlerRun implements KindHandler.Run {
 
   // ---- for frameworks that call the handler
 
-  /** Calls the work of a step, on the thread that does that work. */
-  public interface StepAdvice {
-    byte[] call(String step, Callable<byte[]> work) throws Exception;
-  }
-
   public void aroundEachStep(StepAdvice advice) {
     steps.advice = advice;
   }
@@ -374,13 +370,8 @@ public final class HandlerRun implements KindHandler.Run {
     RunThreads.guard = guard;
   }
 
-  /** Code of a handler. */
-  public interface Work<T, E extends Throwable> {
-    T call() throws E;
-  }
-
   /** Runs the handler's code on this thread, to which a framework may have moved it. */
-  public <T, E extends Throwable> T onThisThread(Work<T, E> handler) throws E {
+  public <T, E extends Throwable> T onThisThread(HandlerWork<T, E> handler) throws E {
     return threads.includeHandler(handler);
   }
 
@@ -392,12 +383,7 @@ public final class HandlerRun implements KindHandler.Run {
   public void enterAgain(Throwable failure) {
     if (!gate.isClosed()) {
       end.checkGoesOn();
-      gate.quietRun(
-          () -> {
-            if (!rules.followsRelease04(host) || repeats.hasFinalStep()) {
-              repeats.checkEntry(failure, waitCalls.hasTakenSignal());
-            }
-          });
+      gate.quietRun(() -> repeats.beforeReentry(failure, waitCalls.hasTakenSignal()));
     }
   }
 

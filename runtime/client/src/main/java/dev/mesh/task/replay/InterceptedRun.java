@@ -36,7 +36,7 @@ record InterceptedRun(
 
   /** Returns the work of a step inside the interceptors, with the context of this thread. */
   Callable<byte[]> wrapStep(String step, Callable<byte[]> work) {
-    boolean isPlain = interceptors.isEmpty() || StepCalls.isDrawn(step);
+    boolean isPlain = interceptors.isEmpty() || CallNames.isDrawn(step);
     Callable<byte[]> whole = isPlain ? work : () -> callStep(step, work);
     return context.asHandler(() -> context.wrap(step, RunThreads.guard, whole));
   }

@@ -2,6 +2,7 @@ package dev.mesh.task.replay;
 
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import dev.mesh.json.MeshJson;
+import dev.mesh.json.PartMatcher;
 import dev.mesh.json.ReadValue;
 import dev.mesh.json.StateClass;
 import dev.mesh.json.UnknownFields;
@@ -28,7 +29,7 @@ final class KeyState {
   private final RunValues values;
   private final RunEnd end;
   private final Cancellation cancels;
-  private final UnknownFields unknown = new UnknownFields();
+  private final UnknownFields unknown;
   private volatile Optional<Bytes> next = Optional.empty();
 
   /** The type of the latest reading. It is also that of a next state which fits it. */
@@ -39,7 +40,14 @@ final class KeyState {
 
   private volatile boolean isSetAfterCancel;
 
-  KeyState(RunHistory history, CallGate gate, RunValues values, RunEnd end, Cancellation cancels) {
+  KeyState(
+      RunHistory history,
+      CallGate gate,
+      RunValues values,
+      RunEnd end,
+      Cancellation cancels,
+      PartMatcher matcher) {
+    this.unknown = new UnknownFields(matcher);
     this.cancels = cancels;
     this.history = history;
     this.gate = gate;

@@ -3,6 +3,8 @@ package dev.mesh.task.replay;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.Task;
+import dev.mesh.task.steps.Step;
 import dev.mesh.task.usercode.Fingerprint;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -13,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,7 +36,7 @@ import java.util.stream.Stream;
  * that wait between them keep their order once their arguments have differed. That does not hold if
  * a child's own arguments differ, as they do when a list has changed its order.
  */
-final class Namesakes {
+final class Namesakes implements CallNaming {
   private static final String FIRM = "=";
   private static final String LOOSE = "*";
 
@@ -62,6 +66,11 @@ final class Namesakes {
   private final RunHistory history;
   private final RunHost host;
   private final RunEnd end;
+  private final Supplier<HandlerRules> rules;
+  private final RunWarnings warnings;
+
+  /** The thread of the latest call, by its name and fingerprint. */
+  private final Map<String, Thread> threads = new HashMap<>();
 
   private final Map<String, Uses> byName = new HashMap<>();
   private final Map<String, List<String>> noted = new LinkedHashMap<>();
@@ -74,14 +83,21 @@ final class Namesakes {
   /** Whether a child has had other arguments or another place than in an earlier run. */
   private boolean hasOtherChild;
 
-  Namesakes(RunHistory history, RunHost host, RunEnd end) {
+  Namesakes(
+      RunHistory history,
+      RunHost host,
+      RunEnd end,
+      Supplier<HandlerRules> rules,
+      RunWarnings warnings) {
     this.history = history;
     this.host = host;
     this.end = end;
+    this.rules = rules;
+    this.warnings = warnings;
   }
 
-  /** Reads the fingerprints of earlier runs. */
-  void load() {
+  @Override
+  public void load() {
     Bytes note = history.find(EntryKind.CALLS).map(RunHistory.Entry::value).orElse(Bytes.EMPTY);
     for (String line : note.asUtf8().lines().toList()) {
       List<String> words = List.of(line.split(" ", -1));
@@ -94,14 +110,14 @@ final class Namesakes {
     }
   }
 
-  /** Notes that the handler has asked for a timer or a signal. */
-  void countWait() {
+  @Override
+  public void countWait() {
     waits++;
     suspect = Optional.empty();
   }
 
-  /** Notes that the handler has got the outcome of a child. */
-  void countChildWait() {
+  @Override
+  public void countChildWait() {
     if (!hasOtherChild && !noted.containsKey(MOVED)) {
       childWaits++;
       suspect = Optional.empty();
@@ -112,13 +128,81 @@ final class Namesakes {
     return waits;
   }
 
+  @Override
+  public String entryOfStep(String first, Step<?> step, Set<String> used) {
+    String entry =
+        !step.isAtMostOnce() && rules.get().followsRelease04(host)
+            ? takeNext(first)
+            : match(first, Fingerprint.ofCaptures(step.code()), step.isAtMostOnce());
+    return free(entry, used);
+  }
+
+  @Override
+  public String entryOfChild(String first, Task child, Set<String> used) {
+    String entry =
+        rules.get().followsRelease04(host)
+            ? takeNext(first)
+            : match(first, fingerprintOf(child), false);
+    return free(entry, used);
+  }
+
+  @Override
+  public String entryOfWait(String first, Set<String> used) {
+    String entry =
+        rules.get().followsRelease04(host)
+            ? takeNext(first)
+            : match(first, Fingerprint.NONE, false);
+    return free(entry, used);
+  }
+
+  @Override
+  public void checkDraw(String call) {
+    checkThread(call, Fingerprint.NONE);
+  }
+
+  private static String fingerprintOf(Task child) {
+    String key = child.metadata().turns().key().orElse("");
+    return Fingerprint.ofTask(child.kind() + " " + key, child.payload().toArray());
+  }
+
+  private String match(String name, String print, boolean isAtMostOnce) {
+    checkThread(name, print);
+    return take(name, print, isAtMostOnce || rules.get().isStrict());
+  }
+
+  /** Steps aside where the handler's own name {@code NAME.2} meets the second use of a name. */
+  private String free(String entry, Set<String> used) {
+    return used.contains(entry) ? free(take(entry, Fingerprint.NONE, true), used) : entry;
+  }
+
+  /**
+   * Deals with calls that only their order tells apart, if they come from several threads. A
+   * parallel stream works on its caller's thread and on those of a pool. Other threads may well
+   * take turns.
+   */
+  private void checkThread(String name, String print) {
+    Thread present = Thread.currentThread();
+    Thread before = threads.put(name + " " + print, present);
+    if (before == null || before.equals(present)) {
+      return;
+    }
+    String why =
+        "the handler calls '%s' on several threads, so a later run may swap the results of these calls; give each call a name of its own, or make all calls on one thread"
+            .formatted(name);
+    if ((before instanceof ForkJoinWorkerThread) != (present instanceof ForkJoinWorkerThread)
+        || rules.get().isStrict()) {
+      throw end.refuse(why);
+    }
+    warnings.add(why);
+  }
+
   /**
    * Returns the entry of the use that a call takes: {@code NAME}, {@code NAME.2} and so on.
    *
    * @param isExact false lets calls with a wait between them keep their order, as those of a loop
    *     must that polls one of a few hosts
    */
-  String take(String name, String print, boolean isExact) {
+  private String take(String name, String print, boolean isExact) {
     Uses uses = byName.computeIfAbsent(name, any -> new Uses());
     boolean isInSequence =
         !isExact
@@ -149,7 +233,7 @@ final class Namesakes {
   }
 
   /** Returns the entry of the next use, whatever the note says. */
-  String takeNext(String name) {
+  private String takeNext(String name) {
     BitSet taken = byName.computeIfAbsent(name, any -> new Uses()).taken;
     int use = taken.nextClearBit(0);
     taken.set(use);
@@ -249,8 +333,8 @@ final class Namesakes {
     }
   }
 
-  /** Returns the note, if it has changed since the last call and the mesh takes it. */
-  Optional<Bytes> takeNote() {
+  @Override
+  public Optional<Bytes> takeNote() {
     if (!isChanged || !Behaviour.FINGERPRINTS.isAt(host.level())) {
       return Optional.empty();
     }

@@ -4,10 +4,12 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.usercode.Fingerprint;
+import dev.mesh.task.usercode.Reactor;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -16,7 +18,7 @@ import java.util.stream.Stream;
  * these calls instead, so the attempt ends where such a repeat is certain. Used by one thread at a
  * time.
  */
-final class Repeats {
+final class Repeats implements CallObserver {
   /** The name, the code and the arguments of a step. */
   private record Call(String name, Class<?> code, String fingerprint) {}
 
@@ -31,6 +33,9 @@ final class Repeats {
   private final StepRunner steps;
   private final StoredFailures failures;
   private final CallNames names;
+  private final Namesakes namesakes;
+  private final RunHost host;
+  private final Supplier<HandlerRules> rules;
   private final RunEnd end;
   private final RunWarnings warnings;
   private final Map<Call, Use> uses = new HashMap<>();
@@ -42,12 +47,18 @@ final class Repeats {
       StepRunner steps,
       StoredFailures failures,
       CallNames names,
+      Namesakes namesakes,
+      RunHost host,
+      Supplier<HandlerRules> rules,
       RunEnd end,
       RunWarnings warnings) {
     this.history = history;
     this.steps = steps;
     this.failures = failures;
     this.names = names;
+    this.namesakes = namesakes;
+    this.host = host;
+    this.rules = rules;
     this.end = end;
     this.warnings = warnings;
   }
@@ -56,10 +67,14 @@ final class Repeats {
    * Ends the attempt if a second entry into the handler would repeat more than the calls that have
    * failed. A history in which an earlier run has gone on from that failure replays as it is.
    */
-  void checkEntry(Throwable failure, boolean hasTakenSignal) {
+  @Override
+  public void beforeReentry(Throwable failure, boolean hasTakenSignal) {
+    if (rules.get().followsRelease04(host) && !hasFinalStep()) {
+      return;
+    }
     List<String> sources = failures.sourcesOf(failure);
     Stream<String> ownSteps =
-        steps.all().stream().map(StepWork::entry).filter(it -> !StepCalls.isDrawn(it));
+        steps.all().stream().map(StepWork::entry).filter(it -> !CallNames.isDrawn(it));
     boolean wouldRepeat =
         hasTakenSignal
             || StoredFailures.withCauses(failure).anyMatch(Cancelled.class::isInstance)
@@ -77,13 +92,18 @@ final class Repeats {
   }
 
   /** Returns whether the run has a step that must not be tried again. */
-  boolean hasFinalStep() {
+  private boolean hasFinalStep() {
     return steps.all().stream().anyMatch(it -> it.hasFinalFailure);
   }
 
-  /** Notes that the handler has returned reactive work that subscribes again after a failure. */
-  void expectRetries() {
-    hasRetryOperator = true;
+  @Override
+  public void beforeSubscription(Object work) throws Exception {
+    if (Reactor.operatorsOf(work)
+        .map(it -> it.getClass().getName())
+        .anyMatch(
+            it -> it.startsWith(Reactor.MONO + "Retry") || it.startsWith(Reactor.FLUX + "Retry"))) {
+      hasRetryOperator = true;
+    }
   }
 
   /** Returns the call of a step that an operator or a loop must not repeat unnoticed. */
@@ -95,7 +115,8 @@ final class Repeats {
   }
 
   /** Judges a step before it gets its name. A loop with equal arguments looks like a retry. */
-  void checkStep(Step<?> step) {
+  @Override
+  public void beforeStep(Step<?> step) {
     Optional<Use> earlier = callOf(step).map(uses::get).filter(it -> it.step().isSeen);
     if (earlier.isEmpty()) {
       return;
@@ -107,18 +128,19 @@ final class Repeats {
           "the handler calls step '%s' again with the same arguments, under a retry operator; remove that operator, and give the kind retries, or give each call a name of its own"
               .formatted(step.name());
       warnings.add(why);
-      if (first.hasFinalFailure || names.isStrict()) {
+      if (first.hasFinalFailure || rules.get().isStrict()) {
         throw end.fail(
             first.failure.map(StepWork.Failure::thrown).orElse(new IllegalStateException(why)));
       }
-    } else if (step.isAtMostOnce() && earlier.get().waits() == names.waits()) {
+    } else if (step.isAtMostOnce() && earlier.get().waits() == namesakes.waits()) {
       warnings.add(
           "step '%s' may start at most once, but the handler calls it again with the same arguments, and each call starts; remove the retry around it, or give each call a name of its own"
               .formatted(step.name()));
     }
   }
 
-  void note(Step<?> given, StepWork step) {
-    callOf(given).ifPresent(it -> uses.put(it, new Use(step, names.waits())));
+  @Override
+  public void onStepAdded(Step<?> given, StepWork step) {
+    callOf(given).ifPresent(it -> uses.put(it, new Use(step, namesakes.waits())));
   }
 }

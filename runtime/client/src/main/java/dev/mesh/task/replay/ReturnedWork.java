@@ -17,7 +17,7 @@ final class ReturnedWork {
   private final RunEnd end;
   private final CallGate gate;
   private final RunThreads threads;
-  private final Repeats repeats;
+  private final CallObserver observer;
   private final RunWarnings warnings;
   private final BooleanSupplier awaitsOnlyStages;
 
@@ -25,13 +25,13 @@ final class ReturnedWork {
       RunEnd end,
       CallGate gate,
       RunThreads threads,
-      Repeats repeats,
+      CallObserver observer,
       RunWarnings warnings,
       BooleanSupplier awaitsOnlyStages) {
     this.end = end;
     this.gate = gate;
     this.threads = threads;
-    this.repeats = repeats;
+    this.observer = observer;
     this.warnings = warnings;
     this.awaitsOnlyStages = awaitsOnlyStages;
   }
@@ -50,8 +50,8 @@ final class ReturnedWork {
     }
 
     @Override
-    public void expectRetries() {
-      repeats.expectRetries();
+    public void beforeSubscription(Object work) throws Exception {
+      observer.beforeSubscription(work);
     }
   }
 

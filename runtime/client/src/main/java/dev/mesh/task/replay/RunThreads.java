@@ -66,7 +66,7 @@ final class RunThreads {
   }
 
   /** Does work on this thread as a part of the run, unless the run was stopped. */
-  <T, E extends Throwable> T include(HandlerRun.Work<T, E> work) throws E {
+  <T, E extends Throwable> T include(HandlerWork<T, E> work) throws E {
     Interrupter thread = Interrupter.ofThisThread();
     if (!admit(thread)) {
       return work.call();
@@ -79,7 +79,7 @@ final class RunThreads {
   }
 
   /** Works like {@link #include} for the whole handler, which gets the context of its task. */
-  <T, E extends Throwable> T includeHandler(HandlerRun.Work<T, E> handler) throws E {
+  <T, E extends Throwable> T includeHandler(HandlerWork<T, E> handler) throws E {
     if (has(Interrupter.ofThisThread())) {
       return handler.call();
     }
@@ -111,7 +111,7 @@ final class RunThreads {
   }
 
   /** Does work, and then lets the framework clear what that work has left on this thread. */
-  <T, E extends Throwable> T guarded(String who, HandlerRun.Work<T, E> work) throws E {
+  <T, E extends Throwable> T guarded(String who, HandlerWork<T, E> work) throws E {
     ThreadGuard.Scope scope = guard.enter();
     boolean isCallCut = false;
     try {

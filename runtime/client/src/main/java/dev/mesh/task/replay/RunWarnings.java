@@ -1,6 +1,6 @@
 package dev.mesh.task.replay;
 
-import dev.mesh.json.WrittenValue;
+import dev.mesh.json.ValueLog;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.history.EntryKind;
@@ -39,7 +39,7 @@ final class RunWarnings {
   /** Logs a warning that is about the kind's code, and not about this task. */
   void log(String line) {
     // The steps of a loop differ only in their numbers.
-    if (WrittenValue.isNew(kind + " " + line.replaceAll("\\d+", ""))) {
+    if (ValueLog.isNew(kind + " " + line.replaceAll("\\d+", ""))) {
       host.warn(line); // outside the monitor, because a logger may wait for a lock
     }
   }

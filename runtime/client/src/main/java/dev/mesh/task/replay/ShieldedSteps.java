@@ -26,7 +26,7 @@ final class ShieldedSteps {
   private int working;
 
   /** Does the work of a step, or waits for it, on this thread. */
-  <T, E extends Throwable> T during(StepWork step, HandlerRun.Work<T, E> work) throws E {
+  <T, E extends Throwable> T during(StepWork step, HandlerWork<T, E> work) throws E {
     if (!step.isShielded) {
       return work.call();
     }

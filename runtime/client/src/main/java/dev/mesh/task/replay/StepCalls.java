@@ -5,11 +5,9 @@ import dev.mesh.json.JsonValues;
 import dev.mesh.json.WrittenValue;
 import dev.mesh.json.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
-import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;
-import dev.mesh.task.usercode.Fingerprint;
 import dev.mesh.workflow.Values;
 import java.lang.reflect.Type;
 import java.util.Optional;
@@ -20,9 +18,6 @@ import java.util.function.Supplier;
 final class StepCalls {
   /** Says where the step of a typed kind must not be, for all runs in this JVM. */
   static volatile Supplier<Optional<String>> guard = Optional::empty;
-
-  /** The start of the names of the library's own steps. */
-  private static final String DRAWN = "mesh.";
 
   /** The work of a step, which learns the name of its entry only when the step is added. */
   private interface Body {
@@ -41,7 +36,7 @@ final class StepCalls {
   private final Supplier<HandlerRules> rules;
   private final Surroundings surroundings;
   private final ReturnedWork returned;
-  private final Repeats repeats;
+  private final CallObserver observer;
 
   StepCalls(
       Calls calls,
@@ -51,10 +46,10 @@ final class StepCalls {
       Supplier<HandlerRules> rules,
       Surroundings surroundings,
       ReturnedWork returned,
-      Repeats repeats) {
+      CallObserver observer) {
     this.surroundings = surroundings;
     this.returned = returned;
-    this.repeats = repeats;
+    this.observer = observer;
     this.calls = calls;
     this.steps = steps;
     this.checkpoints = checkpoints;
@@ -110,16 +105,11 @@ final class StepCalls {
             .gate()
             .quietCall(
                 () -> {
-                  calls.names().checkThread(call, Fingerprint.NONE);
-                  String name = calls.names().next(DRAWN + call + ".");
+                  String name = calls.names().ofDraw(call);
                   return calls.valueOf(
                       add(Step.of(name, byte[].class, work), (entry, checkpoint) -> work.call()));
                 });
     return JsonValues.read(Bytes.wrap(json), JsonNode.class);
-  }
-
-  static boolean isDrawn(String entry) {
-    return entry.startsWith(DRAWN);
   }
 
   private StepWork add(Step<?> given, Body body) {
@@ -128,15 +118,8 @@ final class StepCalls {
     if (obstacle.isPresent()) {
       throw calls.end().refuse("the step '%s' is %s".formatted(given.name(), obstacle.get()));
     }
-    repeats.checkStep(given);
-    String entry =
-        calls
-            .names()
-            .unique(
-                EntryKind.STEP,
-                given.name(),
-                () -> Fingerprint.ofCaptures(given.code()),
-                given.isAtMostOnce());
+    observer.beforeStep(given);
+    String entry = calls.names().ofStep(given);
     checkpoints.load();
     Callable<byte[]> work =
         () -> body.run(entry, checkpoints.of(entry, steps.sources.ofThisStep()));
@@ -144,7 +127,7 @@ final class StepCalls {
         new StepWork(entry, steps.hasResult(entry) ? work : surroundings.wrap(entry, work), given);
     step.isShielded = cancels.isShielded();
     steps.add(step);
-    repeats.note(given, step);
+    observer.onStepAdded(given, step);
     return step;
   }
 

@@ -75,7 +75,7 @@ final class StepRunner {
 
   private volatile boolean isClosed;
 
-  volatile HandlerRun.StepAdvice advice = (step, work) -> work.call();
+  volatile StepAdvice advice = (step, work) -> work.call();
 
   StepRunner(
       RunHistory history,

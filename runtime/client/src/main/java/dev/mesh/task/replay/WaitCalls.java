@@ -59,7 +59,7 @@ final class WaitCalls {
 
   Pending<Void> timer(String name, Duration duration) {
     return handles.of(
-        gate.quietCall(() -> startTimer(names.unique(EntryKind.TIMER, name), duration)),
+        gate.quietCall(() -> startTimer(names.ofWait(EntryKind.TIMER, name), duration)),
         over -> null);
   }
 
@@ -208,6 +208,6 @@ final class WaitCalls {
     }
     return pending.get(
         gate.quietCall(
-            () -> flow.first(names.unique(EntryKind.FIRST, name), handles.awaitablesOf(pending))));
+            () -> flow.first(names.ofWait(EntryKind.FIRST, name), handles.awaitablesOf(pending))));
   }
 }

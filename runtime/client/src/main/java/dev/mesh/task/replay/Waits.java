@@ -35,7 +35,7 @@ final class Waits {
   private final RunEnd end;
   private final Cancellation cancels;
   private final ReadTypes types;
-  private final Namesakes namesakes;
+  private final CallNaming naming;
 
   /** The call of the latest note. */
   private String noted = "";
@@ -51,10 +51,10 @@ final class Waits {
       RunEnd end,
       Cancellation cancels,
       ReadTypes types,
-      Namesakes namesakes,
+      CallNaming naming,
       Keeper keeper) {
     this.keeper = keeper;
-    this.namesakes = namesakes;
+    this.naming = naming;
     this.task = task;
     this.host = host;
     this.history = history;
@@ -77,13 +77,13 @@ final class Waits {
   /** Notes that the handler has got an outcome, in a replay or for the first time. */
   void got(Awaitable outcome) {
     if (outcome instanceof Awaitable.Event && EntryKind.of(outcome.entry()).isChild()) {
-      namesakes.countChildWait();
+      naming.countChildWait();
     }
   }
 
   /** Notes what later runs must know about this code. */
   void noteCode() {
-    namesakes
+    naming
         .takeNote()
         .ifPresent(it -> unsent.addRider(UnsentRequests.store(EntryKind.CALLS.entry(), it)));
     if (host.takesNotes()) {

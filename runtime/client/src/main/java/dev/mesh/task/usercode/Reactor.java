@@ -9,9 +9,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Subscribes to Reactor's {@code Mono} and {@code Flux}. Reactor is known by its names alone. */
-final class Reactor {
-  private static final String MONO = "reactor.core.publisher.Mono";
-  private static final String FLUX = "reactor.core.publisher.Flux";
+public final class Reactor {
+  public static final String MONO = "reactor.core.publisher.Mono";
+  public static final String FLUX = "reactor.core.publisher.Flux";
   private static final int MAX_OPERATORS = 1_000;
 
   /** Gets the fatal errors of the subscription that this thread works for. */
@@ -101,16 +101,13 @@ final class Reactor {
     }
   }
 
-  /** Returns whether a chain has a retry operator. Chains inside its functions are not seen. */
-  static boolean retries(Object work) throws Exception {
+  /** Returns the operators of a chain. Chains inside its functions are not seen. */
+  public static Stream<?> operatorsOf(Object work) throws Exception {
     Class<?> scannable =
         Class.forName("reactor.core.Scannable", true, work.getClass().getClassLoader());
     Stream<?> parents =
         scannable.isInstance(work) ? (Stream<?>) call(scannable, "parents", work) : Stream.of();
-    return Stream.concat(Stream.of(work), parents)
-        .limit(MAX_OPERATORS)
-        .map(it -> it.getClass().getName())
-        .anyMatch(it -> it.startsWith(MONO + "Retry") || it.startsWith(FLUX + "Retry"));
+    return Stream.concat(Stream.of(work), parents).limit(MAX_OPERATORS);
   }
 
   private static Object call(Class<?> type, String method, Object target) throws Exception {

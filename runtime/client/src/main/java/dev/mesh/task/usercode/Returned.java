@@ -23,8 +23,8 @@ public final class Returned {
     /** Ends the wait by throwing. */
     default void check() {}
 
-    /** Notes that the work is reactive, and starts again after a failure. */
-    default void expectRetries() {}
+    /** Sees a {@code Mono} or {@code Flux} before its work starts. */
+    default void beforeSubscription(Object work) throws Exception {}
 
     /** Gets a future whose work goes on although the wait was interrupted. */
     default void abandon(Future<?> work) {}
@@ -52,9 +52,7 @@ public final class Returned {
   }
 
   private static Object awaitReactive(Object work, Watcher watcher) throws Exception {
-    if (Reactor.retries(work)) {
-      watcher.expectRetries();
-    }
+    watcher.beforeSubscription(work);
     AtomicReference<Error> fatal = new AtomicReference<>();
     Future<?> subscription = Reactor.subscribe(work, fatal::set);
     try {

@@ -8,7 +8,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.ClaimJson;
 import dev.mesh.http.json.TaskJson;
 import dev.mesh.task.TaskClaims;
-import dev.mesh.task.json.runs.RunReport;
+import dev.mesh.task.json.runs.ResultJson;
 import dev.mesh.task.replay.RunOutput;
 import dev.mesh.task.replay.StepClaims;
 import dev.mesh.wire.JsonFields;
@@ -205,7 +205,7 @@ final class WorkTools {
 
   static CompletionStage<ObjectNode> complete(ToolCall call) {
     String id = TaskTools.id(call);
-    RunReport report = Wire.read(call.arguments, RunReport.class);
+    ResultJson report = Wire.read(call.arguments, ResultJson.class);
     if (report.result().isPresent() == report.error().isPresent()) {
       throw Problem.invalid("give either 'result', or 'error' if you could not do the task");
     }

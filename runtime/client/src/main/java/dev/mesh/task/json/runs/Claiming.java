@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** What an outside worker asks for, and what it gets. {@link RunReport} has what it reports. */
+/** What an outside worker asks for, and what it gets. {@link ResultJson} has what it reports. */
 public final class Claiming {
 
   /** With the value {@link #KEPT}, a claim need not renew its session. Peers of 0.3 ignore this. */
@@ -39,7 +39,7 @@ public final class Claiming {
 
   /** The end of a run that goes with a claim. */
   @Wire.Described(as = "a result", like = "{\"id\":\"t1\",\"token\":17,\"result\":\"done\"}")
-  public record Result(@Wire.Required("\"t1\"") String id, @Wire.Flat RunReport report) {}
+  public record Result(@Wire.Required("\"t1\"") String id, @Wire.Flat ResultJson report) {}
 
   /** The new steps of a run that goes on. */
   @Wire.Described(as = "a report of steps", like = "{\"id\":\"t1\",\"token\":17,\"steps\":[]}")
@@ -99,9 +99,9 @@ public final class Claiming {
   }
 
   /** Gives a task back. */
-  public record Return(@Wire.Required(RunReport.TOKEN) long token) {}
+  public record Return(@Wire.Required(ResultJson.TOKEN) long token) {}
 
   /** Renews a lease, with a note for people. */
   public record Progress(
-      @Wire.Required(RunReport.TOKEN) long token, @Wire.Note Optional<String> progress) {}
+      @Wire.Required(ResultJson.TOKEN) long token, @Wire.Note Optional<String> progress) {}
 }

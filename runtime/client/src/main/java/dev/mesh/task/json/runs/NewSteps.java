@@ -17,7 +17,7 @@ import java.util.List;
  * @param steps each is an entry, a timer or a child
  */
 public record NewSteps(
-    @Wire.Required(RunReport.TOKEN) long token,
+    @Wire.Required(ResultJson.TOKEN) long token,
     @Wire.Required("[{\"name\":\"charge\",\"value\":\"paid\"}]") List<ObjectNode> steps) {
 
   private record Entry(@Wire.Required("\"charge\"") String name, @Wire.Base64 Bytes value) {}

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * Handles the outcomes of the tasks of {@code mesh run}. A task is counted as soon as it has ended,
  * which may halt the run. It is printed and logged when its turn has come.
  */
-final class RunReport implements Job.Listener {
+final class JobOutput implements Job.Listener {
   private final MeshClient client;
   private final Console console;
   private final boolean json;
@@ -43,7 +43,7 @@ final class RunReport implements Job.Listener {
   /** Whether this process cancels the tasks, which then are neither reported nor logged. */
   private volatile boolean isCancelling;
 
-  RunReport(
+  JobOutput(
       MeshClient client,
       ClientOptions mesh,
       String group,

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * @param steps see {@link NewSteps}
  */
 @Wire.Sparse
-public record RunReport(
+public record ResultJson(
     @Wire.Required(TOKEN) long token,
     List<ObjectNode> steps,
     @Wire.Base64 Optional<Bytes> result,
@@ -37,13 +37,13 @@ public record RunReport(
   @Wire.Described(as = "'continueAsNew'", like = "{\"payload\":\"next\"}")
   public record Next(@Wire.Base64 Bytes payload, List<String> taken) {}
 
-  public static RunReport of(long token, RunOutput end) {
+  public static ResultJson of(long token, RunOutput end) {
     Outcome how = end.outcome();
     if (how == Outcome.STEP) {
       throw new IllegalArgumentException("a stopped run has no result");
     }
     Optional<Bytes> output = Optional.of(end.output());
-    return new RunReport(
+    return new ResultJson(
         token,
         NewSteps.of(token, end.requests()).steps(),
         output.filter(any -> how == Outcome.SUCCESS),
