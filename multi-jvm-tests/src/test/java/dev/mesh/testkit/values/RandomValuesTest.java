@@ -4,7 +4,7 @@ import static dev.mesh.testkit.values.DrawnValue.describe;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mesh.json.WrittenValue.Classes;
+import dev.mesh.json.roundtrip.WrittenValue.Classes;
 import dev.mesh.task.steps.Step;
 import dev.mesh.testkit.workflow.WorkflowKit;
 import dev.mesh.workflow.Kind;

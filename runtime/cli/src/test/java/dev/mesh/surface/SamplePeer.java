@@ -30,7 +30,7 @@ import dev.mesh.served.ServedPeer;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.Tasks;
-import dev.mesh.task.replay.StepClaims;
+import dev.mesh.task.replay.host.StepClaims;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Proxy;

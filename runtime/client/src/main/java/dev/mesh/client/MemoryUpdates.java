@@ -1,7 +1,7 @@
 package dev.mesh.client;
 
-import dev.mesh.json.Origins;
-import dev.mesh.json.UnknownFields;
+import dev.mesh.json.merge.UnknownFields;
+import dev.mesh.release05.Origins;
 import org.apiguardian.api.API;
 
 /** Writes the typed updates of the shared memory, at a client or at a peer. */

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mesh.client.ClientException.Reason;
 import dev.mesh.client.SafeForms.Line;
-import dev.mesh.json.ProcessCompat;
+import dev.mesh.json.modules.ProcessCompat;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.json.Place;
 import dev.mesh.task.usercode.Interceptors;

@@ -2,7 +2,7 @@ package dev.mesh.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.json.ProcessCompat;
+import dev.mesh.json.modules.ProcessCompat;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.TaskStatus;

@@ -2,6 +2,7 @@ package dev.mesh.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.mesh.json.modules.Trees;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,7 +17,7 @@ import org.apiguardian.api.API;
 
 /** Finds the stored element behind each seen one of an array. A set has them in another order. */
 @API(status = API.Status.INTERNAL)
-final class Elements {
+public final class Elements {
   private static final int MAX_SEARCHED = 200;
 
   private static final int MAX_SHAPES = 16;
@@ -37,7 +38,7 @@ final class Elements {
   }
 
   /** Pairs equal elements first, and then the others by the fields that both have, or in turn. */
-  static List<Views> of(Views array) {
+  public static List<Views> of(Views array) {
     JsonNode stored = array.stored();
     JsonNode seen = array.seen();
     JsonNode[] partners = new JsonNode[seen.size()];

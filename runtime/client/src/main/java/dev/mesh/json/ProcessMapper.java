@@ -2,6 +2,7 @@ package dev.mesh.json;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import dev.mesh.json.modules.ProcessCompat;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -9,14 +10,14 @@ import org.apiguardian.api.API;
 
 /** The mapper of this JVM, with the calls that {@link MeshJson} does not offer to applications. */
 @API(status = API.Status.INTERNAL)
-final class ProcessMapper {
+public final class ProcessMapper {
   static final ValueMapper DEFAULT = ValueMapper.of(MeshJson.newMapper());
 
   static volatile ValueMapper mapper = DEFAULT;
 
   private ProcessMapper() {}
 
-  static byte[] write(Object value, Type type) {
+  public static byte[] write(Object value, Type type) {
     try {
       return ProcessCompat.isRelease04() ? mapper.write(value) : mapper.write(value, type);
     } catch (Exception e) {
@@ -30,7 +31,7 @@ final class ProcessMapper {
   }
 
   /** Reads JSON that was written from this type just now. */
-  static Object readUnchecked(byte[] json, Type type) throws Exception {
+  public static Object readUnchecked(byte[] json, Type type) throws Exception {
     return mapper.read(json, type);
   }
 

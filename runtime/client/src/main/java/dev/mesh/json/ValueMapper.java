@@ -3,6 +3,7 @@ package dev.mesh.json;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mesh.json.modules.Trailer;
 import java.lang.reflect.Type;
 import java.util.Objects;
 

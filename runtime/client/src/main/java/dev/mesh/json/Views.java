@@ -2,6 +2,7 @@ package dev.mesh.json;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.json.modules.Trees;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.Arrays;
@@ -16,9 +17,9 @@ import org.apiguardian.api.API;
  * value again, so this works with any mapper.
  */
 @API(status = API.Status.INTERNAL)
-record Views(JsonNode stored, JsonNode seen) {
+public record Views(JsonNode stored, JsonNode seen) {
   /** Returns both views; empty if they are the same, or if the type can only be read. */
-  static Optional<Views> of(byte[] stored, Object value, Type type) {
+  public static Optional<Views> of(byte[] stored, Object value, Type type) {
     try {
       byte[] seen = ProcessMapper.write(value, type);
       return Arrays.equals(stored, seen)
@@ -29,32 +30,32 @@ record Views(JsonNode stored, JsonNode seen) {
     }
   }
 
-  Views at(String field) {
+  public Views at(String field) {
     return new Views(stored.path(field), seen.path(field));
   }
 
-  Views at(int index) {
+  public Views at(int index) {
     return new Views(stored.path(index), seen.path(index));
   }
 
-  Stream<Views> parts() {
+  public Stream<Views> parts() {
     return seen.isArray()
         ? Elements.of(this).stream()
         : Trees.fieldsOf(seen).stream().map(this::at);
   }
 
   /** Returns the stored fields that the type does not have. */
-  List<String> unknown() {
+  public List<String> unknown() {
     return Trees.fieldsOf(stored).stream().filter(it -> !seen.has(it)).toList();
   }
 
   /** Returns those of the unknown fields that have a value. */
-  List<String> lost() {
+  public List<String> lost() {
     return unknown().stream().filter(it -> !Trees.isUnset(stored.get(it))).toList();
   }
 
   /** Returns the fields of the type that are not stored, and have no value. */
-  List<String> missing() {
+  public List<String> missing() {
     return Trees.fieldsOf(seen).stream()
         .filter(it -> !stored.has(it) && Trees.isUnset(seen.get(it)))
         .filter(it -> Trees.readKey(it).isEmpty())

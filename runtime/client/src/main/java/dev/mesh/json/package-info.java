@@ -1,8 +1,8 @@
 /**
  * Converts the objects of an application to and from JSON. Begin with {@link
- * dev.mesh.json.MeshJson}. Each value of a task leaves through {@code WrittenValue}, which finds
- * its losses, and reaches a handler through {@code ReadValue}. The mesh's own records have a mapper
- * of their own, {@code JsonValues}.
+ * dev.mesh.json.MeshJson}. Its modules are in {@code modules}, the check of a round trip in {@code
+ * roundtrip}, and the keeping of unknown fields in {@code merge}. The mesh's own records have a
+ * mapper of their own, {@code JsonValues}.
  */
 @API(status = API.Status.STABLE)
 package dev.mesh.json;

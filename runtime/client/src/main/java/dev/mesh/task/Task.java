@@ -2,9 +2,9 @@ package dev.mesh.task;
 
 import dev.mesh.json.EncodedBytes;
 import dev.mesh.json.MeshJson;
-import dev.mesh.json.ValueLog;
-import dev.mesh.json.WrittenValue;
-import dev.mesh.json.WrittenValue.Classes;
+import dev.mesh.json.modules.ValueLog;
+import dev.mesh.json.roundtrip.WrittenValue;
+import dev.mesh.json.roundtrip.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.wire.Wire;
 import java.net.URI;

@@ -1,6 +1,6 @@
 package dev.mesh.workflow;
 
-import dev.mesh.json.ValueLog;
+import dev.mesh.json.modules.ValueLog;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.TaskHandler;
 import java.lang.System.Logger.Level;

@@ -1,9 +1,9 @@
 package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.json.ValueLog;
-import dev.mesh.json.WrittenValue;
-import dev.mesh.json.WrittenValue.Classes;
+import dev.mesh.json.modules.ValueLog;
+import dev.mesh.json.roundtrip.WrittenValue;
+import dev.mesh.json.roundtrip.WrittenValue.Classes;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.task.InvalidTaskException;

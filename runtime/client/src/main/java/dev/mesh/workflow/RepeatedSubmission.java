@@ -1,7 +1,7 @@
 package dev.mesh.workflow;
 
-import dev.mesh.json.ReadValue;
 import dev.mesh.json.Release04Json;
+import dev.mesh.json.roundtrip.ReadValue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;

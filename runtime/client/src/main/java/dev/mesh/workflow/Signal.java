@@ -1,8 +1,8 @@
 package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import dev.mesh.json.ValueLog;
-import dev.mesh.json.WrittenValue.Classes;
+import dev.mesh.json.modules.ValueLog;
+import dev.mesh.json.roundtrip.WrittenValue.Classes;
 import dev.mesh.task.Task;
 import java.util.Objects;
 

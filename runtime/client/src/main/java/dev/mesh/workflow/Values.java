@@ -2,8 +2,8 @@ package dev.mesh.workflow;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mesh.json.MeshJson;
-import dev.mesh.json.WrittenValue;
-import dev.mesh.json.WrittenValue.Classes;
+import dev.mesh.json.roundtrip.WrittenValue;
+import dev.mesh.json.roundtrip.WrittenValue.Classes;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

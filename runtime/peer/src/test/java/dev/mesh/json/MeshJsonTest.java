@@ -16,6 +16,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mesh.client.MemoryUpdates;
+import dev.mesh.json.roundtrip.ReadValue;
 import dev.mesh.protocols.Bytes;
 import java.math.BigDecimal;
 import java.math.BigInteger;

@@ -1,7 +1,7 @@
 package dev.mesh.spring;
 
 import dev.mesh.task.replay.HandlerRun;
-import dev.mesh.task.replay.HandlerWork;
+import dev.mesh.task.replay.host.HandlerWork;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.concurrent.Callable;

@@ -2,8 +2,8 @@ package dev.mesh.spring;
 
 import dev.mesh.client.RemoteSchedule;
 import dev.mesh.json.MeshJson;
-import dev.mesh.json.ProcessCompat;
 import dev.mesh.json.ValueMapper;
+import dev.mesh.json.modules.ProcessCompat;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.Interceptor;

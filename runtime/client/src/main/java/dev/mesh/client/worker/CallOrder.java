@@ -1,6 +1,6 @@
 package dev.mesh.client.worker;
 
-import dev.mesh.json.ProcessCompat;
+import dev.mesh.json.modules.ProcessCompat;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import java.util.Map;

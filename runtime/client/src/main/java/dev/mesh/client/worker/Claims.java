@@ -12,7 +12,7 @@ import dev.mesh.task.TaskHandler;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.json.runs.ResultJson;
-import dev.mesh.task.replay.RunInput;
+import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.wire.Refusal;
 import dev.mesh.wire.Wire;
 import java.lang.System.Logger.Level;

@@ -1,7 +1,7 @@
 package dev.mesh.client.worker;
 
-import dev.mesh.json.ProcessCompat;
-import dev.mesh.task.replay.RunInput;
+import dev.mesh.json.modules.ProcessCompat;
+import dev.mesh.task.replay.host.RunInput;
 import dev.mesh.task.telemetry.RunCounts;
 import dev.mesh.task.telemetry.TaskSpans;
 import io.opentelemetry.api.OpenTelemetry;

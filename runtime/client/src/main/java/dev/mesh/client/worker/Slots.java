@@ -1,7 +1,7 @@
 package dev.mesh.client.worker;
 
 import dev.mesh.client.lock.RemoteSession;
-import dev.mesh.task.replay.RunOutput;
+import dev.mesh.task.replay.host.RunOutput;
 import dev.mesh.task.transfer.StartWindow;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package dev.mesh.task.cache;
 import dev.mesh.protocols.tasks.history.CachedPart;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
-import dev.mesh.task.replay.HistoryPage;
+import dev.mesh.task.replay.host.HistoryPage;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,7 +2,7 @@ package dev.mesh.task.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.json.Trees;
+import dev.mesh.json.modules.Trees;
 import dev.mesh.protocols.Spelling;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Headers;

@@ -1,7 +1,7 @@
 /**
  * Runs a handler against the history of its task, at a peer, at a worker outside the mesh, or in a
  * test. Begin with {@link dev.mesh.task.replay.HandlerRun}; a worker provides a {@link
- * dev.mesh.task.replay.RunHost}.
+ * dev.mesh.task.replay.host.RunHost}.
  */
 @API(status = API.Status.INTERNAL)
 package dev.mesh.task.replay;

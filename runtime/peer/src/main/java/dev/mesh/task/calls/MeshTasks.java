@@ -1,6 +1,6 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.json.ProcessCompat;
+import dev.mesh.json.modules.ProcessCompat;
 import dev.mesh.lock.service.LockService;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
@@ -33,7 +33,7 @@ import dev.mesh.task.calls.WatchedSubmissions.Watched;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
-import dev.mesh.task.replay.StepClaims;
+import dev.mesh.task.replay.host.StepClaims;
 import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.task.service.Handlers;
 import dev.mesh.task.service.RunCalls;

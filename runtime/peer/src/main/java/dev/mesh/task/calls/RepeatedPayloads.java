@@ -12,7 +12,7 @@ import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
-import dev.mesh.task.replay.Release02Times;
+import dev.mesh.task.replay.history.Release02Times;
 import dev.mesh.task.service.TaskContents;
 import dev.mesh.wire.ExactJson;
 import dev.mesh.wire.JsonFields;

@@ -3,7 +3,7 @@ package dev.mesh.task.service;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.task.TaskView;
-import dev.mesh.task.replay.StepClaims;
+import dev.mesh.task.replay.host.StepClaims;
 import dev.mesh.task.values.StoredValues;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

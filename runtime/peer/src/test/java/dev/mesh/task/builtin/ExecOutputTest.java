@@ -17,7 +17,7 @@ import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MemoryUsage;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskContext;
-import dev.mesh.task.replay.RunTexts;
+import dev.mesh.task.replay.host.RunTexts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

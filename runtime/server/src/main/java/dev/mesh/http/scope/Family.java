@@ -3,7 +3,7 @@ package dev.mesh.http.scope;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.data.TaskHistory;
-import dev.mesh.task.replay.StepRequest;
+import dev.mesh.task.replay.host.StepRequest;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -10,7 +10,7 @@ import dev.mesh.served.ServedPeer;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.calls.BriefReads;
-import dev.mesh.task.replay.StepClaims;
+import dev.mesh.task.replay.host.StepClaims;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

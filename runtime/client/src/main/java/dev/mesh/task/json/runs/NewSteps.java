@@ -4,15 +4,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.task.json.NewTask;
-import dev.mesh.task.replay.StepRequest;
+import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.wire.Wire;
 import dev.mesh.wire.WireException;
 import java.time.Instant;
 import java.util.List;
 
 /**
- * What a run that goes on adds to its history. {@link dev.mesh.task.replay.ReportChecks} checks the
- * names and sizes later.
+ * What a run that goes on adds to its history. {@link dev.mesh.task.replay.host.ReportChecks}
+ * checks the names and sizes later.
  *
  * @param steps each is an entry, a timer or a child
  */

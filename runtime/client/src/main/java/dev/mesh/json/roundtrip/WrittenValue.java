@@ -1,0 +1,146 @@
+package dev.mesh.json.roundtrip;
+
+import com.fasterxml.jackson.databind.JsonMappingException;
+import dev.mesh.json.MeshJson;
+import dev.mesh.json.ProcessMapper;
+import dev.mesh.json.modules.ProcessCompat;
+import dev.mesh.json.modules.Trailer;
+import dev.mesh.protocols.Bytes;
+import java.lang.reflect.Type;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The bytes of a value that is about to be stored, and what it would lose on its way. Every
+ * payload, result, signal, reply, checkpoint and state takes this path: it is written by its type,
+ * read back, and compared with the original.
+ */
+public record WrittenValue(Bytes bytes, Optional<Loss> loss) {
+  /** These need no check as their own type. */
+  private static final Set<Type> EXACT =
+      Set.of(String.class, Integer.class, Long.class, Boolean.class);
+
+  /** Says what becomes of the classes in the slots of the type {@code Object}. */
+  public enum Classes {
+    /** The place or the mesh's level allows no {@link Trailer}. */
+    LOST,
+    /** They are lost, as a program written for 0.4 expects, but a strict kind would keep them. */
+    NEED_STRICT,
+    KEPT;
+
+    /** Returns the rule for a payload, a result, a signal, a reply or a state. */
+    public static Classes ofKind(boolean isStrict) {
+      return isStrict ? KEPT : NEED_STRICT;
+    }
+  }
+
+  /** Returns bytes that travel as they are. */
+  public static WrittenValue raw(byte[] bytes) {
+    return new WrittenValue(Bytes.wrap(bytes.clone()), Optional.empty());
+  }
+
+  /** Returns a payload for a mesh whose level allows no {@link Trailer}. */
+  public static WrittenValue withoutTrailer(Bytes payload) {
+    byte[] json = payload.toArray();
+    Optional<Loss> loss =
+        Trailer.after(json).classes().keySet().stream()
+            .findFirst()
+            .map(
+                it ->
+                    new Loss(
+                        Loss.entry("", it),
+                        "a value would lose its class; declare that class, or upgrade all peers to 0.5",
+                        Loss.Weight.CHANGE));
+    return new WrittenValue(Bytes.wrap(Trailer.strip(json)), loss);
+  }
+
+  /**
+   * Writes a value as JSON.
+   *
+   * @param declared the type that readers use; if it is empty, see {@link InferredTypes}
+   * @throws IllegalArgumentException if the mapper cannot write the value
+   */
+  public static WrittenValue of(Object value, Optional<Type> declared, Classes classes) {
+    Optional<Type> known = declared.or(() -> InferredTypes.of(value, classes != Classes.LOST));
+    if (value == null || known.isEmpty()) {
+      return new WrittenValue(Bytes.wrap(MeshJson.write(value)), Optional.empty());
+    }
+    Type type = known.get();
+    byte[] json = ProcessMapper.write(value, type);
+    if (type == value.getClass() && EXACT.contains(type)) {
+      return new WrittenValue(Bytes.wrap(json), Optional.empty());
+    }
+    Comparison plain;
+    try {
+      plain = Comparison.of(value, ProcessMapper.readUnchecked(json, type));
+    } catch (Exception | LinkageError e) {
+      // Without a declared type, the readers may have a better one.
+      return new WrittenValue(Bytes.wrap(json), declared.map(any -> unreadable(e)));
+    }
+    WrittenValue written = new WrittenValue(Bytes.wrap(json), plain.loss());
+    if (classes == Classes.LOST || plain.lostClasses().isEmpty()) {
+      return written;
+    }
+    WrittenValue whole = written.with(new Trailer(plain.lostClasses(), Set.of()), value, type);
+    return classes == Classes.KEPT || !whole.hasClasses()
+        ? whole
+        : new WrittenValue(written.bytes, written.loss.map(WrittenValue::advisingStrict));
+  }
+
+  private static Loss advisingStrict(Loss loss) {
+    String change = loss.change().split(";", 2)[0];
+    return new Loss(
+        loss.path(), change + "; declare that class, or make the kind strict()", loss.weight());
+  }
+
+  /** Returns whether a reader of the JSON alone would get another value. */
+  public boolean hasClasses() {
+    return !Trailer.after(bytes.toArray()).classes().isEmpty();
+  }
+
+  /** Adds a trailer if the value then arrives as it was. */
+  private WrittenValue with(Trailer trailer, Object value, Type type) {
+    byte[] json = trailer.appendTo(bytes.toArray());
+    try {
+      Optional<Loss> rest = Comparison.of(value, ProcessMapper.readUnchecked(json, type)).loss();
+      boolean isWhole = rest.filter(it -> it.weight() != Loss.Weight.ORDER).isEmpty();
+      return new WrittenValue(isWhole ? Bytes.wrap(json) : bytes, rest);
+    } catch (Exception slotHasTwoClasses) {
+      return this;
+    }
+  }
+
+  /** Leaves out the mapper's message, which may quote the value. */
+  private static Loss unreadable(Throwable failure) {
+    String path = "";
+    if (failure instanceof JsonMappingException mapping) {
+      for (JsonMappingException.Reference part : mapping.getPath()) {
+        path = Loss.entry(path, part.getFieldName());
+      }
+    }
+    return new Loss(
+        path,
+        "its JSON cannot be read as its type; use a record, or add @JsonCreator or @JsonTypeInfo",
+        Loss.Weight.CHANGE);
+  }
+
+  /**
+   * Returns the bytes, after a warning if the value has a loss.
+   *
+   * @param place what the value is, like "the result of step 'quote'"
+   * @throws IllegalArgumentException if the loss is too heavy. Its message follows "the mesh"
+   */
+  public Bytes accept(String place, boolean isStrict, Consumer<String> warn) {
+    if (loss.isPresent()) {
+      Loss.Weight weight = loss.get().weight();
+      if (weight == Loss.Weight.OTHER_SUBTYPE || (isStrict && weight == Loss.Weight.CHANGE)) {
+        throw new IllegalArgumentException(loss.get().describe(place));
+      }
+      if (isStrict || !ProcessCompat.isRelease04()) {
+        warn.accept("the mesh " + loss.get().describe(place));
+      }
+    }
+    return bytes;
+  }
+}

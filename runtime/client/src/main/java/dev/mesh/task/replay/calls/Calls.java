@@ -1,0 +1,33 @@
+package dev.mesh.task.replay.calls;
+
+import dev.mesh.json.roundtrip.WrittenValue;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.replay.flow.CallGate;
+import dev.mesh.task.replay.flow.CallNames;
+import dev.mesh.task.replay.flow.Flow;
+import dev.mesh.task.replay.history.Awaitable;
+import dev.mesh.task.replay.history.RunEnd;
+
+/** The parts of a run that every call of a handler needs. */
+public record Calls(
+    CallGate gate,
+    CallNames names,
+    CallChecks checks,
+    Handles handles,
+    RunValues values,
+    Flow flow,
+    RunEnd end) {
+  /** Returns the bytes of a value, or fails the task for good because of its loss. */
+  Bytes accept(String place, WrittenValue value) {
+    try {
+      return values.accept(place, value);
+    } catch (IllegalArgumentException e) {
+      throw end.refuse("the mesh " + e.getMessage());
+    }
+  }
+
+  /** Waits for an outcome inside a call, and returns its whole value. */
+  byte[] valueOf(Awaitable awaitable) throws Exception {
+    return handles.bytesOf(flow.get(awaitable));
+  }
+}

@@ -1,0 +1,161 @@
+package dev.mesh.task.replay.calls;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.json.JsonValues;
+import dev.mesh.json.roundtrip.WrittenValue;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.task.BuiltInKinds;
+import dev.mesh.task.Task;
+import dev.mesh.task.replay.flow.Cancellation;
+import dev.mesh.task.replay.history.Awaitable;
+import dev.mesh.task.replay.history.ChildChecks;
+import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.host.StepRequest;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.task.steps.Vote;
+import dev.mesh.task.transfer.ValueTransfers;
+import dev.mesh.wire.Wire;
+import java.util.Optional;
+
+/** The calls of a handler that concern other tasks: its children, votes and predecessors. */
+public final class ChildCalls {
+  private final Calls calls;
+  private final RunHistory history;
+  private final Cancellation cancels;
+  private final ValueTransfers values;
+  private final ChildChecks checks;
+  private final InterceptedRun run;
+
+  public ChildCalls(
+      Calls calls,
+      RunHistory history,
+      Cancellation cancels,
+      ValueTransfers values,
+      ChildChecks checks,
+      InterceptedRun run) {
+    this.run = run;
+    this.calls = calls;
+    this.history = history;
+    this.cancels = cancels;
+    this.values = values;
+    this.checks = checks;
+  }
+
+  public byte[] run(Task child) {
+    return calls
+        .gate()
+        .quietCall(
+            () -> {
+              String entry = calls.names().next(EntryKind.RUN);
+              return calls.valueOf(start(entry, ChildChecks.ofContent(child), false, child));
+            });
+  }
+
+  public Pending<byte[]> start(String name, boolean isDetached, Task child) {
+    return calls.handles().of(startNamed(name, isDetached, child), Bytes::toArray);
+  }
+
+  /** The application's mapper has no say in a vote, because a peer reads and writes it. */
+  public Pending<Vote.Result> startVote(String name, Vote vote) {
+    calls.checks().requireNotes("asks for a vote");
+    Task child = Task.of(Vote.KIND).payload(JsonValues.write(Wire.write(vote.payload())));
+    return calls
+        .handles()
+        .of(
+            startNamed(name, false, child),
+            json -> Wire.read(JsonValues.read(json, JsonNode.class), Vote.Result.class));
+  }
+
+  public Pending<byte[]> winner(String name, String id) {
+    calls.checks().requireWinners(id);
+    return start(name, false, Task.of(BuiltInKinds.WINNER).payload(JsonValues.write(id)));
+  }
+
+  private Awaitable startNamed(String name, boolean isDetached, Task child) {
+    return calls
+        .gate()
+        .quietCall(
+            () -> start(calls.names().ofChild(name, child), child.kind(), isDetached, child));
+  }
+
+  private Awaitable start(String entry, String check, boolean isDetached, Task child)
+      throws InterruptedException {
+    StepRequest.Child request =
+        new StepRequest.Child(entry, check, isDetached || cancels.isShielded(), child);
+    calls
+        .checks()
+        .checkSize(
+            "the payload of child '%s'".formatted(entry), child.payload(), values.maxBytes());
+    cancels.checkMayStart();
+    checks.check(request);
+    if (calls.flow().isNew(entry)) {
+      Bytes payload =
+          calls.values().takesAdditions()
+              ? child.payload()
+              : calls.accept(
+                  "the payload of child '%s'".formatted(entry),
+                  WrittenValue.withoutTrailer(child.payload()));
+      Task passed = intercepted(child);
+      calls.checks().requireHeaders(entry, passed);
+      Task packed = passed.payload(values.pack(payload));
+      if (cancels.isShielded()) {
+        history.markUncancellable(entry);
+      }
+      history.startChild(new StepRequest.Child(entry, check, request.isDetached(), packed));
+    }
+    return new Awaitable.Event(entry);
+  }
+
+  /**
+   * The history has no trace of an interceptor's refusal, so the handler must not go on after it.
+   */
+  private Task intercepted(Task child) {
+    try {
+      boolean isOfMesh = child.kind().equals(Vote.KIND) || child.kind().equals(BuiltInKinds.WINNER);
+      return isOfMesh ? child : run.startChild(child);
+    } catch (RuntimeException refusal) {
+      throw calls.end().fail(refusal);
+    }
+  }
+
+  public String childId(String name) {
+    Optional<String> start =
+        calls.names().latestUse(EntryKind.CHILD, name).map(EntryKind.START::entry);
+    return calls
+        .gate()
+        .quietCall(
+            () -> {
+              if (start.filter(history::has).isEmpty()) {
+                throw calls
+                    .end()
+                    .refuse(
+                        "the handler asks for the id of child '%s'; start that child first"
+                            .formatted(name));
+              } else if (history.find(start.get()).orElseThrow().value().isEmpty()) {
+                history.flush();
+                history.refresh();
+              }
+              return Started.Child.of(history.find(start.get()).orElseThrow().value()).id();
+            });
+  }
+
+  public Pending<byte[]> resultOf(String id) {
+    String entry = EntryKind.AFTER.entry(id);
+    return calls
+        .gate()
+        .quietCall(
+            () -> {
+              if (!history.has(entry) && !history.has(EntryKind.ENDED.entry(entry))) {
+                throw calls
+                    .end()
+                    .refuse(
+                        "the handler asks for the result of task '%s', which its task has not waited for; name it in 'after'"
+                            .formatted(id));
+              }
+              history.replay(entry);
+              return calls.handles().of(new Awaitable.Event(entry), Bytes::toArray);
+            });
+  }
+}

@@ -1,0 +1,97 @@
+package dev.mesh.task.replay.calls;
+
+import dev.mesh.task.Interceptor;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.replay.flow.CallNames;
+import dev.mesh.task.replay.flow.RunThreads;
+import dev.mesh.task.replay.host.RunInput;
+import dev.mesh.task.transfer.ChunkSources;
+import dev.mesh.task.usercode.Interceptors;
+import dev.mesh.task.usercode.Interrupter;
+import dev.mesh.task.usercode.ThreadContext;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+
+/**
+ * A run as interceptors see it. It has no call that touches the history, so an interceptor may come
+ * or go while tasks are open.
+ */
+public record InterceptedRun(
+    Supplier<RunInput> task,
+    Supplier<String> shownId,
+    ThreadContext context,
+    Interceptors interceptors,
+    ChunkSources tries)
+    implements Interceptor.Run {
+  public <T, E extends Throwable> T callHandler(Interceptors.Work<T, E> handler) throws E {
+    if (interceptors.isEmpty()) {
+      return handler.call();
+    }
+    return interceptors.run(
+        this,
+        () -> {
+          context.noteHandler(RunThreads.guard);
+          return handler.call();
+        });
+  }
+
+  /** Returns the work of a step inside the interceptors, with the context of this thread. */
+  public Callable<byte[]> wrapStep(String step, Callable<byte[]> work) {
+    boolean isPlain = interceptors.isEmpty() || CallNames.isDrawn(step);
+    Callable<byte[]> whole = isPlain ? work : () -> callStep(step, work);
+    return context.asHandler(() -> context.wrap(step, RunThreads.guard, whole));
+  }
+
+  /** Returns a new child as the interceptors pass it on. */
+  Task startChild(Task child) {
+    return context.asHandler(() -> interceptors.start(child));
+  }
+
+  /** An interceptor may wait through a time-out or a stop, and the handler may have gone on. */
+  private byte[] callStep(String step, Callable<byte[]> work) throws Exception {
+    ChunkSources.Source thisTry = tries.ofThisStep();
+    Interrupter thread = Interrupter.ofThisThread();
+    long interrupts = thread.count();
+    return interceptors.step(
+        this,
+        step,
+        () -> {
+          if (thisTry.hasEnded() || thread.count() != interrupts) {
+            throw new InterruptedException("this try of step '%s' is over".formatted(step));
+          }
+          return work.call();
+        });
+  }
+
+  @Override
+  public String id() {
+    return shownId.get();
+  }
+
+  @Override
+  public String kind() {
+    return task.get().kind();
+  }
+
+  @Override
+  public int attempt() {
+    return task.get().attempt();
+  }
+
+  @Override
+  public TaskMetadata metadata() {
+    return task.get().metadata();
+  }
+
+  @Override
+  public <T> void carry(ThreadLocal<T> variable, T value) {
+    context.bind(Objects.requireNonNull(variable), value);
+  }
+
+  @Override
+  public String toString() {
+    return "run %d of task '%s'".formatted(attempt(), id());
+  }
+}

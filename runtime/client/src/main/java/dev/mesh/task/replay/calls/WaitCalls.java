@@ -1,0 +1,219 @@
+package dev.mesh.task.replay.calls;
+
+import dev.mesh.json.roundtrip.WrittenValue;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryNames;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.task.Task;
+import dev.mesh.task.replay.calls.Handles.Handle;
+import dev.mesh.task.replay.flow.CallGate;
+import dev.mesh.task.replay.flow.CallNames;
+import dev.mesh.task.replay.flow.Flow;
+import dev.mesh.task.replay.history.Awaitable;
+import dev.mesh.task.replay.history.RunEnd;
+import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.steps.Pending;
+import dev.mesh.workflow.Request;
+import dev.mesh.workflow.Signal;
+import dev.mesh.workflow.Values;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** The calls of a handler that wait for timers, signals and several outcomes, and its replies. */
+public final class WaitCalls {
+  private static final Duration LONGEST_TIMER = Duration.ofDays(365_000);
+
+  private final Calls calls;
+  private final CallGate gate;
+  private final CallNames names;
+  private final Handles handles;
+  private final Flow flow;
+  private final RunEnd end;
+  private final RunHistory history;
+
+  /** How many signals of each name the run has taken. */
+  private final Map<String, Integer> signalsTaken = new HashMap<>();
+
+  public WaitCalls(Calls calls, RunHistory history) {
+    this.calls = calls;
+    this.gate = calls.gate();
+    this.names = calls.names();
+    this.handles = calls.handles();
+    this.flow = calls.flow();
+    this.end = calls.end();
+    this.history = history;
+  }
+
+  // ---- timers
+
+  public void sleep(Duration duration) {
+    gate.quietRun(
+        () -> {
+          String timer = names.next(EntryKind.SLEEP);
+          boolean isLate = flow.isLateTimer(timer);
+          flow.get(startTimer(timer, duration));
+          flow.checkPlace(timer, isLate);
+        });
+  }
+
+  public Pending<Void> timer(String name, Duration duration) {
+    return handles.of(
+        gate.quietCall(() -> startTimer(names.ofWait(EntryKind.TIMER, name), duration)),
+        over -> null);
+  }
+
+  private Awaitable startTimer(String entry, Duration duration) throws InterruptedException {
+    names.countWait();
+    if (flow.isNew(entry)) {
+      Duration bounded = duration.compareTo(LONGEST_TIMER) < 0 ? duration : LONGEST_TIMER;
+      history.startTimer(entry, bounded.isNegative() ? 0 : bounded.toMillis(), "");
+    }
+    return new Awaitable.Event(entry);
+  }
+
+  // ---- signals
+
+  public boolean hasTakenSignal() {
+    return signalsTaken.values().stream().anyMatch(it -> it > 0);
+  }
+
+  public byte[] signal(String name) {
+    return gate.quietCall(() -> calls.valueOf(next(name)));
+  }
+
+  public Optional<byte[]> signal(String name, Duration timeout) {
+    return signalWithin(name, next(name), timeout).map(handles::bytesOf);
+  }
+
+  public <T> Optional<T> signal(Signal<T> signal, Duration timeout) throws Exception {
+    if (signal.type().getType() == Void.class) {
+      throw end.refuse(
+          "the signal '%s' has no value that could tell it from a time-out; call signal(\"%1$s\", timeout)"
+              .formatted(signal));
+    }
+    Awaitable next = next(signal.name());
+    Pending<T> value = handles.typed(next, signal.type().getType());
+    if (signalWithin(signal.name(), next, timeout).isEmpty()) {
+      return Optional.empty();
+    }
+    T sent = value.get();
+    if (sent == null) {
+      throw end.refuse(
+          "the signal '%s' is null, which would pass for a time-out; send a value"
+              .formatted(signal));
+    }
+    return Optional.of(sent);
+  }
+
+  private Optional<Bytes> signalWithin(String name, Awaitable signal, Duration timeout) {
+    return gate.quietCall(
+        () -> {
+          String timer = names.next(EntryKind.TIMER.entry(name + ":"));
+          boolean isLate = flow.isLateTimer(timer);
+          List<Awaitable> both = List.of(signal, startTimer(timer, timeout));
+          String first = names.next(EntryKind.FIRST.entry(name + ":"));
+          if (isLate && history.has(timer) && !history.has(first)) {
+            // The decision would cross the border, and a wrong version must store nothing.
+            history.replayWait(both);
+            flow.checkPlace(timer, true);
+          }
+          if (flow.first(first, both) == 0) {
+            return Optional.of(flow.get(signal));
+          }
+          flow.checkPlace(timer, isLate);
+          return Optional.empty();
+        });
+  }
+
+  public Pending<byte[]> nextSignal(String name) {
+    return handles.of(next(name), Bytes::toArray);
+  }
+
+  private Awaitable next(String signal) {
+    names.countWait();
+    return new Awaitable.Signal(Task.checkStep(signal), signalsTaken);
+  }
+
+  /** Returns the entry of the last signal of each name that the run has taken. */
+  public List<String> lastTaken() {
+    return signalsTaken.entrySet().stream()
+        .map(it -> EntryNames.signal(it.getKey(), it.getValue()))
+        .toList();
+  }
+
+  // ---- replies
+
+  public <Q, A> Pending<Request.Taken<Q, A>> nextRequest(Request<Q, A> request) {
+    Awaitable next = next(request.signal().name());
+    Handle<Q> signal = handles.typed(next, request.signal().type().getType());
+    return handles.of(
+        next,
+        signal.read.andThen(value -> new Asked<>(value, answer -> reply(request, signal, answer))));
+  }
+
+  private record Asked<Q, A>(Q value, Consumer<A> sender) implements Request.Taken<Q, A> {
+    @Override
+    public void reply(A answer) {
+      sender.accept(answer);
+    }
+  }
+
+  private <Q, A> void reply(Request<Q, A> request, Pending<Q> signal, A answer) {
+    try {
+      WrittenValue written =
+          Values.write(answer, request.replyType().getType(), calls.values().classes());
+      reply(signal, calls.accept("the reply to '%s'".formatted(request), written).toArray());
+    } catch (IllegalArgumentException e) {
+      throw end.refuse(
+          "the handler replies to '%s', but the mesh %s".formatted(request, e.getMessage()));
+    }
+  }
+
+  public void reply(Pending<?> signal, byte[] value) {
+    calls.checks().requireNotes("replies");
+    Awaitable asked = handles.own(signal).awaitable;
+    Bytes copy = Bytes.wrap(value.clone());
+    calls
+        .checks()
+        .checkSize("the reply to '%s'".formatted(asked.entry()), copy, History.MAX_VALUE_BYTES);
+    gate.quietRun(
+        () -> {
+          if (!(asked instanceof Awaitable.Signal it) || !it.claimReply()) {
+            throw end.refuse(
+                "the handler cannot reply to '%s'; reply once, and only to a signal that it has taken"
+                    .formatted(asked.entry()));
+          }
+          flow.reply(EntryKind.REPLY.entry(asked.entry()), copy);
+        });
+  }
+
+  // ---- several outcomes
+
+  public <T> List<T> all(List<? extends Pending<? extends T>> pending) throws Exception {
+    List<Awaitable> awaitables = handles.awaitablesOf(pending);
+    List<Bytes> stored = gate.call(() -> flow.getAll(names.next("all:"), awaitables));
+    List<T> results = new ArrayList<>();
+    for (int i = 0; i < stored.size(); i++) {
+      results.add(handles.own(pending.get(i)).valueOf(stored.get(i)));
+    }
+    return results;
+  }
+
+  public <P extends Pending<?>> P first(String name, List<P> pending) {
+    if (pending.isEmpty() || pending.size() > Wait.MAX_ENTRIES) {
+      throw end.refuse(
+          "'%s' waits for the first of %d; give it 1 to %d"
+              .formatted(name, pending.size(), Wait.MAX_ENTRIES));
+    }
+    return pending.get(
+        gate.quietCall(
+            () -> flow.first(names.ofWait(EntryKind.FIRST, name), handles.awaitablesOf(pending))));
+  }
+}

@@ -1,0 +1,207 @@
+package dev.mesh.task.replay.flow;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.LargeValue;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.WaitNote;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.task.replay.history.Awaitable;
+import dev.mesh.task.replay.history.RunEnd;
+import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.StepWork;
+import dev.mesh.task.replay.history.UnsentRequests;
+import dev.mesh.task.replay.host.RunHost;
+import dev.mesh.task.replay.host.RunInput;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * What a run does while its handler waits: it notes where the handler stands and runs the steps
+ * that are due. If no step works, the run parks or ends. Used by one thread at a time.
+ */
+public final class Waits {
+  /** The pauses between two looks at the ledger while steps work and other events are awaited. */
+  private static final long FIRST_POLL_MILLIS = 20;
+
+  private static final long LONGEST_POLL_MILLIS = 500;
+
+  /** Keeps the run alive through a wait, and returns false if it must end. */
+  public interface Keeper {
+    boolean park(Bytes wait) throws InterruptedException;
+  }
+
+  private final RunInput task;
+  private final Keeper keeper;
+  private final RunHost host;
+  private final RunHistory history;
+  private final UnsentRequests unsent;
+  private final StepRunner steps;
+  private final RunEnd end;
+  private final Cancellation cancels;
+  private final ReadTypes types;
+  private final CallNaming naming;
+
+  /** The call of the latest note. */
+  private String noted = "";
+
+  private volatile boolean hasRunStep;
+
+  public Waits(
+      RunInput task,
+      RunHost host,
+      RunHistory history,
+      UnsentRequests unsent,
+      StepRunner steps,
+      RunEnd end,
+      Cancellation cancels,
+      ReadTypes types,
+      CallNaming naming,
+      Keeper keeper) {
+    this.keeper = keeper;
+    this.naming = naming;
+    this.task = task;
+    this.host = host;
+    this.history = history;
+    this.unsent = unsent;
+    this.steps = steps;
+    this.end = end;
+    this.cancels = cancels;
+    this.types = types;
+  }
+
+  public boolean hasRunStep() {
+    return hasRunStep;
+  }
+
+  /** Returns whether a step may have had an effect that the ledger knows nothing about. */
+  public boolean hasUnknownStep() {
+    return hasRunStep && !unsent.isBegunStored();
+  }
+
+  /** Notes that the handler has got an outcome, in a replay or for the first time. */
+  void got(Awaitable outcome) {
+    if (outcome instanceof Awaitable.Event && EntryKind.of(outcome.entry()).isChild()) {
+      naming.countChildWait();
+    }
+  }
+
+  /** Notes what later runs must know about this code. */
+  void noteCode() {
+    naming
+        .takeNote()
+        .ifPresent(it -> unsent.addRider(UnsentRequests.store(EntryKind.CALLS.entry(), it)));
+    if (host.takesNotes()) {
+      types
+          .takeNote(Behaviour.VALUE_ADDITIONS.isAt(host.level()))
+          .ifPresent(it -> unsent.addRider(UnsentRequests.store(EntryKind.TYPES.entry(), it)));
+    }
+  }
+
+  /**
+   * Returns when something may have changed, or ends the run.
+   *
+   * @param round how often the call has come here before
+   */
+  void advance(String call, List<Awaitable> awaited, int round) throws InterruptedException {
+    boolean awaitsLedger = false;
+    for (Awaitable awaitable : awaited) {
+      if (awaitable instanceof StepWork step) {
+        steps.want(step);
+      } else {
+        awaitsLedger = true;
+      }
+    }
+    List<StepWork> due =
+        steps.takeDue(it -> !cancels.isPending() || it.isShielded || awaited.contains(it));
+    if (!steps.isWorking()) {
+      suspend(awaited);
+      return;
+    } else if (!due.isEmpty() || !call.equals(noted)) {
+      noted = call;
+      history.awaits(awaited);
+      note();
+    }
+    start(due, awaited);
+    if (awaitsLedger || !steps.retryTimers().isEmpty()) {
+      // Events that have happened during a step come before that step's end.
+      long poll = Math.min(FIRST_POLL_MILLIS << Math.min(round, 10), LONGEST_POLL_MILLIS);
+      steps.awaitWork(poll, history::refresh);
+    } else {
+      steps.awaitWork(Long.MAX_VALUE, () -> {});
+    }
+  }
+
+  /** The very first step does not wait for its note, which saves each workflow one commit. */
+  private void note() throws InterruptedException {
+    WaitNote note = history.noteWith(steps.working());
+    // A cancelled task keeps too little for a late report of its first step, except in this case.
+    boolean isFirst =
+        !hasRunStep
+            && history.isEmpty()
+            && task.payload().length() <= TaskRecord.MAX_KEPT_PAYLOAD
+            && LargeValue.referredBy(task.payload()).isEmpty();
+    if (!isFirst) {
+      if (!hasRunStep && !unsent.isBegunStored()) {
+        history.store(EntryKind.BEGUN.entry(), Bytes.EMPTY);
+      }
+      history.note(note);
+    } else if (host.takesNotes()) {
+      unsent.addStart(
+          List.of(
+              UnsentRequests.store(EntryKind.BEGUN.entry(), Bytes.EMPTY),
+              UnsentRequests.store(EntryKind.NOTE.entry(), note.toBytes())));
+    }
+  }
+
+  private void start(List<StepWork> due, List<Awaitable> awaited) throws InterruptedException {
+    if (due.isEmpty()) {
+      return;
+    }
+    for (StepWork step : due) {
+      if (step.isShielded) {
+        history.markUncancellable(step.name);
+      }
+    }
+    steps.unseen.markStarts(due);
+    history.flush();
+    hasRunStep = true;
+    end.checkGoesOn();
+    if (steps.hasOneStep() && awaited.equals(due)) {
+      steps.runHere(due.get(0));
+    } else {
+      due.forEach(steps::runInParallel);
+    }
+  }
+
+  private void suspend(List<Awaitable> awaited) throws InterruptedException {
+    host.obstacleToWait()
+        .ifPresent(
+            why -> {
+              throw end.refuse(why);
+            });
+    Stream<String> events =
+        awaited.stream().filter(it -> !(it instanceof StepWork)).map(Awaitable::entry);
+    Stream<String> ownRetries =
+        awaited.stream()
+            .flatMap(
+                it ->
+                    it instanceof StepWork step
+                        ? Stream.of(step.retryTimer(step.retried))
+                        : Stream.of());
+    List<String> entries =
+        Stream.of(events, ownRetries, steps.retryTimers().stream())
+            .flatMap(it -> it)
+            .distinct()
+            .limit(Wait.MAX_ENTRIES)
+            .toList();
+    Bytes wait = Wait.forAny(entries).toBytes();
+    if (!keeper.park(wait)) {
+      throw end.leave(Outcome.SUSPENDED, wait);
+    }
+    noted = "";
+    hasRunStep = false;
+  }
+}

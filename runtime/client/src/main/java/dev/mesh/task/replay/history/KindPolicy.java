@@ -1,0 +1,109 @@
+package dev.mesh.task.replay.history;
+
+import dev.mesh.protocols.Backoff;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.Started;
+import dev.mesh.protocols.tasks.spec.Attempts;
+import dev.mesh.task.failure.FailureEntries;
+import dev.mesh.task.failure.RelayedFailure;
+import dev.mesh.task.failure.UnreadableFailure;
+import dev.mesh.task.replay.host.RunHost;
+import dev.mesh.task.replay.host.RunInput;
+import dev.mesh.task.replay.host.RunTexts;
+import dev.mesh.task.replay.host.StepRequest;
+import dev.mesh.task.steps.Step;
+import dev.mesh.workflow.Kind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/** What a typed kind adds to a run's history: its policy, and the exception for a parent. */
+public record KindPolicy(Kind<?, ?> kind) {
+
+  /** A run that ends sooner needs no report of its kind's time-out. */
+  private static final long POLICY_LINGER_MILLIS = 50;
+
+  private static final int MAX_WARNED = 1_000;
+
+  /** The kinds whose settings were logged as having no effect. */
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
+  /** Warns once of the settings that need feature level 2. A failure warns of the retries. */
+  public void warnOfLevel1(RunHost host) {
+    if (WARNED.size() < MAX_WARNED && WARNED.add(kind.name())) {
+      host.warn(
+          "peers of 0.3 ignore the time-out, the slots and the retention of the kind '%s'; give each task its own time-out and limit until the upgrade is finished"
+              .formatted(kind.name()));
+    }
+  }
+
+  public <T> Step<T> withRetries(Step<T> step) {
+    return step.withDefaults(kind.retries(), kind.backoff().first(), kind.backoff().longest());
+  }
+
+  private Bytes policy() {
+    Backoff pauses = new Backoff(kind.backoff().first(), kind.backoff().longest());
+    long timeout = kind.timeout().map(Duration::toMillis).orElse(0L);
+    return new Attempts(kind.retries(), timeout, Optional.of(pauses)).toNote();
+  }
+
+  /** Tells the ledger the kind's time-out, or that it no longer has the noted one. */
+  public void announce(RunHistory history, UnsentRequests unsent) {
+    Optional<Bytes> noted = history.find(EntryKind.POLICY).map(RunHistory.Entry::value);
+    if (noted.map(it -> !it.equals(policy())).orElse(kind.timeout().isPresent())) {
+      unsent.addLater(EntryKind.POLICY.entry(), policy(), POLICY_LINGER_MILLIS);
+    }
+  }
+
+  /** Returns the notes that go with a failure: the retries, and for a child its exception. */
+  public List<StepRequest> notesFor(RunInput task, Optional<Throwable> thrown) {
+    Stream<StepRequest> failure =
+        thrown.stream()
+            .filter(
+                it ->
+                    it instanceof Exception
+                        && (task.id().contains(":") || task.metadata().turns().key().isPresent()))
+            .flatMap(it -> entryOf(it).stream())
+            .map(it -> Bytes.utf8(task.token() + " " + it))
+            .filter(it -> it.length() <= EntryKind.FAILURE.maxNoteBytes())
+            .map(it -> UnsentRequests.store(EntryKind.FAILURE.entry(), it));
+    return Stream.concat(
+            Stream.of(UnsentRequests.store(EntryKind.POLICY.entry(), policy())), failure)
+        .toList();
+  }
+
+  private static Optional<String> entryOf(Throwable thrown) {
+    return thrown.getCause() instanceof RelayedFailure other
+        ? other.entry()
+        : Optional.of(FailureEntries.write(thrown, RunTexts::shortenError).asUtf8());
+  }
+
+  /** Returns the exception of a failed child, if the history has it and this code knows it. */
+  Optional<Throwable> causeOf(String child, RunHistory history, ClassLoader loader) {
+    boolean isOfSameTeam =
+        history
+            .find(EntryKind.START.entry(child))
+            .map(it -> teamOf(Started.Child.of(it.value()).check()))
+            .equals(Optional.of(teamOf(kind.name())));
+    int ended = history.positionOf(EntryKind.ENDED.entry(child));
+    try {
+      return history
+          .find(EntryKind.CAUSE.entry(child))
+          .filter(it -> it.position() == ended - 1)
+          .map(it -> FailureEntries.readOfChild(it.value(), loader, isOfSameTeam));
+    } catch (UnreadableFailure ofOtherProgram) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Returns the beginning of a kind that may name a team, like {@code billing.}; or an empty text.
+   */
+  private static String teamOf(String kind) {
+    return kind.substring(0, kind.indexOf('.') + 1);
+  }
+}

@@ -1,0 +1,83 @@
+package dev.mesh.task.replay.history;
+
+import dev.mesh.protocols.Backoff;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.steps.Step;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+
+/** A step of one run. {@code StepRunner} changes its state. */
+public final class StepWork implements Awaitable {
+  public enum State {
+    /** The step has its result, has failed, or is not wanted now. */
+    IDLE,
+    QUEUED,
+    RUNNING,
+    /** The step waits for the timer of its next retry. */
+    PAUSED
+  }
+
+  /** A failure that the handler has not acted on, so that a retry of the task may undo it. */
+  public record Failure(Throwable thrown, int position) {}
+
+  public final String name;
+  public final Callable<byte[]> body;
+  public final int retries;
+  public final Backoff backoff;
+  public final Optional<Duration> timeout;
+  public final boolean hasFinalFailure;
+  public final boolean isAtMostOnce;
+
+  /** Whether a cancel does not keep the step from running. */
+  public volatile boolean isShielded;
+
+  /**
+   * Whether the task must wait for the step. False after the step has lost against another outcome,
+   * until the handler waits for it again.
+   */
+  public boolean isWanted = true;
+
+  /** Whether the step neither starts nor is retried, until the handler waits for it again. */
+  public boolean isGivenUp;
+
+  /** Whether the handler has got the outcome. */
+  public boolean isSeen;
+
+  public State state = State.IDLE;
+
+  /** The number of retries whose timers were started. */
+  public int retried;
+
+  /** How many of these came before the latest manual retry, and so no longer count. */
+  public int forgiven;
+
+  public Optional<Failure> failure = Optional.empty();
+
+  /** The number of the step's entries {@link EntryKind#UNSEEN}. */
+  int unseen;
+
+  public StepWork(String name, Callable<byte[]> body, Step<?> policy) {
+    this.name = name;
+    this.body = body;
+    this.retries = policy.retries();
+    this.backoff = new Backoff(policy.firstPause(), policy.longestPause());
+    this.timeout = policy.timeout();
+    this.hasFinalFailure = policy.hasFinalFailure();
+    this.isAtMostOnce = policy.isAtMostOnce();
+  }
+
+  @Override
+  public String entry() {
+    return name;
+  }
+
+  /** Returns the entry of the timer before a retry, which is counted from 1. */
+  public String retryTimer(int retry) {
+    return EntryKind.RETRY.entry(name + ":" + retry);
+  }
+
+  String unseenEntry(int number) {
+    return EntryKind.UNSEEN.entry(name + ":" + number);
+  }
+}

@@ -1,0 +1,169 @@
+package dev.mesh.task.replay.history;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.failure.FailureEntries;
+import dev.mesh.task.failure.UnreadableFailure;
+import dev.mesh.task.replay.host.RunHost;
+import dev.mesh.task.replay.host.RunTexts;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * The failures that a handler sees. A failure is stored only when the handler goes on from it; one
+ * that ends the attempt is tried again. {@link FailureEntries} has the form of an entry.
+ */
+public final class StoredFailures {
+  private static final int MAX_CAUSES = 20;
+
+  /** The failures that the handler has got and not yet acted on, by step. */
+  private final Map<String, Throwable> seen = new LinkedHashMap<>();
+
+  /** The failures that every later run gets, too. */
+  private final Map<String, Throwable> stored = new HashMap<>();
+
+  private final RunEnd end;
+  private final RunHost host;
+  private final RunWarnings warnings;
+  private final Supplier<HandlerRules> rules;
+  private ClassLoader loader = StoredFailures.class.getClassLoader();
+
+  public StoredFailures(
+      RunEnd end, RunHost host, Supplier<HandlerRules> rules, RunWarnings warnings) {
+    this.warnings = warnings;
+    this.rules = rules;
+    this.end = end;
+    this.host = host;
+  }
+
+  /** Sets the class loader that knows the handler's exceptions. */
+  public void loadClassesWith(ClassLoader handlers) {
+    loader = handlers;
+  }
+
+  /** Returns what the handler gets from a task that has ended without a result. */
+  public Throwable ofTask(String name, String why, RunHistory history) {
+    Optional<RunHistory.Entry> winner = history.find(EntryKind.WINNER.entry(name));
+    if (winner.isPresent()) {
+      return new TasksException.Superseded(why, winner.get().value().asUtf8());
+    }
+    Optional<Throwable> cause =
+        rules.get().passesExceptions()
+            ? rules.get().policy().orElseThrow().causeOf(name, history, loader)
+            : Optional.empty();
+    return cause.orElseGet(() -> new TasksException(TasksException.Code.NOT_COMPLETED, why));
+  }
+
+  public void seen(String step, Throwable failure) {
+    seen.putIfAbsent(step, failure);
+  }
+
+  /** Returns whether a step or another task has failed with this exception. */
+  public boolean isOfStep(Throwable failure) {
+    return seen.containsValue(failure) || stored.containsValue(failure);
+  }
+
+  /** Returns the steps and the other tasks whose failure this exception is, or has as a cause. */
+  public List<String> sourcesOf(Throwable failure) {
+    List<Throwable> chain = withCauses(failure).toList();
+    return Stream.concat(seen.entrySet().stream(), stored.entrySet().stream())
+        .filter(it -> chain.contains(it.getValue()) || chain.contains(unwrap(it.getValue())))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  public void storeSeen(RunHistory history) throws InterruptedException {
+    for (Map.Entry<String, Throwable> it : seen.entrySet()) {
+      history.store(EntryKind.FAILED.entry(it.getKey()), toJson(it.getValue()));
+      stored.put(it.getKey(), it.getValue());
+    }
+    seen.clear();
+  }
+
+  Bytes toJson(Throwable failure) {
+    return FailureEntries.write(
+        failure,
+        RunTexts::shortenError,
+        !host.takesNotes(),
+        type ->
+            warnings.add(
+                "the mesh cannot keep a %s as it is: later runs lack parts of it, which the worker's log names; do not branch on these"
+                    .formatted(type)));
+  }
+
+  /** Returns the failure that an earlier run has acted on. */
+  public Throwable restore(String step, Bytes entry) {
+    return stored.computeIfAbsent(step, any -> read(step, entry));
+  }
+
+  /** Returns the failure of an entry, or ends the run if this code cannot rebuild all of it. */
+  Throwable read(String step, Bytes entry) {
+    try {
+      return FailureEntries.read(entry, loader);
+    } catch (UnreadableFailure e) {
+      throw end.wrongVersion(
+          "an earlier run has got a failure from '%s', which this code cannot create again: %s; %s, and retry this task"
+              .formatted(step, e.getMessage(), e.remedy()));
+    }
+  }
+
+  /** Returns whether a failure is or wraps a stored one, so that a retry would end the same way. */
+  public boolean comesAgain(Throwable failure) {
+    return withCauses(failure).anyMatch(stored::containsValue);
+  }
+
+  /**
+   * Removes a stored failure that ends the attempt, if the handler has done nothing since but
+   * pause. Returns whether the next attempt will run its step again.
+   *
+   * @param finalSteps the steps whose failures must stay
+   */
+  public boolean undo(Throwable failure, RunHistory history, List<String> finalSteps)
+      throws InterruptedException {
+    List<Throwable> chain = withCauses(failure).toList();
+    String step =
+        stored.keySet().stream()
+            .filter(it -> chain.contains(stored.get(it)))
+            .min(Comparator.comparingInt(it -> history.positionOf(EntryKind.FAILED.entry(it))))
+            .orElseThrow();
+    int from = history.positionOf(EntryKind.FAILED.entry(step));
+    List<String> since = history.names((name, entry) -> entry.position() >= from && isTrace(name));
+    boolean hasOnlyPaused =
+        history.isReplayed()
+            && since.stream().allMatch(it -> EntryKind.FAILED.kindOfSubject(it) == EntryKind.STEP)
+            && since.stream().map(EntryKind.FAILED::subjectOf).noneMatch(finalSteps::contains);
+    if (hasOnlyPaused) {
+      history.undo(step, since);
+    }
+    return hasOnlyPaused;
+  }
+
+  /** Returns whether an entry shows that the handler has done more than start a timer. */
+  private static boolean isTrace(String name) {
+    EntryKind started = EntryKind.START.kindOfSubject(name);
+    return EntryKind.of(name).isActOfHandler()
+        && started != EntryKind.SLEEP
+        && started != EntryKind.TIMER;
+  }
+
+  public static Stream<Throwable> withCauses(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+  }
+
+  /** Returns the exception that futures have wrapped. */
+  public static Throwable unwrap(Throwable failure) {
+    boolean isWrapper =
+        failure instanceof CompletionException || failure instanceof ExecutionException;
+    return isWrapper && failure.getCause() != null ? unwrap(failure.getCause()) : failure;
+  }
+}

@@ -1,0 +1,111 @@
+package dev.mesh.task.replay.history;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.task.PermanentFailure;
+import dev.mesh.task.steps.Cancelled;
+import dev.mesh.task.steps.OutcomeUnknown;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The failures of steps that the handler has not acted on, see {@link EntryKind#UNSEEN}. Used by
+ * one thread at a time.
+ */
+public final class UnseenFailures {
+  private final RunHistory history;
+  private final StoredFailures failures;
+
+  /** The steps whose failure is in no entry. */
+  private final List<StepWork> unstored = new ArrayList<>();
+
+  public UnseenFailures(RunHistory history, StoredFailures failures) {
+    this.history = history;
+    this.failures = failures;
+  }
+
+  /** Meets the entries of a step, and gives the step the failure that still holds. */
+  public void replay(StepWork step) {
+    while (history.has(step.unseenEntry(step.unseen + 1))) {
+      history.replay(step.unseenEntry(++step.unseen));
+    }
+    step.failure =
+        find(step)
+            .map(it -> new StepWork.Failure(failures.read(step.name, it.value()), it.position()));
+  }
+
+  private Optional<RunHistory.Entry> find(StepWork step) {
+    String latest = step.unseenEntry(step.unseen);
+    return step.unseen == 0
+            || history.isSettled(step.name)
+            || (history.isBeforeRetry(latest) && !step.isAtMostOnce)
+        ? Optional.empty()
+        : history.find(latest).filter(it -> !it.value().isEmpty());
+  }
+
+  /**
+   * Gives each step that may start at most once a failure, which holds unless an outcome follows.
+   */
+  public void markStarts(List<StepWork> starting) throws InterruptedException {
+    for (StepWork step : starting) {
+      if (step.isAtMostOnce) {
+        store(
+            step,
+            new OutcomeUnknown(
+                "step '%s' may start at most once, and its run has ended before its outcome was stored; find out whether it has had its effect, and if not, run the task again from that step"
+                    .formatted(step.name)));
+      }
+    }
+  }
+
+  public void add(StepWork step, Throwable failure) {
+    step.failure = Optional.of(new StepWork.Failure(failure, history.nextPosition()));
+    unstored.add(step);
+  }
+
+  /**
+   * Stores the failures that the handler has not got, so that no wait lets their steps run again.
+   */
+  public void store() throws InterruptedException {
+    for (StepWork step : unstored) {
+      Throwable failure = step.failure.orElseThrow().thrown();
+      if (!step.isSeen && !(failure instanceof Cancelled)) {
+        store(step, failure);
+      }
+    }
+    unstored.clear();
+  }
+
+  private void store(StepWork step, Throwable failure) throws InterruptedException {
+    history.store(step.unseenEntry(++step.unseen), failures.toJson(failure));
+  }
+
+  /**
+   * Lets the next attempt run each step again whose failure the handler has not acted on.
+   *
+   * @param stays says which permanent and final failures hold until a manual retry
+   */
+  public void drop(List<StepWork> steps, Predicate<Throwable> stays) throws InterruptedException {
+    for (StepWork step : steps) {
+      Optional<Throwable> kept =
+          step.failure
+              .map(StepWork.Failure::thrown)
+              .filter(it -> !history.isSettled(step.name) && !(it instanceof Cancelled))
+              .filter(it -> step.isAtMostOnce || (isForGood(step, it) && stays.test(it)));
+      if (step.isAtMostOnce) {
+        if (kept.isPresent() && unstored.contains(step)) {
+          store(step, kept.get());
+        }
+      } else if (kept.isPresent() != find(step).isPresent()) {
+        history.store(
+            step.unseenEntry(++step.unseen), kept.map(failures::toJson).orElse(Bytes.EMPTY));
+      }
+    }
+  }
+
+  private static boolean isForGood(StepWork step, Throwable failure) {
+    return step.hasFinalFailure || StoredFailures.unwrap(failure) instanceof PermanentFailure;
+  }
+}
