@@ -241,6 +241,7 @@
               <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Release.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/RemoteDecisions.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/StoredHistory.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TaskCalls.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TaskWaits.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/TeamPrefix.java</sourceFileExclude>

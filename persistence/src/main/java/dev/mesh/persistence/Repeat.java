@@ -1,5 +1,6 @@
 package dev.mesh.persistence;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;

@@ -1,5 +1,6 @@
 package dev.mesh.persistence;
 
+import dev.mesh.failures.Failures;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -5,7 +5,7 @@
  * group. {@link dev.mesh.persistence.Slices} says which group keeps which persistence id. All
  * modules use {@link dev.mesh.persistence.CheckedConfig} to read settings, {@link
  * dev.mesh.persistence.OpenCalls} for futures that always complete, and {@link
- * dev.mesh.persistence.Failures} to unwrap and describe exceptions. This package uses none of its
+ * dev.mesh.failures.Failures} to unwrap and describe exceptions. This package uses none of its
  * subpackages.
  */
 @API(status = API.Status.INTERNAL)

@@ -22,7 +22,6 @@ import dev.mesh.libraries.PekkoInternals;
 import dev.mesh.mcp.OpenRequests;
 import dev.mesh.peer.PeerLifecycle;
 import dev.mesh.persistence.Errors;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.Repeat;
 import dev.mesh.persistence.ReplicatedLogExtension;
@@ -138,10 +137,10 @@ class LayersTest {
           // OpenCalls also ends HTTP requests when the peer stops; the others are plain helpers.
           .ignoreDependency(
               resideInAPackage("dev.mesh.http.."),
-              belongToAnyOf(OpenCalls.class, Errors.class, Failures.class, Stages.class))
+              belongToAnyOf(OpenCalls.class, Errors.class, Stages.class))
           .ignoreDependency(
               resideInAPackage("dev.mesh.mcp.."),
-              belongToAnyOf(OpenCalls.class, Repeat.class, Failures.class, Stages.class));
+              belongToAnyOf(OpenCalls.class, Repeat.class, Stages.class));
 
   /** An installation may leave these jars out. */
   @ArchTest

@@ -1,6 +1,6 @@
 package dev.mesh.testkit.workflow;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.LargeValue;

@@ -16,13 +16,12 @@ import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
-import dev.mesh.task.calls.ListCursor;
-import dev.mesh.task.calls.RepairCalls;
-import dev.mesh.task.calls.SignalCalls;
-import dev.mesh.task.calls.TaskViews;
 import dev.mesh.task.data.StreamItem;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.ledger.ArgumentChecks;
+import dev.mesh.task.ledger.ListCursor;
+import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Door;
 import dev.mesh.workflow.KindHandler;
@@ -109,7 +108,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   private Supplier<Optional<Bytes>> ask(String id, String name, String requestId, byte[] value) {
     kit.call(kit.signalOf(id, name, Optional.of(requestId), value));
     return () ->
-        SignalCalls.replyIn(
+        TaskViews.replyIn(
             kit.call(number -> new Call.GetReply(number, id, name, requestId, 0)),
             requestId,
             ledger.compat());
@@ -119,7 +118,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   public CompletionStage<?> signalOrStart(Task task, String name, String signalId, byte[] value) {
     return now(
         () -> {
-          SignalCalls.obstacleToStart(task)
+          ArgumentChecks.obstacleToStart(task)
               .ifPresent(
                   why -> {
                     throw why;
@@ -180,7 +179,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   @Override
   public CompletionStage<TaskRepair.Plan> planRepair(String id, TaskRepair repair) {
     return now(
-        () -> TaskRepair.Plan.of(plan(id, RepairCalls.checked(repair, ledger.level())), false));
+        () -> TaskRepair.Plan.of(plan(id, ArgumentChecks.checked(repair, ledger.level())), false));
   }
 
   private RepairPlan plan(String id, Repair repair) {
@@ -191,7 +190,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   public CompletionStage<TaskRepair.Plan> repair(String id, TaskRepair repair) {
     return now(
         () -> {
-          Repair it = RepairCalls.checked(repair, ledger.level());
+          Repair it = ArgumentChecks.checked(repair, ledger.level());
           RepairPlan plan = plan(id, it);
           kit.call(number -> new Call.RepairTask(number, id, it.following(plan)));
           return TaskRepair.Plan.of(plan, true);

@@ -21,8 +21,8 @@ import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Moment;
 import dev.mesh.protocols.tasks.spec.Position;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.cache.RunCache;
+import dev.mesh.task.ledger.LedgerRefusals;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -137,7 +137,7 @@ class KitLedger {
     LargeValue value = LargeValue.of(content);
     for (int index = 0; index < value.pieces(); index++) {
       LargeValue.Piece piece = value.piece(content, index);
-      LedgerClient.accepted(call(number -> new Call.PutPiece(number, id, kind, piece)));
+      LedgerRefusals.accepted(call(number -> new Call.PutPiece(number, id, kind, piece)));
     }
     return value;
   }
@@ -146,7 +146,8 @@ class KitLedger {
     BinaryWriter all = new BinaryWriter(value.length());
     IntStream.range(0, value.pieces())
         .mapToObj(
-            index -> LedgerClient.accepted(call(number -> new Call.GetPiece(number, value, index))))
+            index ->
+                LedgerRefusals.accepted(call(number -> new Call.GetPiece(number, value, index))))
         .forEach(piece -> all.append(((Answer.Value) piece).bytes()));
     return all.done();
   }
@@ -171,7 +172,7 @@ class KitLedger {
 
   final void declareCompat(String kind) {
     if (state.compat().contains(kind) != (compat() == Compat.RELEASE_04)) {
-      LedgerClient.accepted(call(number -> new Call.SetCompat(number, kind, compat())));
+      LedgerRefusals.accepted(call(number -> new Call.SetCompat(number, kind, compat())));
     }
   }
 

@@ -1,6 +1,6 @@
 package dev.mesh.testkit.workflow;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
@@ -15,12 +15,12 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.cache.Turn;
+import dev.mesh.task.ledger.StepCommands;
+import dev.mesh.task.ledger.TaskContents;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunOutput;
 import dev.mesh.task.replay.host.StepRequest;
-import dev.mesh.task.service.StepCommands;
-import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.usercode.Interceptors;
 import java.time.Duration;
 import java.time.Instant;

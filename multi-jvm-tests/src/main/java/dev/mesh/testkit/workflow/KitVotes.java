@@ -1,10 +1,8 @@
 package dev.mesh.testkit.workflow;
 
-import dev.mesh.decision.DecisionException;
-import dev.mesh.decision.Proposal;
-import dev.mesh.decision.Protocol;
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.decision.VoteBounds;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.PermanentFailure;
@@ -19,6 +17,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -72,12 +71,11 @@ final class KitVotes {
 
   /** Refuses what a mesh would refuse. */
   private static void check(Vote.Payload vote) {
-    try {
-      Proposal unused = Proposal.of(vote.question()).voters(vote.voters());
-    } catch (DecisionException e) {
-      throw new PermanentFailure("the vote cannot be held: " + e.getMessage());
+    Optional<String> flaw = VoteBounds.flawOfVoters(vote.voters());
+    if (flaw.isPresent()) {
+      throw new PermanentFailure("the vote cannot be held: " + flaw.get());
     }
-    long longest = Protocol.RAFT.longestVote().toMillis();
+    long longest = VoteBounds.LONGEST_VOTE.toMillis();
     if (vote.withinMillis() > longest) {
       throw new PermanentFailure(
           "the vote cannot be held: it takes %d ms; give 1 to %d"

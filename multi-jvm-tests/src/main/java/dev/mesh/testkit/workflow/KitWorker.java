@@ -10,7 +10,7 @@ import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
-import dev.mesh.task.service.StepCommands;
+import dev.mesh.task.ledger.StepCommands;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.HandledKinds;
 import java.util.ArrayDeque;

@@ -15,11 +15,11 @@ import dev.mesh.task.TaskResult;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
-import dev.mesh.task.actor.LedgerClient;
-import dev.mesh.task.builtin.WinnerKind;
-import dev.mesh.task.calls.TaskViews;
-import dev.mesh.task.service.Notification;
-import dev.mesh.task.service.TaskContents;
+import dev.mesh.task.ledger.LedgerRefusals;
+import dev.mesh.task.ledger.Notification;
+import dev.mesh.task.ledger.TaskContents;
+import dev.mesh.task.ledger.TaskViews;
+import dev.mesh.task.ledger.WinnerKind;
 import dev.mesh.task.usercode.Interceptors;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
@@ -254,7 +254,7 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
     worker.sendLingering();
     Answer answer = ledger.call(call);
     worker.stopIfRevoked();
-    return LedgerClient.accepted(answer);
+    return LedgerRefusals.accepted(answer);
   }
 
   private static void refuse(TasksException why) {

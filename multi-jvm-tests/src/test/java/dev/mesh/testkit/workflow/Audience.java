@@ -10,7 +10,7 @@ import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
-import dev.mesh.task.calls.ListCursor;
+import dev.mesh.task.ledger.ListCursor;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.testkit.workflow.Op.Verb;
 import dev.mesh.testkit.workflow.Story.Entered;

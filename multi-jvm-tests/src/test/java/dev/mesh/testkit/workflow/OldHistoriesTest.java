@@ -13,7 +13,7 @@ import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.DurableSteps;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
-import dev.mesh.task.service.TaskContents;
+import dev.mesh.task.ledger.TaskContents;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

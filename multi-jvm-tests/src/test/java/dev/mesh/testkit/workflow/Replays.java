@@ -2,7 +2,7 @@ package dev.mesh.testkit.workflow;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mesh.cli.task.StoredHistory;
+import dev.mesh.client.StoredHistory;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mesh.cli.task.StoredHistory;
+import dev.mesh.client.StoredHistory;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.json.runs.Claiming;
 import dev.mesh.task.steps.Pending;

@@ -1,6 +1,6 @@
 package dev.mesh.persistence.machine;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.store.StoreException;
 import dev.mesh.protocols.UnreadableCommandException;
 

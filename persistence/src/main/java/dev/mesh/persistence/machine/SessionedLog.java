@@ -1,6 +1,6 @@
 package dev.mesh.persistence.machine;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLog.Applied;
 import dev.mesh.persistence.ReplicatedLogException;

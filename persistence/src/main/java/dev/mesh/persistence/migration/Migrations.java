@@ -1,6 +1,6 @@
 package dev.mesh.persistence.migration;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.store.Batch;
 import dev.mesh.persistence.store.Migrator;
 import dev.mesh.persistence.store.Store;

@@ -1,6 +1,6 @@
 package dev.mesh.persistence.raftlog;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.store.Keyspace;
 import dev.mesh.persistence.store.StoreException;
 import dev.mesh.persistence.store.StoreReader;

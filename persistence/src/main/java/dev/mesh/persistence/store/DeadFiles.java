@@ -1,6 +1,6 @@
 package dev.mesh.persistence.store;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

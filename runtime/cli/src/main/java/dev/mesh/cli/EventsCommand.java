@@ -4,7 +4,7 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.EventStream;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.io.IOException;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;

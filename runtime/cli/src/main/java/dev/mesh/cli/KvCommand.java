@@ -6,7 +6,7 @@ import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.Table;
 import dev.mesh.client.RemoteMemory;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.Wire;
 import java.io.IOException;

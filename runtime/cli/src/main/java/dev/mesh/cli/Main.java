@@ -43,7 +43,7 @@ import dev.mesh.cli.task.TaskGroupCommand;
 import dev.mesh.cli.task.TasksCommand;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Release;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.DurationText;
 import java.io.PrintWriter;
 import java.time.Duration;

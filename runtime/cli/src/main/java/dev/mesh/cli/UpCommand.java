@@ -9,7 +9,7 @@ import dev.mesh.cli.node.MeshNode;
 import dev.mesh.cli.node.NodeException;
 import dev.mesh.cli.operations.PeerOptions;
 import dev.mesh.cli.start.ClassArchive;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.security.PeerKeys;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;

@@ -1,12 +1,12 @@
 package dev.mesh.backup;
 
 import dev.mesh.backup.CheckpointActor.Answer;
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.admin.GroupOperations;
 import dev.mesh.groups.admin.GroupOverview;
 import dev.mesh.groups.link.PeerActor;
 import dev.mesh.groups.link.PeerRefs;
 import dev.mesh.peer.state.PeerState;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLog;
 import dev.mesh.persistence.ReplicatedLogException;

@@ -1,9 +1,9 @@
 package dev.mesh.backup;
 
 import dev.mesh.backup.Manifest.StoreFile;
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.calls.ProposalHold;
 import dev.mesh.peer.state.PeerState;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.FileTrees;
 import dev.mesh.persistence.PrivateFiles;
 import dev.mesh.persistence.serialization.WireMessage;

@@ -1,12 +1,10 @@
 package dev.mesh.decision;
 
-import dev.mesh.protocols.Names;
+import dev.mesh.protocols.decision.VoteBounds;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * A question for voters. Immutable: each method returns a changed copy, or throws a {@link
@@ -32,14 +30,13 @@ public record Proposal(
     Protocol protocol) {
   public static final double DEFAULT_THRESHOLD = 0.67;
   public static final Duration DEFAULT_DURATION = Duration.ofMinutes(5);
-  public static final int MAX_VOTERS = 1_000;
-  private static final int MAX_NAME = 80;
+  public static final int MAX_VOTERS = VoteBounds.MAX_VOTERS;
 
   public Proposal {
     id.ifPresent(it -> checkName("id", it));
     type.ifPresent(it -> checkName("type", it));
     voters = List.copyOf(voters);
-    checkVoters(voters);
+    VoteBounds.flawOfVoters(voters).ifPresent(Proposal::refuse);
     if (!(threshold > 0 && threshold <= 1)) {
       throw DecisionException.invalid(
           "the threshold %s is out of range; give more than 0 and at most 1".formatted(threshold));
@@ -90,30 +87,16 @@ public record Proposal(
     return new Proposal(id, type, body, voters, threshold, deadline, value);
   }
 
-  private static void checkVoters(List<String> voters) {
-    if (voters.size() > MAX_VOTERS) {
-      throw DecisionException.invalid(
-          "%d voters are too many; name up to %d".formatted(voters.size(), MAX_VOTERS));
-    }
-    Set<String> seen = new HashSet<>();
-    for (String voter : voters) {
-      if (!seen.add(checkName("voter", voter))) {
-        throw DecisionException.invalid(
-            "the voter '%s' is named twice; name each voter once".formatted(voter));
-      }
-    }
-  }
-
   /**
    * Checks an id, a type or a voter's name. Returns {@code name} if it is valid, and throws
    * otherwise.
    */
   public static String checkName(String what, String name) {
-    if (!Names.isValid(name, MAX_NAME, "._-")) {
-      throw DecisionException.invalid(
-          "the %s '%.100s' is not 1 to %d letters, digits, '.', '_' or '-'"
-              .formatted(what, name, MAX_NAME));
-    }
+    VoteBounds.flawOfName(what, name).ifPresent(Proposal::refuse);
     return name;
+  }
+
+  private static void refuse(String flaw) {
+    throw DecisionException.invalid(flaw);
   }
 }

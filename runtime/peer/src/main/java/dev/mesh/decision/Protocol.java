@@ -1,6 +1,7 @@
 package dev.mesh.decision;
 
 import dev.mesh.protocols.decision.ByzantineDecisionTable;
+import dev.mesh.protocols.decision.VoteBounds;
 import java.time.Duration;
 import java.util.Locale;
 
@@ -9,13 +10,13 @@ public enum Protocol {
   /**
    * A Raft group orders the votes. It needs a majority, and the outcome is the same at every peer.
    */
-  RAFT(Duration.ofDays(30)),
+  RAFT(VoteBounds.LONGEST_VOTE),
 
   /**
    * A pBFT group orders the votes, and each voter signs its own vote. The outcome is the same at
    * all correct peers, even if f of the 3f + 1 replicas lie. Voters are names from the trust list.
    */
-  PBFT(Duration.ofDays(30)),
+  PBFT(VoteBounds.LONGEST_VOTE),
 
   /**
    * Votes spread as rumours, and each peer counts them. This needs neither a leader nor a majority.

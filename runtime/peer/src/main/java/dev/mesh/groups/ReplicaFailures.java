@@ -1,6 +1,6 @@
 package dev.mesh.groups;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.machine.RuleFaultException;
 import dev.mesh.protocols.UnreadableCommandException;
 import dev.mesh.protocols.directory.ReplicaStop;

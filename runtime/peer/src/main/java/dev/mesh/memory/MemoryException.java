@@ -1,7 +1,7 @@
 package dev.mesh.memory;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.lock.LockException;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.protocols.MeshException;
 import java.util.concurrent.CompletionException;

@@ -1,7 +1,7 @@
 package dev.mesh.memory;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.memory.MemoryException.Code;
-import dev.mesh.persistence.Failures;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

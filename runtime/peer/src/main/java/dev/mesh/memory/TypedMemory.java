@@ -2,9 +2,9 @@ package dev.mesh.memory;
 
 import dev.mesh.callbacks.Callbacks;
 import dev.mesh.client.MemoryUpdates;
+import dev.mesh.failures.Failures;
 import dev.mesh.json.JsonValues;
 import dev.mesh.json.MeshJson;
-import dev.mesh.persistence.Failures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,11 +1,11 @@
 package dev.mesh.operator;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.admin.GroupOperations;
 import dev.mesh.groups.admin.GroupOverview;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.protocols.OverlayActor;
 import dev.mesh.peer.state.PeerState;
-import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.ReplicaPlan;

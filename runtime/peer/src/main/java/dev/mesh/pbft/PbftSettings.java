@@ -1,9 +1,9 @@
 package dev.mesh.pbft;
 
 import com.typesafe.config.Config;
+import dev.mesh.failures.Failures;
 import dev.mesh.pbft.link.TrustList;
 import dev.mesh.persistence.CheckedConfig;
-import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.PeerId;
 import java.io.IOException;
 import java.nio.file.Files;

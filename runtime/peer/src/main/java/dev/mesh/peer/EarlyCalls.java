@@ -1,8 +1,8 @@
 package dev.mesh.peer;
 
 import dev.mesh.callbacks.Facade;
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.calls.CallsUnderWay;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.Task;

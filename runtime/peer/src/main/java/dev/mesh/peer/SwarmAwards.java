@@ -1,11 +1,11 @@
 package dev.mesh.peer;
 
 import dev.mesh.decision.service.AgentAwards;
+import dev.mesh.failures.Failures;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.TypedMemory;
 import dev.mesh.memory.service.MemoryService;
-import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.swarm.AssignedTasks;
 import dev.mesh.protocols.swarm.Roster;
 import dev.mesh.protocols.swarm.SwarmKeys;

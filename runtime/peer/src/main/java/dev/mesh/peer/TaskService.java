@@ -38,21 +38,20 @@ import dev.mesh.task.actor.TaskActors;
 import dev.mesh.task.builtin.AgreeKind;
 import dev.mesh.task.builtin.Builtins;
 import dev.mesh.task.builtin.NotifyKind;
-import dev.mesh.task.builtin.WinnerKind;
 import dev.mesh.task.calls.MeshTasks;
+import dev.mesh.task.ledger.InternalTasks;
+import dev.mesh.task.ledger.Notification;
+import dev.mesh.task.ledger.VerifiedTask;
+import dev.mesh.task.ledger.WinnerKind;
 import dev.mesh.task.service.AttemptCounts;
 import dev.mesh.task.service.Deadlock;
 import dev.mesh.task.service.ExecutionLog;
 import dev.mesh.task.service.Executions;
 import dev.mesh.task.service.Handlers;
-import dev.mesh.task.service.InternalTasks;
-import dev.mesh.task.service.Notification;
 import dev.mesh.task.service.Resources;
 import dev.mesh.task.service.SlotUse;
 import dev.mesh.task.service.Slots;
-import dev.mesh.task.service.StepCommands;
 import dev.mesh.task.service.TaskSettings;
-import dev.mesh.task.service.VerifiedTask;
 import io.opentelemetry.api.OpenTelemetry;
 import java.time.Duration;
 import java.util.HashMap;
@@ -137,7 +136,7 @@ final class TaskService {
             tasks.maxPayload(),
             tasks.executionLog().map(ExecutionLog::new),
             AttemptCounts.get(system),
-            StepCommands.of(tasks, () -> ledgers.orElseThrow().level()),
+            tasks.stepCommands(() -> ledgers.orElseThrow().level()),
             () -> started.orElseThrow(),
             system
                 .settings()

@@ -9,7 +9,7 @@ import dev.mesh.MeshOfOne;
 import dev.mesh.memory.TypedMemory;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskResult;
-import dev.mesh.task.service.InternalTasks;
+import dev.mesh.task.ledger.InternalTasks;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

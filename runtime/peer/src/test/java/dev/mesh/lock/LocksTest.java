@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.MeshOfOne;
+import dev.mesh.failures.Failures;
 import dev.mesh.lock.LockException.Code;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.WriteOptions;
-import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.locks.LockView;
 import dev.mesh.protocols.locks.Permits;
 import java.nio.file.Path;

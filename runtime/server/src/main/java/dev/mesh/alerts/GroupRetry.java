@@ -1,6 +1,6 @@
 package dev.mesh.alerts;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.caller.HandledFailures;
 import dev.mesh.protocols.tasks.caller.RetryOrder;

@@ -1,6 +1,7 @@
 package dev.mesh.http;
 
 import dev.mesh.client.operator.SealState;
+import dev.mesh.failures.Failures;
 import dev.mesh.http.access.Role;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
@@ -8,7 +9,6 @@ import dev.mesh.http.body.Response;
 import dev.mesh.http.route.Route;
 import dev.mesh.operator.Operator;
 import dev.mesh.operator.SealCalls;
-import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.Names;
 import dev.mesh.protocols.PeerId;

@@ -8,7 +8,7 @@ import dev.mesh.task.TaskPage;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.BriefReads;
-import dev.mesh.task.calls.ListCursor;
+import dev.mesh.task.ledger.ListCursor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package dev.mesh.http;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.http.access.Caller;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.Outlet;
@@ -8,7 +9,6 @@ import dev.mesh.http.body.ServerSentEvents;
 import dev.mesh.http.json.MemoryForms;
 import dev.mesh.memory.Change;
 import dev.mesh.persistence.Errors;
-import dev.mesh.persistence.Failures;
 import dev.mesh.wire.Wire;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;

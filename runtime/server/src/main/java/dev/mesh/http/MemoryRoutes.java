@@ -3,6 +3,7 @@ package dev.mesh.http;
 import static dev.mesh.http.route.Route.Trait.CONDITIONAL;
 
 import dev.mesh.client.RemoteMemory;
+import dev.mesh.failures.Failures;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.body.Response;
@@ -17,7 +18,6 @@ import dev.mesh.memory.Memory;
 import dev.mesh.memory.MemoryException;
 import dev.mesh.memory.MismatchException;
 import dev.mesh.memory.WriteOptions;
-import dev.mesh.persistence.Failures;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.JsonFields;
 import dev.mesh.wire.MemoryJson;

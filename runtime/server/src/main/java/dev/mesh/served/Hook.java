@@ -2,8 +2,8 @@ package dev.mesh.served;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.Config;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.CheckedConfig;
-import dev.mesh.persistence.Failures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package dev.mesh.served;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.failures.Failures;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.metrics.History;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.store.Store;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;

@@ -2,12 +2,12 @@ package dev.mesh.server;
 
 import com.typesafe.config.Config;
 import dev.mesh.Mesh;
+import dev.mesh.failures.Failures;
 import dev.mesh.http.HttpServer;
 import dev.mesh.http.HttpSettings;
 import dev.mesh.peer.EmbeddedServer;
 import dev.mesh.peer.GracefulStop;
 import dev.mesh.peer.Peer;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.store.StoreExtension;
 import dev.mesh.security.Exposure;
 import dev.mesh.served.Hooks;

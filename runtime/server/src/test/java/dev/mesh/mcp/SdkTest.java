@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import io.modelcontextprotocol.modern.JsonRpc;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;

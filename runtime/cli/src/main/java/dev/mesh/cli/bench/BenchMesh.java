@@ -12,7 +12,7 @@ import dev.mesh.cli.client.LocalMesh;
 import dev.mesh.cli.client.Pause;
 import dev.mesh.cli.security.KeyFolder;
 import dev.mesh.client.Credentials;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

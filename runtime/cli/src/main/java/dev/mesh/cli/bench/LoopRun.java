@@ -2,7 +2,7 @@ package dev.mesh.cli.bench;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.mesh.cli.client;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import dev.mesh.client.Credentials;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.operator.Health;
 import dev.mesh.client.operator.RemoteOperator;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.PrivateFiles;
 import java.io.IOException;
 import java.net.URI;

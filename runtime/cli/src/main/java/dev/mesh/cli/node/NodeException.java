@@ -1,7 +1,7 @@
 package dev.mesh.cli.node;
 
 import com.typesafe.config.Config;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.net.BindException;
 
 /** Thrown if a node cannot start or continue. The message names the value and the remedy. */

@@ -9,7 +9,7 @@ import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMemory;
 import dev.mesh.client.RemoteMesh;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.task.json.NewTask;
 import java.io.IOException;
 import java.io.InputStream;

@@ -6,7 +6,7 @@ import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.client.RawText;
 import dev.mesh.cli.client.TaskText;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.task.TaskStatus;
 import dev.mesh.task.TaskView;
 import java.io.BufferedInputStream;

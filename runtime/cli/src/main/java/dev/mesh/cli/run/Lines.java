@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_16;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.RawText;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;

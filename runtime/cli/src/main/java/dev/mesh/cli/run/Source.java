@@ -2,7 +2,7 @@ package dev.mesh.cli.run;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.RawText;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -2,7 +2,7 @@ package dev.mesh.cli.start;
 
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -3,7 +3,7 @@ package dev.mesh.cli.start;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

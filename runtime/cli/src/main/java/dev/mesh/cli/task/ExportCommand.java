@@ -8,7 +8,7 @@ import dev.mesh.cli.client.ExitCode;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.Page;
 import dev.mesh.client.TaskCalls;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.TaskSearch;

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.cli.client.CliException;
 import dev.mesh.cli.client.Console;
 import dev.mesh.cli.client.ExitCode;
+import dev.mesh.client.StoredHistory;
 import dev.mesh.client.TaskCalls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;

@@ -2,6 +2,7 @@ package dev.mesh.cli.task;
 
 import dev.mesh.cli.client.ClientOptions;
 import dev.mesh.client.ClientException;
+import dev.mesh.client.StoredHistory;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.TaskStatus;

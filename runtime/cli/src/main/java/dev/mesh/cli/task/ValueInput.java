@@ -1,7 +1,7 @@
 package dev.mesh.cli.task;
 
 import dev.mesh.cli.client.CliException;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.wire.JsonFields;

@@ -2,6 +2,7 @@ package dev.mesh.cli.task;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.cli.client.AnyValue;
+import dev.mesh.client.StoredHistory;
 import dev.mesh.client.TaskCalls;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.task.Task;

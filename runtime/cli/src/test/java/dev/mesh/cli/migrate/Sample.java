@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mesh.cli.client.ExitCode;
 import dev.mesh.cli.operations.RestoreCommand;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,8 +1,8 @@
 package dev.mesh.decision.service;
 
 import dev.mesh.decision.Decisions;
+import dev.mesh.failures.Failures;
 import dev.mesh.peer.state.PeerState;
-import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.Motion;
@@ -12,7 +12,7 @@ import dev.mesh.task.TaskStatus;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TypedHandler;
-import dev.mesh.task.service.InternalTasks;
+import dev.mesh.task.ledger.InternalTasks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.mesh.decision.service;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.decision.Decision;
 import dev.mesh.protocols.decision.DecisionCommand;
 import dev.mesh.task.TaskStatus;

@@ -2,10 +2,10 @@ package dev.mesh.groups.admin;
 
 import static dev.mesh.groups.calls.GroupChangeException.Reason.CONFLICT;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.admin.GroupOperations.Outcome;
 import dev.mesh.groups.calls.GroupAdmin;
 import dev.mesh.groups.calls.GroupChangeException;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.GroupId;
 import dev.mesh.protocols.PeerId;

@@ -1,8 +1,8 @@
 package dev.mesh.groups.admin;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.calls.GroupAdmin;
 import dev.mesh.libraries.RepeatedWarnings;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.machine.directory.DirectoryAnswer;
 import dev.mesh.persistence.machine.directory.DirectoryCommand;
 import dev.mesh.protocols.GroupId;

@@ -1,8 +1,8 @@
 package dev.mesh.lock.service;
 
 import dev.mesh.clock.MeshClock;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.Durations;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.locks.LockAnswer;
 import dev.mesh.protocols.locks.LockAnswer.Outcome;

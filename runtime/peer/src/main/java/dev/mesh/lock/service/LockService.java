@@ -1,13 +1,13 @@
 package dev.mesh.lock.service;
 
 import dev.mesh.client.lock.SessionClock;
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.link.Parent;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.LockException.Code;
 import dev.mesh.lock.LockFactory;
 import dev.mesh.lock.Locks;
 import dev.mesh.persistence.CheckedConfig;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.Stages;

@@ -1,11 +1,11 @@
 package dev.mesh.lock.service;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.lock.Election;
 import dev.mesh.lock.Lease;
 import dev.mesh.lock.LockFactory;
 import dev.mesh.lock.MeshLock;
 import dev.mesh.persistence.Durations;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.protocols.locks.Permits;
 import java.time.Duration;

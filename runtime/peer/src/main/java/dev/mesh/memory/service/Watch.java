@@ -1,11 +1,11 @@
 package dev.mesh.memory.service;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.calls.Watches;
 import dev.mesh.memory.Change;
 import dev.mesh.memory.Change.Kind;
 import dev.mesh.memory.KeyValue;
 import dev.mesh.memory.Memory;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.machine.memory.MemoryChange;
 import dev.mesh.persistence.machine.memory.MemoryQuery;

@@ -1,6 +1,6 @@
 package dev.mesh.pbft.link;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.pbft.message.PublicKeys;

@@ -1,7 +1,7 @@
 package dev.mesh.pbft.link;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.libraries.NettyLoops;
-import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;

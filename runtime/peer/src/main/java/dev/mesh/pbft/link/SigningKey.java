@@ -2,7 +2,7 @@ package dev.mesh.pbft.link;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.client.KeyFile;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.store.PeerIdentity;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreException;

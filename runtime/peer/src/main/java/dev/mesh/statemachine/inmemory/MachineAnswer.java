@@ -1,7 +1,7 @@
 package dev.mesh.statemachine.inmemory;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.Errors;
-import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.statemachine.ReplicatedMachine;

@@ -1,6 +1,6 @@
 package dev.mesh.statemachine.inmemory;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.ReplicatedLogException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

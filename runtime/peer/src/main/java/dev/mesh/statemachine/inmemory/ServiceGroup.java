@@ -1,7 +1,7 @@
 package dev.mesh.statemachine.inmemory;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.groups.calls.CommitSignals;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.OpenCalls;
 import dev.mesh.persistence.ReplicatedLogException;
 import dev.mesh.persistence.ReplicatedLogExtension;

@@ -7,13 +7,13 @@ import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.FeatureLevels;
 import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Answer.Refused;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
+import dev.mesh.task.ledger.LedgerRefusals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -179,7 +179,7 @@ public final class LedgerClient {
     return refusal.isPresent()
         ? CompletableFuture.failedStage(refusal.get())
         : open(ledger, make, Optional.of(wait.plus(ANSWER_TIMEOUT)))
-            .thenApply(LedgerClient::accepted);
+            .thenApply(LedgerRefusals::accepted);
   }
 
   /** Asks the leader of its ledger for a task, without the payload. */
@@ -191,24 +191,5 @@ public final class LedgerClient {
   /** Sends a {@link #call} to every ledger, and returns the answers by ledger number. */
   public CompletionStage<List<Answer>> callAll(Function<Long, Call> make) {
     return Stages.each(all(), ledger -> call(ledger, make, Duration.ZERO));
-  }
-
-  /** Returns the answer, or throws if it is a refusal. */
-  public static Answer accepted(Answer answer) {
-    if (answer instanceof Refused refused) {
-      throw exception(refused);
-    }
-    return answer;
-  }
-
-  public static TasksException exception(Refused refused) {
-    return switch (refused.reason()) {
-      case INVALID, NO_PREDECESSOR -> new InvalidTaskException(refused.message());
-      case NOT_FOUND -> new TasksException(Code.NOT_FOUND, refused.message());
-      case CONFLICT -> new TasksException(Code.CONFLICT, refused.message());
-      case GONE -> new TasksException(Code.GONE, refused.message());
-      case NO_ROOM -> new TasksException.NoRoom(refused.message());
-      case FULL, KEY_FULL, OVERTAKEN -> new TasksException(Code.TOO_MUCH, refused.message());
-    };
   }
 }

@@ -8,7 +8,7 @@ import dev.mesh.task.TaskContext;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.builtin.Verification.Look;
 import dev.mesh.task.builtin.Verification.Stage;
-import dev.mesh.task.service.VerifiedTask;
+import dev.mesh.task.ledger.VerifiedTask;
 import dev.mesh.task.steps.Cancelled;
 import dev.mesh.task.values.StoredValues;
 import java.security.SecureRandom;

@@ -2,7 +2,7 @@ package dev.mesh.task.builtin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

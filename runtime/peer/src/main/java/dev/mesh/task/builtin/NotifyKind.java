@@ -1,6 +1,6 @@
 package dev.mesh.task.builtin;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.raft.Input;
 import dev.mesh.protocols.tasks.workflows.Outcomes;
 import dev.mesh.task.InvalidTaskException;
@@ -8,7 +8,7 @@ import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TypedHandler;
-import dev.mesh.task.service.Notification;
+import dev.mesh.task.ledger.Notification;
 import dev.mesh.task.service.NotifySettings;
 import dev.mesh.task.telemetry.TraceHeaders;
 import java.net.URI;

@@ -1,9 +1,9 @@
 package dev.mesh.task.builtin;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.failures.Failures;
 import dev.mesh.memory.KeyValue;
 import dev.mesh.memory.Memory;
-import dev.mesh.persistence.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.task.PermanentFailure;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.mesh.task.builtin;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.FileTrees;
 import dev.mesh.protocols.Bytes;
 import java.io.IOException;

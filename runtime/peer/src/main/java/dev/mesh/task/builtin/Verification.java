@@ -9,7 +9,7 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
-import dev.mesh.task.service.VerifiedTask;
+import dev.mesh.task.ledger.VerifiedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;

@@ -1,13 +1,14 @@
 package dev.mesh.task.calls;
 
 import dev.mesh.clock.MeshClock;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.ledger.LedgerRefusals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -106,10 +107,10 @@ final class GroupCalls {
   private static TaskGroup sum(String name, List<Answer> answers) {
     return answers.stream()
         .filter(it -> !(it instanceof Answer.Refused no && no.reason() == Answer.Reason.NOT_FOUND))
-        .map(answer -> ((Answer.FoundGroup) LedgerClient.accepted(answer)).group())
+        .map(answer -> ((Answer.FoundGroup) LedgerRefusals.accepted(answer)).group())
         .map(it -> named(name, it))
         .reduce(GroupCalls::plus)
-        .orElseThrow(() -> LedgerClient.exception((Answer.Refused) answers.get(0)));
+        .orElseThrow(() -> LedgerRefusals.exception((Answer.Refused) answers.get(0)));
   }
 
   static TaskGroup named(String name, dev.mesh.protocols.tasks.ledger.TaskGroup it) {

@@ -1,10 +1,10 @@
 package dev.mesh.task.calls;
 
 import dev.mesh.clock.MeshClock;
+import dev.mesh.failures.Failures;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.service.KeptSession;
 import dev.mesh.lock.service.LockService;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
@@ -26,6 +26,9 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
+import dev.mesh.task.ledger.StepCommands;
+import dev.mesh.task.ledger.TaskContents;
+import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.ReportChecks;
 import dev.mesh.task.replay.host.RunOutput;
@@ -33,8 +36,6 @@ import dev.mesh.task.replay.host.RunTexts;
 import dev.mesh.task.replay.host.StepClaims;
 import dev.mesh.task.replay.host.StepRequest;
 import dev.mesh.task.schedule.rules.Run;
-import dev.mesh.task.service.StepCommands;
-import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.service.TaskSettings;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -73,7 +74,7 @@ final class MeshClaims implements StepClaims {
     this.values = values;
     this.sessions = sessions;
     this.settings = settings;
-    this.commands = StepCommands.of(settings, ledgers::level);
+    this.commands = settings.stepCommands(ledgers::level);
   }
 
   @Override

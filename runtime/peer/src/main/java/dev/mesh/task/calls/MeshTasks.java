@@ -33,6 +33,7 @@ import dev.mesh.task.calls.WatchedSubmissions.Watched;
 import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.replay.host.StepClaims;
 import dev.mesh.task.service.AwaitedTasks;
 import dev.mesh.task.service.Handlers;

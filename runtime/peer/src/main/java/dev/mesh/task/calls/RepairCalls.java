@@ -1,8 +1,7 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.Stages;
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
@@ -17,6 +16,8 @@ import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.ledger.ArgumentChecks;
+import dev.mesh.task.ledger.TaskViews;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,9 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads whole histories, and repairs tasks. A repair does exactly what a plan has shown. */
-public final class RepairCalls {
+final class RepairCalls {
   private static final Logger LOG = LoggerFactory.getLogger(RepairCalls.class);
-  private static final int MAX_TEXT = 500;
 
   /** How often a repair without a check is planned, while its task keeps changing. */
   private static final int MAX_PLANS = 5;
@@ -82,7 +82,7 @@ public final class RepairCalls {
   }
 
   CompletionStage<TaskRepair.Plan> plan(String id, TaskRepair repair) {
-    return plan(id, checked(repair, values.ledgers().level()))
+    return plan(id, ArgumentChecks.checked(repair, values.ledgers().level()))
         .thenApply(it -> TaskRepair.Plan.of(it, false));
   }
 
@@ -92,7 +92,7 @@ public final class RepairCalls {
   }
 
   CompletionStage<TaskRepair.Plan> repair(String id, TaskRepair wanted) {
-    Repair repair = checked(wanted, values.ledgers().level());
+    Repair repair = ArgumentChecks.checked(wanted, values.ledgers().level());
     // A changed plan for a signal or a deletion is about another signal or task.
     boolean mayReplan =
         repair.check() == 0
@@ -125,34 +125,5 @@ public final class RepairCalls {
 
   private static boolean isConflict(Throwable failure) {
     return Failures.unwrap(failure) instanceof TasksException it && it.code() == Code.CONFLICT;
-  }
-
-  /** Returns the ledger's form of a repair, or throws if the repair is invalid. */
-  public static Repair checked(TaskRepair repair, int level) {
-    checkText("entry", repair.entry());
-    checkText("reason", repair.reason());
-    if (repair.action() == TaskRepair.Action.DELETE && !repair.entry().isEmpty()) {
-      throw new InvalidTaskException(
-          "a deletion removes the whole task, and not the entry '%s'; leave the entry out"
-              .formatted(repair.entry()));
-    } else if (!repair.copy().isEmpty() && repair.action() != TaskRepair.Action.COPY) {
-      throw new InvalidTaskException(
-          "this repair makes no copy '%.220s'; ask for a copy, or leave its id out"
-              .formatted(repair.copy()));
-    } else if (!repair.copy().isEmpty()) {
-      Task.checkId(repair.copy());
-    }
-    // Below that level, no refusal can be forced.
-    return repair
-        .force(repair.isForced() && Behaviour.CAREFUL_REPAIRS.isAt(level))
-        .toLedger("an operator" + (repair.reason().isEmpty() ? "" : ": " + repair.reason()));
-  }
-
-  private static void checkText(String what, String text) {
-    if (text.length() > MAX_TEXT || !Bytes.utf8(text).asUtf8().equals(text)) {
-      throw new InvalidTaskException(
-          "the %s of the repair has %d characters; give it at most %d, and no half of a surrogate pair"
-              .formatted(what, text.length(), MAX_TEXT));
-    }
   }
 }

@@ -1,6 +1,6 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.messages.Answer;

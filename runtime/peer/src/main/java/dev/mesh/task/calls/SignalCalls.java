@@ -7,14 +7,15 @@ import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.spec.Trace;
-import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.json.TransactionWarning;
-import dev.mesh.task.service.TaskContents;
+import dev.mesh.task.ledger.ArgumentChecks;
+import dev.mesh.task.ledger.TaskContents;
+import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.service.TaskSettings;
 import dev.mesh.task.telemetry.TraceHeaders;
 import java.time.Duration;
@@ -26,7 +27,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Sends signals: plain ones, requests that get a reply, and those that start their task. */
-public final class SignalCalls {
+final class SignalCalls {
   private final LedgerClient ledgers;
   private final CallValues values;
   private final TaskSettings settings;
@@ -81,23 +82,7 @@ public final class SignalCalls {
             ledgers.ledgerOf(id),
             number -> new Call.GetReply(number, id, name, requestId, wait.toMillis()),
             wait)
-        .thenApply(answer -> replyIn(answer, requestId, compat));
-  }
-
-  /** Reads the answer to {@link Call.GetReply}; empty if the wait is over. */
-  public static Optional<Bytes> replyIn(Answer answer, String requestId, Compat compat) {
-    if (answer instanceof Answer.Value reply) {
-      return Optional.of(reply.bytes());
-    }
-    Answer.TaskView task = ((Answer.Found) answer).task();
-    if (task.record().hasFailed() && compat != Compat.RELEASE_04) {
-      throw new TasksException.NoReplyYet(
-          "task '%s' has failed before its reply, and may still reply after a retry; then repeat the request with the same id '%s'"
-              .formatted(task.record().id(), requestId));
-    } else if (task.phase().isEnd()) {
-      throw new TasksException.NoReply(task.record().id(), TaskViews.status(task.phase()));
-    }
-    return Optional.empty();
+        .thenApply(answer -> TaskViews.replyIn(answer, requestId, compat));
   }
 
   CompletionStage<Tasks.Submitted> signalOrStart(
@@ -121,7 +106,7 @@ public final class SignalCalls {
     TransactionWarning.check(task.kind());
     Optional<TasksException> refusal =
         refusal(name, value)
-            .or(() -> obstacleToStart(task))
+            .or(() -> ArgumentChecks.obstacleToStart(task))
             .or(() -> settings.refusal(task, ledgers.level()));
     if (refusal.isPresent()) {
       return CompletableFuture.failedStage(refusal.get());
@@ -132,20 +117,6 @@ public final class SignalCalls {
             "signals that start a task",
             () -> start(task, name, signalId, Bytes.wrap(value.clone()), isBrief))
         .thenApply(Answer.Found.class::cast);
-  }
-
-  public static Optional<TasksException> obstacleToStart(Task task) {
-    boolean isPlain =
-        task.relations().after().isEmpty()
-            && task.relations().notifyUrl().isEmpty()
-            && task.peer().agreement().isEmpty()
-            && task.metadata().turns().mode().isEmpty();
-    return isPlain
-        ? Optional.empty()
-        : Optional.of(
-            new InvalidTaskException(
-                "a signal cannot start task '%s', which has after, notify, agree, debounce or singleton; leave that out, or submit the task first"
-                    .formatted(task.id())));
   }
 
   private CompletionStage<Answer> start(

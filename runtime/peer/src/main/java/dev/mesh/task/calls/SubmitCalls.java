@@ -1,6 +1,6 @@
 package dev.mesh.task.calls;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.messages.Answer;
@@ -18,9 +18,11 @@ import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.calls.WatchedSubmissions.Watched;
 import dev.mesh.task.json.RefusedKeys;
 import dev.mesh.task.json.TransactionWarning;
+import dev.mesh.task.ledger.LedgerRefusals;
+import dev.mesh.task.ledger.Notification;
+import dev.mesh.task.ledger.TaskContents;
+import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.service.AwaitedTasks;
-import dev.mesh.task.service.Notification;
-import dev.mesh.task.service.TaskContents;
 import dev.mesh.task.service.TaskSettings;
 import dev.mesh.task.telemetry.TraceHeaders;
 import java.time.Duration;
@@ -278,7 +280,7 @@ final class SubmitCalls {
 
   /** Reads the answer to a submission, and throws if it is a refusal. */
   private static Submitted submitted(String id, String kind, Answer answer) {
-    return LedgerClient.accepted(answer) instanceof Answer.Found found
+    return LedgerRefusals.accepted(answer) instanceof Answer.Found found
         ? new Submitted(TaskViews.of(found.task(), false), found.existing())
         : new Submitted(TaskView.submitted(id, kind), false);
   }

@@ -21,6 +21,9 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.data.StreamItem;
+import dev.mesh.task.ledger.LedgerRefusals;
+import dev.mesh.task.ledger.ListCursor;
+import dev.mesh.task.ledger.TaskViews;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +96,7 @@ final class TaskReads {
             ledger,
             number -> new Call.Get(number, id, wait.toMillis(), withPayload),
             Optional.of(wait.plus(LedgerClient.ANSWER_TIMEOUT)))
-        .thenApply(it -> convert.apply((Answer.Found) LedgerClient.accepted(it), false));
+        .thenApply(it -> convert.apply((Answer.Found) LedgerRefusals.accepted(it), false));
   }
 
   /** Reads a task from the nearest replica. A task that the replica lacks may still exist. */
@@ -102,7 +105,7 @@ final class TaskReads {
         .handle(
             (answer, failure) -> {
               if (answer instanceof Answer.Refused it && it.reason() == Answer.Reason.GONE) {
-                throw LedgerClient.exception(it);
+                throw LedgerRefusals.exception(it);
               } else if (answer instanceof Answer.Found found) {
                 return found;
               }

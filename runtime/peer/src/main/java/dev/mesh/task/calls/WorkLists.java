@@ -10,6 +10,7 @@ import dev.mesh.task.TaskGroup;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.actor.LedgerClient;
 import dev.mesh.task.json.Answers;
+import dev.mesh.task.ledger.TaskViews;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package dev.mesh.task.service;
 
 import dev.mesh.clock.MeshClock;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;

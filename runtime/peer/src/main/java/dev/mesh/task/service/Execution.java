@@ -1,7 +1,7 @@
 package dev.mesh.task.service;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.lock.service.TakenLocks;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
@@ -16,6 +16,7 @@ import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.cache.Turn;
+import dev.mesh.task.ledger.TaskContents;
 import dev.mesh.task.replay.host.HistoryPage;
 import dev.mesh.task.replay.host.RunHost;
 import dev.mesh.task.replay.host.RunInput;

@@ -1,6 +1,6 @@
 package dev.mesh.task.service;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
@@ -18,6 +18,7 @@ import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.cache.ParkedRun;
 import dev.mesh.task.cache.RunCache;
+import dev.mesh.task.ledger.StepCommands;
 import dev.mesh.task.steps.Vote;
 import dev.mesh.task.transfer.StartWindow;
 import io.opentelemetry.api.OpenTelemetry;

@@ -12,11 +12,14 @@ import dev.mesh.task.HandlerThreads;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
+import dev.mesh.task.ledger.StepCommands;
+import dev.mesh.task.ledger.TaskContents;
 import dev.mesh.task.usercode.WorkerThreads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -166,5 +169,10 @@ public record TaskSettings(
 
   private static long backoff(CheckedConfig tasks, String key) {
     return tasks.duration(key, Duration.ofMillis(1), Duration.ofHours(1)).toMillis();
+  }
+
+  /** Returns a converter of reports that refuses the children which these settings forbid. */
+  public StepCommands stepCommands(IntSupplier level) {
+    return new StepCommands(task -> refusal(task, level.getAsInt()), level);
   }
 }

@@ -1,6 +1,6 @@
 package dev.mesh.task.values;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.task.TasksException;

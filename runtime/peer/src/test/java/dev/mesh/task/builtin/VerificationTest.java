@@ -12,7 +12,7 @@ import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.builtin.Verification.Look;
 import dev.mesh.task.builtin.Verification.Stage;
-import dev.mesh.task.service.VerifiedTask;
+import dev.mesh.task.ledger.VerifiedTask;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -23,6 +23,7 @@ import dev.mesh.task.data.RetentionRule;
 import dev.mesh.task.data.StreamItem;
 import dev.mesh.task.data.TaskHistory;
 import dev.mesh.task.data.TaskRepair;
+import dev.mesh.task.ledger.TaskViews;
 import dev.mesh.task.schedule.Schedule;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.workflow.Kind;

@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.spec.Predecessors;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.task.HandlerThreads;
+import dev.mesh.task.ledger.StepCommands;
 import dev.mesh.task.usercode.Interceptors;
 import io.opentelemetry.api.OpenTelemetry;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.mesh.mcp.tools;
 
+import dev.mesh.failures.Failures;
 import dev.mesh.http.api.Problem;
 import dev.mesh.lock.LockException;
 import dev.mesh.lock.Locks;
@@ -7,7 +8,6 @@ import dev.mesh.memory.Change;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Memory;
 import dev.mesh.memory.TypedMemory;
-import dev.mesh.persistence.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.swarm.AssignedTasks;
 import dev.mesh.protocols.swarm.Mailbox;

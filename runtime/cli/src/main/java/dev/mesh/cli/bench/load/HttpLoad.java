@@ -2,7 +2,7 @@ package dev.mesh.cli.bench.load;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

@@ -1,6 +1,6 @@
 package dev.mesh.task.schedule.service;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.serialization.WireMessage;
 import dev.mesh.protocols.Backoff;
 import java.time.Duration;

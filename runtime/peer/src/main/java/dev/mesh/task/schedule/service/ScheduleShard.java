@@ -1,7 +1,7 @@
 package dev.mesh.task.schedule.service;
 
 import dev.mesh.clock.MeshClock;
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.persistence.replicated.InternalJournal;
 import dev.mesh.task.schedule.rules.DueTimes;

@@ -1,6 +1,6 @@
 package dev.mesh.task.schedule.service;
 
-import dev.mesh.persistence.Failures;
+import dev.mesh.failures.Failures;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
 import dev.mesh.task.Tasks;

@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.ledger;
 
 import dev.mesh.task.Agreement;
 import dev.mesh.task.Relations;

@@ -1,4 +1,4 @@
-package dev.mesh.task.calls;
+package dev.mesh.task.ledger;
 
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.ListKey;

@@ -1,8 +1,9 @@
-package dev.mesh.task.calls;
+package dev.mesh.task.ledger;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
@@ -14,6 +15,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
 import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
@@ -25,9 +27,6 @@ import dev.mesh.task.TaskView;
 import dev.mesh.task.TaskView.Attempt;
 import dev.mesh.task.TaskView.Output;
 import dev.mesh.task.TasksException;
-import dev.mesh.task.actor.LedgerClient;
-import dev.mesh.task.service.TaskContents;
-import dev.mesh.task.service.VerifiedTask;
 import dev.mesh.wire.Wire;
 import java.time.Instant;
 import java.util.List;
@@ -41,7 +40,7 @@ public final class TaskViews {
     return TaskStatus.valueOf(phase.name());
   }
 
-  static Phase phase(TaskStatus status) {
+  public static Phase phase(TaskStatus status) {
     return Phase.valueOf(status.name());
   }
 
@@ -117,7 +116,7 @@ public final class TaskViews {
   }
 
   /** Returns the payload that the user has submitted; empty if the ledger has dropped it. */
-  static Optional<Bytes> payload(Answer.TaskView task) {
+  public static Optional<Bytes> payload(Answer.TaskView task) {
     TaskContent content = task.record().content();
     return Optional.of(content.payload())
         .filter(any -> content.hasPayload())
@@ -125,8 +124,8 @@ public final class TaskViews {
   }
 
   /** Returns the task in an answer, or throws if the answer is a refusal. */
-  static TaskView found(Answer answer) {
-    return of(((Answer.Found) LedgerClient.accepted(answer)).task(), true);
+  public static TaskView found(Answer answer) {
+    return of(((Answer.Found) LedgerRefusals.accepted(answer)).task(), true);
   }
 
   /** Returns the result of an ended task, or throws if it has none. */
@@ -156,6 +155,22 @@ public final class TaskViews {
               .formatted(task.id(), task.status().text(), name));
     }
     return task;
+  }
+
+  /** Reads the answer to {@link Call.GetReply}; empty if the wait is over. */
+  public static Optional<Bytes> replyIn(Answer answer, String requestId, Compat compat) {
+    if (answer instanceof Answer.Value reply) {
+      return Optional.of(reply.bytes());
+    }
+    Answer.TaskView task = ((Answer.Found) answer).task();
+    if (task.record().hasFailed() && compat != Compat.RELEASE_04) {
+      throw new TasksException.NoReplyYet(
+          "task '%s' has failed before its reply, and may still reply after a retry; then repeat the request with the same id '%s'"
+              .formatted(task.record().id(), requestId));
+    } else if (task.phase().isEnd()) {
+      throw new TasksException.NoReply(task.record().id(), status(task.phase()));
+    }
+    return Optional.empty();
   }
 
   private static Optional<String> whySuperseded(TaskRecord task) {

@@ -1,8 +1,5 @@
-package dev.mesh.cli.task;
+package dev.mesh.client;
 
-import dev.mesh.client.ClientException;
-import dev.mesh.client.TaskCalls;
-import dev.mesh.client.WorkflowCalls;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.EntryKind.Trait;
@@ -15,11 +12,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apiguardian.api.API;
 
 /** The whole history of a task, with references in place of its large values. */
+@API(status = API.Status.INTERNAL)
 public record StoredHistory(List<Entry> entries, int pages) {
 
-  static StoredHistory read(TaskCalls tasks, String id) {
+  public static StoredHistory read(TaskCalls tasks, String id) {
     List<Entry> entries = new ArrayList<>();
     int pages = 0;
     for (Optional<Integer> from = Optional.of(0); from.isPresent(); pages++) {
@@ -31,16 +30,16 @@ public record StoredHistory(List<Entry> entries, int pages) {
   }
 
   /** Returns what a read of a listed task yields; empty if the mesh has dropped the task since. */
-  static <T> Optional<T> unlessDropped(Supplier<T> read) {
+  public static <T> Optional<T> unlessDropped(Supplier<T> read) {
     return ClientException.unless("gone", () -> ClientException.unless("not-found", read))
         .flatMap(it -> it);
   }
 
-  boolean has(String name) {
+  public boolean has(String name) {
     return find(name).isPresent();
   }
 
-  Optional<Bytes> find(String name) {
+  public Optional<Bytes> find(String name) {
     return entries.stream()
         .filter(it -> it.name().equals(name))
         .map(Entry::value)
@@ -102,7 +101,7 @@ public record StoredHistory(List<Entry> entries, int pages) {
     return step.startsWith("mesh.");
   }
 
-  WaitNote note() {
+  public WaitNote note() {
     return WaitNote.fromBytes(find(EntryKind.NOTE.entry()).orElse(Bytes.EMPTY));
   }
 

@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.ledger;
 
 import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;

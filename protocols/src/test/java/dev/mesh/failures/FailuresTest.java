@@ -1,4 +1,4 @@
-package dev.mesh.persistence;
+package dev.mesh.failures;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;

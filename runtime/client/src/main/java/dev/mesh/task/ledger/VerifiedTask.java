@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.ledger;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;

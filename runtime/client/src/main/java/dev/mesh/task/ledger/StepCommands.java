@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.ledger;
 
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.StepCommand;
@@ -22,9 +22,6 @@ import java.util.function.IntSupplier;
  * @param level gives the feature level of the mesh
  */
 public record StepCommands(Function<Task, Optional<TasksException>> refusal, IntSupplier level) {
-  public static StepCommands of(TaskSettings settings, IntSupplier level) {
-    return new StepCommands(task -> settings.refusal(task, level.getAsInt()), level);
-  }
 
   public Result resultOf(String id, long token, RunOutput report) {
     return new Result(id, token, 0, report.outcome(), report.output(), of(id, report.requests()));

@@ -1,4 +1,4 @@
-package dev.mesh.persistence;
+package dev.mesh.failures;
 
 import java.io.UncheckedIOException;
 import java.net.ConnectException;

@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.ledger;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mesh.json.JsonValues;

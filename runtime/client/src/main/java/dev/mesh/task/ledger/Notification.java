@@ -1,4 +1,4 @@
-package dev.mesh.task.service;
+package dev.mesh.task.ledger;
 
 import dev.mesh.protocols.tasks.workflows.Outcomes;
 import dev.mesh.task.Task;

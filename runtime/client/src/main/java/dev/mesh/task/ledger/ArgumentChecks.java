@@ -1,0 +1,60 @@
+package dev.mesh.task.ledger;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.data.Repair;
+import dev.mesh.task.InvalidTaskException;
+import dev.mesh.task.Task;
+import dev.mesh.task.TasksException;
+import dev.mesh.task.data.TaskRepair;
+import java.util.Optional;
+
+/** Checks the arguments of signals and repairs before they reach a ledger. */
+public final class ArgumentChecks {
+  private static final int MAX_TEXT = 500;
+
+  private ArgumentChecks() {}
+
+  public static Optional<TasksException> obstacleToStart(Task task) {
+    boolean isPlain =
+        task.relations().after().isEmpty()
+            && task.relations().notifyUrl().isEmpty()
+            && task.peer().agreement().isEmpty()
+            && task.metadata().turns().mode().isEmpty();
+    return isPlain
+        ? Optional.empty()
+        : Optional.of(
+            new InvalidTaskException(
+                "a signal cannot start task '%s', which has after, notify, agree, debounce or singleton; leave that out, or submit the task first"
+                    .formatted(task.id())));
+  }
+
+  /** Returns the ledger's form of a repair, or throws if the repair is invalid. */
+  public static Repair checked(TaskRepair repair, int level) {
+    checkText("entry", repair.entry());
+    checkText("reason", repair.reason());
+    if (repair.action() == TaskRepair.Action.DELETE && !repair.entry().isEmpty()) {
+      throw new InvalidTaskException(
+          "a deletion removes the whole task, and not the entry '%s'; leave the entry out"
+              .formatted(repair.entry()));
+    } else if (!repair.copy().isEmpty() && repair.action() != TaskRepair.Action.COPY) {
+      throw new InvalidTaskException(
+          "this repair makes no copy '%.220s'; ask for a copy, or leave its id out"
+              .formatted(repair.copy()));
+    } else if (!repair.copy().isEmpty()) {
+      Task.checkId(repair.copy());
+    }
+    // Below that level, no refusal can be forced.
+    return repair
+        .force(repair.isForced() && Behaviour.CAREFUL_REPAIRS.isAt(level))
+        .toLedger("an operator" + (repair.reason().isEmpty() ? "" : ": " + repair.reason()));
+  }
+
+  private static void checkText(String what, String text) {
+    if (text.length() > MAX_TEXT || !Bytes.utf8(text).asUtf8().equals(text)) {
+      throw new InvalidTaskException(
+          "the %s of the repair has %d characters; give it at most %d, and no half of a surrogate pair"
+              .formatted(what, text.length(), MAX_TEXT));
+    }
+  }
+}
