@@ -14,11 +14,12 @@
     </license>
   </licenses>
 
-  <!-- Downward only: multi-jvm-tests -> cli -> server -> peer -> persistence -> protocols, peer -> client -> protocols, spring -> peer, and langchain4j -> client. -->
+  <!-- Downward only: multi-jvm-tests -> cli -> server -> peer -> persistence -> protocols, peer -> client -> protocols, spring -> peer, testkit -> client, and langchain4j -> client. -->
   <modules>
     <module>protocols</module>
     <module>persistence</module>
     <module>runtime/client</module>
+    <module>runtime/testkit</module>
     <module>runtime/peer</module>
     <module>runtime/server</module>
     <module>runtime/cli</module>
@@ -109,6 +110,7 @@
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-protocols</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mesh</groupId><artifactId>mesh-workflow-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-runtime</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mesh</groupId><artifactId>mesh-cli</artifactId><version>${project.version}</version></dependency>

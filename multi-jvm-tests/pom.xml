@@ -16,6 +16,7 @@
 
   <dependencies>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-cli</artifactId></dependency>
+    <dependency><groupId>dev.mesh</groupId><artifactId>mesh-workflow-testkit</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId></dependency>
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>

@@ -9,7 +9,7 @@
   <logger name="org.apache.pekko.remote.testconductor" level="WARN"/>
   <!-- Elections explain most failures. -->
   <logger name="dev.mesh.groups.RaftReplica" level="DEBUG"/>
-  <!-- The simulations fail thousands of steps on purpose. -->
+  <!-- The tests of the recipes fail steps on purpose. -->
   <logger name="dev.mesh.testkit.workflow.WorkflowKit" level="ERROR"/>
   <root level="INFO">
     <appender-ref ref="OUT"/>

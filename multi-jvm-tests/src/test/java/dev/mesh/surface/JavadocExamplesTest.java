@@ -38,7 +38,13 @@ class JavadocExamplesTest {
           "testkit/MeshTest",
           "testkit/workflow/WorkflowKit");
   private static final List<String> MODULES =
-      List.of("protocols", "persistence", "runtime/client", "runtime/peer", "multi-jvm-tests");
+      List.of(
+          "protocols",
+          "persistence",
+          "runtime/client",
+          "runtime/testkit",
+          "runtime/peer",
+          "multi-jvm-tests");
   private static final Pattern EXAMPLE =
       Pattern.compile(
           "^ \\* <pre>\\{@code$(.*?)^ \\* }</pre>$", Pattern.MULTILINE | Pattern.DOTALL);

@@ -37,7 +37,7 @@
     </dependency>
     <dependency>
       <groupId>dev.mesh</groupId>
-      <artifactId>mesh-testkit</artifactId>
+      <artifactId>mesh-workflow-testkit</artifactId>
       <version>${mesh.version}</version>
       <scope>test</scope>
     </dependency>

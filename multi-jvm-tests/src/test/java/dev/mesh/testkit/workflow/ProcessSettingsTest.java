@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.cli.Main;
 import dev.mesh.cli.client.Ports;
@@ -17,6 +18,7 @@ import dev.mesh.client.MemoryUpdates;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.RemoteMesh;
 import dev.mesh.client.worker.RemoteWorkflows;
+import dev.mesh.json.JsonValues;
 import dev.mesh.json.MeshJson;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.Compat;
@@ -31,6 +33,7 @@ import dev.mesh.workflow.Request;
 import dev.mesh.workflow.TaskHandle;
 import dev.mesh.workflow.Workflows;
 import java.io.IOException;
+import java.io.ObjectInputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.URI;
@@ -52,6 +55,14 @@ import org.slf4j.LoggerFactory;
  */
 class ProcessSettingsTest {
   @TempDir private Path folder;
+
+  private static String text(byte[] bytes) {
+    return Bytes.wrap(bytes).asUtf8();
+  }
+
+  private static void assertContains(String part, String text) {
+    assertTrue(text.contains(part), text);
+  }
 
   /** Runs a program, and returns the end of its log. */
   private String run(Class<?> main, String compat, String... options) {
@@ -121,7 +132,7 @@ class ProcessSettingsTest {
 
   private static String updateOfMemory() {
     byte[] stored = MeshJson.write(Map.of("name", "a", "pin", 1));
-    return KitFixture.text(MemoryUpdates.writeOver(stored, Name.class, new Name("b")));
+    return text(MemoryUpdates.writeOver(stored, Name.class, new Name("b")));
   }
 
   static final class Fields {
@@ -146,7 +157,7 @@ class ProcessSettingsTest {
       for (Executable it :
           List.<Executable>of(
               WorkflowKit::create, () -> RemoteMesh.at("http://127.0.0.1:" + Ports.free()))) {
-        KitFixture.assertContains(
+        assertContains(
             "MESH_COMPAT is '0.3'", assertThrows(IllegalArgumentException.class, it).getMessage());
       }
     }
@@ -158,9 +169,8 @@ class ProcessSettingsTest {
         Request.of("ask", String.class, String.class);
 
     public static void main(String[] arguments) throws Exception {
-      assertEquals("{\"name\":\"a\"}", KitFixture.text(MeshJson.write(new Login("a", "h"))));
-      assertEquals(
-          "{\"Name[name=a]\":1}", KitFixture.text(MeshJson.write(Map.of(new Name("a"), 1))));
+      assertEquals("{\"name\":\"a\"}", text(MeshJson.write(new Login("a", "h"))));
+      assertEquals("{\"Name[name=a]\":1}", text(MeshJson.write(Map.of(new Name("a"), 1))));
       assertEquals("{\"name\":\"b\"}", updateOfMemory());
       askInVain(WorkflowKit.create().workflows());
       Map<String, Object> settings =
@@ -220,20 +230,28 @@ class ProcessSettingsTest {
   static final class Filtered {
     static final class Plain extends Exception {}
 
+    static final class WithCode extends Exception {
+      private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
+        in.defaultReadObject();
+      }
+    }
+
+    /** Returns an entry that has only the form of release 0.3. */
+    static Bytes serialized(Exception failure) {
+      Bytes entry = FailureEntries.write(failure, it -> it, true);
+      return JsonValues.write(JsonValues.read(entry, ObjectNode.class).without("data"));
+    }
+
     public static void main(String[] arguments) {
       ClassLoader loader = Plain.class.getClassLoader();
       Bytes data = FailureEntries.write(new Plain(), it -> it);
       assertEquals(Plain.class, FailureEntries.read(data, loader).getClass());
       assertEquals(
-          "no",
-          FailureEntries.read(ChildFailuresTest.serialized(new IOException("no")), loader)
-              .getMessage());
+          "no", FailureEntries.read(serialized(new IOException("no")), loader).getMessage());
       Bytes withCode =
-          Bytes.utf8(
-              data.asUtf8()
-                  .replace(Plain.class.getName(), ChildFailuresTest.WithCode.class.getName()));
-      for (Bytes entry : List.of(ChildFailuresTest.serialized(new Plain()), withCode)) {
-        KitFixture.assertContains(
+          Bytes.utf8(data.asUtf8().replace(Plain.class.getName(), WithCode.class.getName()));
+      for (Bytes entry : List.of(serialized(new Plain()), withCode)) {
+        assertContains(
             "jdk.serialFilter rejects dev.mesh.testkit",
             assertThrows(UnreadableFailure.class, () -> FailureEntries.read(entry, loader))
                 .getMessage());

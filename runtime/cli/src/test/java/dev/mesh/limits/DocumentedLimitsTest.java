@@ -33,7 +33,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("lane2")
 class DocumentedLimitsTest {
   private static final List<String> MODULES =
-      List.of("multi-jvm-tests", "protocols", "runtime/client", "runtime/peer", "runtime/cli");
+      List.of(
+          "multi-jvm-tests",
+          "protocols",
+          "runtime/client",
+          "runtime/testkit",
+          "runtime/peer",
+          "runtime/cli");
 
   private final List<Row> rows = Row.readAll();
 

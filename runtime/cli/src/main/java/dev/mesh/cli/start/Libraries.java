@@ -35,6 +35,7 @@ record Libraries(Path home) {
           "server",
           "cli",
           "testkit",
+          "workflow-testkit",
           "langchain4j",
           "spring",
           "spring-boot-starter",
@@ -89,6 +90,7 @@ record Libraries(Path home) {
     return switch (module) {
       case "cli" -> locate(fileName("runtime", "jar"), "cli/target/" + name); // see assembly.xml
       case "testkit" -> locate("java/" + name, "../multi-jvm-tests/target/" + name);
+      case "workflow-testkit" -> locate("java/" + name, "testkit/target/" + name);
       case "langchain4j" -> locate("java/" + name, "langchain4j/target/" + name);
       case "spring" -> locate("java/" + name, "spring/target/" + name);
       case "spring-boot-starter" -> locate("java/" + name, "spring/peer/target/" + name);

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * accepts.
  */
 class HistorySuiteTest {
-  private static final Path SUITE = Path.of("../runtime/conformance/histories");
+  private static final Path SUITE = Path.of("../conformance/histories");
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int FILES = 30;
 

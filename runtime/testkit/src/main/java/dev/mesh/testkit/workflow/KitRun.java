@@ -30,13 +30,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Hosts one run of a handler. Parallel steps run one after the other, on the handler's thread. */
 final class KitRun implements RunHost {
-  private static final Logger LOG = LoggerFactory.getLogger(WorkflowKit.class);
-
   private final AwardedTask task;
   private final KitLedger ledger;
   private final StepCommands commands;
@@ -218,12 +214,12 @@ final class KitRun implements RunHost {
 
   @Override
   public void warn(String message) {
-    LOG.warn("Task '{}': {}", task.id(), message);
+    KitLog.warn("Task '%s': %s".formatted(task.id(), message));
   }
 
   @Override
   public void warn(String message, Throwable thrown) {
-    LOG.warn("Task '{}': {}", task.id(), message, thrown);
+    KitLog.warn("Task '%s': %s".formatted(task.id(), message), thrown);
   }
 
   @Override

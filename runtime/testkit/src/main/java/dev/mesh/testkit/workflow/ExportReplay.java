@@ -22,14 +22,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Replays a file of {@code mesh export}, one task at a time; see {@code runtime/docs/histories.md}.
  */
 final class ExportReplay {
-  private static final Logger LOG = LoggerFactory.getLogger(WorkflowKit.class);
   private static final int FORMAT = 1;
   private static final int MAX_NAMED = 1_000;
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -100,7 +97,7 @@ final class ExportReplay {
     int passed = tasks - unchecked.count;
     String report = "%d of %d tasks in '%s' have passed%s".formatted(passed, tasks, file, doubts);
     if (unchecked.count > 0) {
-      LOG.warn("{}", report);
+      KitLog.warn(report);
     }
     return new ReplayResult(passed, unchecked.count, report);
   }

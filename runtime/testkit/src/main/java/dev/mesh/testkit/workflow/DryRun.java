@@ -32,13 +32,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Hosts one run of an exported task. It stores nothing, and ends before the work of any step. */
 final class DryRun implements RunHost {
-  private static final Logger LOG = LoggerFactory.getLogger(WorkflowKit.class);
-
   /** The reason why a task would stop, or why the replay cannot know that. */
   record Finding(boolean stops, String why) {
     static Optional<Finding> stop(String why) {
@@ -304,7 +300,7 @@ final class DryRun implements RunHost {
 
   @Override
   public void warn(String message) {
-    LOG.warn("Task '{}': {}", claim.task().id(), message);
+    KitLog.warn("Task '%s': %s".formatted(claim.task().id(), message));
   }
 
   @Override
