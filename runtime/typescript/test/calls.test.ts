@@ -7,7 +7,7 @@ import { setImmediate as tick } from "node:timers/promises";
 import v8 from "node:v8";
 import pLimit from "p-limit";
 import { type ContextHandler, kind, type TaskContext } from "../src/index.js";
-import type { Report } from "../src/workflow/run.js";
+import type { Report } from "../src/replay/host/run.js";
 import { Ledger } from "./ledger.js";
 import { random, until } from "./peer.js";
 

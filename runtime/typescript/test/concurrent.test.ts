@@ -10,8 +10,8 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
+import { WaitingTasks } from "../src/replay/host/waiting-tasks.js";
 import { Cancelled, type Interceptor, kind, type Task } from "../src/workflow/index.js";
-import { WaitingTasks } from "../src/workflow/waiting-tasks.js";
 import { Ledger } from "./ledger.js";
 
 const LEAVES = ["step", "step", "step", "step", "child", "sleep", "signal", "within", "first", "both"] as const;

@@ -5,13 +5,13 @@ import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Client } from "../src/index.js";
+import { execute } from "../src/replay/execution.js";
+import type { Claimed, Run } from "../src/replay/host/run.js";
 import { Door } from "../src/testing/door.js";
 import { Ledger } from "../src/testing/ledger.js";
 import { Scheduler } from "../src/testing/scheduler.js";
 import { encode } from "../src/values/encoding.js";
 import { stringifyJson } from "../src/values/writer.js";
-import { execute } from "../src/workflow/execution.js";
-import type { Claimed, Run } from "../src/workflow/run.js";
 import { draw, picture } from "./drawn-values.js";
 
 /** Runs the workflow of a seed on the parts of the kit. Returns its last claim, and what that run has seen. */

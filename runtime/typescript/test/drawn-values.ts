@@ -11,8 +11,8 @@ import { inspect } from "node:util";
 import { Decimal } from "decimal.js";
 import { z } from "zod";
 import { type ContextHandler, kind, type Kind, signal, type Signal } from "../src/index.js";
-import { execute } from "../src/workflow/execution.js";
-import type { Claimed } from "../src/workflow/run.js";
+import { execute } from "../src/replay/execution.js";
+import type { Claimed } from "../src/replay/host/run.js";
 
 type Chance = (bound: number) => number;
 

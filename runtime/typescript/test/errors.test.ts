@@ -9,7 +9,7 @@ import { runInThisContext } from "node:vm";
 import { transformSync } from "esbuild";
 import * as v from "valibot";
 import { z } from "zod";
-import { freeze, thaw } from "../src/workflow/failures.js";
+import { freeze, thaw } from "../src/replay/history/failures.js";
 import { kind } from "../src/workflow/index.js";
 import type { ErrorClass } from "../src/workflow/kinds.js";
 import { Ledger } from "./ledger.js";

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { type ContextHandler, kind, PermanentFailure, signal } from "../src/index.js";
+import type { Claimed, End } from "../src/replay/host/run.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import type { Schema } from "../src/values/schema.js";
-import type { Claimed, End } from "../src/workflow/run.js";
 import { Ledger } from "./ledger.js";
 import { register } from "./recorded-workflows.js";
 

@@ -3,10 +3,10 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
+import type { Report } from "../src/replay/host/run.js";
 import { parseJson } from "../src/values/json.js";
 import { stringifyJson } from "../src/values/writer.js";
 import { bytes, ExactNumber, type Handler, kind, type Schema, type Task, TimedOut } from "../src/workflow/index.js";
-import type { Report } from "../src/workflow/run.js";
 import { Ledger } from "./ledger.js";
 
 class Declined extends Error {
@@ -94,7 +94,7 @@ test("an unhandled rejection ends the process only outside handlers and steps", 
   const ledger = new Ledger();
   assert.equal((await finish((task) => task.step("a", () => void Promise.reject(new Error("stray"))), ledger)).result, "");
   assert.match(ledger.warnings.join(), /unhandled rejection in step 'a'/);
-  const scope = new URL("../src/workflow/scope.js", import.meta.url).href;
+  const scope = new URL("../src/replay/host/scope.js", import.meta.url).href;
   const other = spawnSync(process.execPath, ["-e", `import("${scope}").then((it) => { it.watchRejections(); throw 6 * 7; })`]);
   assert.deepEqual([other.status, /reason "42"/.test(other.stderr.toString())], [1, true]);
 });

@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { execute } from "../src/workflow/execution.js";
-import { freeze, thaw } from "../src/workflow/failures.js";
+import { execute } from "../src/replay/execution.js";
+import { Started } from "../src/replay/flow/pending.js";
+import { freeze, thaw } from "../src/replay/history/failures.js";
+import type { End, Run, StepRequest, WireEntry } from "../src/replay/host/run.js";
 import { Cancelled, kind, NotCompleted, type Pending, PermanentFailure, type Request, type Task, TimedOut } from "../src/workflow/index.js";
-import { Started } from "../src/workflow/pending.js";
-import type { End, Run, StepRequest, WireEntry } from "../src/workflow/run.js";
 
 const SUITE = new URL("../../../conformance/histories/", import.meta.url);
 const PADDING = " ".repeat(262_144);

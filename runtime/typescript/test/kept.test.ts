@@ -5,11 +5,11 @@ import { describe, it, test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
 import pLimit from "p-limit";
 import { Client, type ContextHandler, type Interceptor, kind, type Task, Worker } from "../src/index.js";
+import { Leftovers } from "../src/release05/leftovers.js";
+import { deltaOf, HistoryCache, type RawHistory } from "../src/replay/host/history-cache.js";
+import { WaitingTasks } from "../src/replay/host/waiting-tasks.js";
 import { WorkflowKit } from "../src/testing/index.js";
 import { hasMovedOn } from "../src/worker/checks.js";
-import { deltaOf, HistoryCache, type RawHistory } from "../src/workflow/history-cache.js";
-import { Leftovers } from "../src/workflow/leftovers.js";
-import { WaitingTasks } from "../src/workflow/waiting-tasks.js";
 import { Ledger } from "./ledger.js";
 import { atPeer, direct, mockTimeouts, through, unique, until, url } from "./peer.js";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ContextHandler, type Kind, kind, type TaskContext, Worker } from "../src/index.js";
-import { withBatch } from "../src/worker/key-batch.js";
-import { execute } from "../src/workflow/execution.js";
-import type { Report } from "../src/workflow/run.js";
+import { execute } from "../src/replay/execution.js";
+import type { Report } from "../src/replay/host/run.js";
+import { withBatch } from "../src/replay/key-batch.js";
 import { atPeer, direct, mockTimeouts, unique } from "./peer.js";
 
 const counter = kind("counter", { onlyState: true, timeout: "1m" });

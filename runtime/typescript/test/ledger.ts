@@ -1,8 +1,8 @@
-import { execute } from "../src/workflow/execution.js";
+import { execute } from "../src/replay/execution.js";
+import type { Execution, Report, StepRequest, WireEntry } from "../src/replay/host/run.js";
+import type { WaitingTasks } from "../src/replay/host/waiting-tasks.js";
 import type { ContextHandler, Kind, TaskHeaders } from "../src/workflow/index.js";
 import { type Interceptor, Interceptors } from "../src/workflow/interceptors.js";
-import type { Execution, Report, StepRequest, WireEntry } from "../src/workflow/run.js";
-import type { WaitingTasks } from "../src/workflow/waiting-tasks.js";
 
 /** The history of one task, in which a test decides when each event happens. */
 export class Ledger {

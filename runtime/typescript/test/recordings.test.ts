@@ -5,9 +5,9 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Worker } from "../src/index.js";
+import { execute } from "../src/replay/execution.js";
+import type { Claimed, End, Run, StepRequest } from "../src/replay/host/run.js";
 import { WorkflowKit } from "../src/testing/index.js";
-import { execute } from "../src/workflow/execution.js";
-import type { Claimed, End, Run, StepRequest } from "../src/workflow/run.js";
 import { registerAll } from "./recorded-worker.js";
 
 const RECORDINGS = new URL("../../../conformance/recordings/", import.meta.url);

@@ -1,9 +1,9 @@
 /** Stores the answers of the callbacks that steer the SDK's loop, so that a replay takes the same way. */
 
-import { type Changes, checkChanges, type Roots, watch } from "./changes.js";
-import { mayBelongToRun, noteUse, readsStore } from "./closures.js";
 import { Ids } from "./ids.js";
 import type { Agent } from "./options.js";
+import { type Changes, checkChanges, type Roots, watch } from "./release05/changes.js";
+import { mayBelongToRun, noteUse, readsStore } from "./release05/closures.js";
 import { type Approval, type Callback, hasToolCall, type Settings, stepCountIs, type ToolCall } from "./sdk.js";
 
 /** Matches the source of a callback that seems to change a variable, as one that adds up a budget does. */

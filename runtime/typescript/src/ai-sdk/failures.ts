@@ -1,8 +1,8 @@
 /** Translates between the SDK's errors and the failures of steps. The SDK's own errors hold the whole request, so no step throws them. */
 
 import { Cancelled, MeshError, OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
-import type { Changes } from "./changes.js";
 import { Copy } from "./copies.js";
+import type { Changes } from "./release05/changes.js";
 import { APICallError, RetryError } from "./sdk.js";
 
 const PASSING_STATUSES = [408, 409, 429];

@@ -1,7 +1,7 @@
 /** Makes a tool's result storable. The tool has had its effect by then, so nothing here throws. */
 
-import type { Changes } from "./changes.js";
 import { Copy } from "./copies.js";
+import type { Changes } from "./release05/changes.js";
 
 const FOR_MODEL = "mesh.modelOutput";
 const CHANGES = "mesh.changes";

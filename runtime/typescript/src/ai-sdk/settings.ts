@@ -2,13 +2,13 @@
 
 import { PermanentFailure, type TaskContext } from "../index.js";
 import { Calls } from "./calls.js";
-import { placesIn } from "./changes.js";
 import { approvalsOf, decision, stopOf } from "./decisions.js";
 import { providerFailure } from "./failures.js";
 import type { Halt } from "./halts.js";
 import { Ids } from "./ids.js";
 import { durableModel } from "./model.js";
 import type { Agent, AgentOptions } from "./options.js";
+import { placesIn } from "./release05/changes.js";
 import { createDownload, type Download, type File, type Repair, type Settings } from "./sdk.js";
 import { durableTool } from "./tools.js";
 

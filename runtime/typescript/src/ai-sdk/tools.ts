@@ -1,12 +1,12 @@
 /** Runs each tool as a step or as handler code. */
 
 import { PermanentFailure, type StepContext, type StepOptions, type Task, type TaskContext, WrongVersion } from "../index.js";
-import { type Changes, checkChanges, lostChange, warnOfHidden, watch } from "./changes.js";
-import { mayBelongToRun, noteUse, readsStore } from "./closures.js";
 import { approvalOf, asHandlerCode } from "./decisions.js";
 import { changesIn, isForHandler, toolError, toolFailure } from "./failures.js";
 import { guardOnce, startsOnce } from "./once.js";
 import { type Agent, refusalOf } from "./options.js";
+import { type Changes, checkChanges, lostChange, warnOfHidden, watch } from "./release05/changes.js";
+import { mayBelongToRun, noteUse, readsStore } from "./release05/closures.js";
 import { pack, unpack, withChanges } from "./results.js";
 import type { Tool, ToolCall } from "./sdk.js";
 

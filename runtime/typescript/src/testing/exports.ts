@@ -4,12 +4,12 @@ import { AssertionError } from "node:assert";
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
+import { execute } from "../replay/execution.js";
+import { STACK_NOTE, stackOf } from "../replay/history/stacks.js";
+import type { Claimed, End, Run } from "../replay/host/run.js";
 import { type Data, dataOf } from "../values/data.js";
 import { InvalidValue } from "../values/errors.js";
 import type { Registered } from "../worker/remote-run.js";
-import { execute } from "../workflow/execution.js";
-import type { Claimed, End, Run } from "../workflow/run.js";
-import { STACK_NOTE, stackOf } from "../workflow/stacks.js";
 import { type Finding, PAYLOAD, UnreadValues } from "./unread.js";
 
 const FORMAT = 1;

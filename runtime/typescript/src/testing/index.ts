@@ -7,12 +7,12 @@
 
 import { apiOf } from "../client/client.js";
 import { Client, type Interceptor, Worker } from "../index.js";
+import { execute } from "../replay/execution.js";
+import type { Run } from "../replay/host/run.js";
 import { type Duration, millis } from "../values/durations.js";
 import { chosenCompat } from "../workflow/compat.js";
 import { outsideCaller } from "../workflow/contexts.js";
-import { execute } from "../workflow/execution.js";
 import { checkOptions } from "../workflow/kinds.js";
-import type { Run } from "../workflow/run.js";
 import { Door } from "./door.js";
 import { replayExport, type ReplayResult, type RunSettings } from "./exports.js";
 import { Ledger } from "./ledger.js";

@@ -1,9 +1,9 @@
 /** The rules of a ledger, in memory. They follow the Java packages in dev.mesh.protocols.tasks. */
 
 import { createHash } from "node:crypto";
+import type { End, StepRequest } from "../replay/host/run.js";
 import { type Data, dataOf, sizeOf, textOf } from "../values/data.js";
 import { millis } from "../values/durations.js";
-import type { End, StepRequest } from "../workflow/run.js";
 import { awaitedChildren, findDeadlock, keyHeldFor, stateCounts, WINNER_KIND, winnerFor } from "./keys.js";
 import { passSignalsOn } from "./next-tasks.js";
 import { BY_HANDLER, type Fields, MONTH_MILLIS, partOf, TaskRecord } from "./record.js";

@@ -1,10 +1,10 @@
 /** A task of the kit: its fields, its history and its stream. */
 
+import type { Claimed, WireEntry } from "../replay/host/run.js";
 import { type Data, dataOf, field, textOf } from "../values/data.js";
 import { type Duration, millis } from "../values/durations.js";
 import { messageOf } from "../values/errors.js";
 import { checkHeaders, type TaskHeaders } from "../workflow/headers.js";
-import type { Claimed, WireEntry } from "../workflow/run.js";
 import { check, checkModelled, checkName, Refusal } from "./refusals.js";
 
 export const MONTH_MILLIS = millis("30d");

@@ -1,8 +1,8 @@
 /** Finds code that would not survive a crash. */
 
 import { fail } from "node:assert";
-import { unknownOutcome } from "../workflow/failures.js";
-import type { End, StepRequest } from "../workflow/run.js";
+import { unknownOutcome } from "../replay/history/failures.js";
+import type { End, StepRequest } from "../replay/host/run.js";
 import { BY_HANDLER, partOf, type TaskRecord } from "./record.js";
 
 const EVENT = /^(signal|sleep|timer|retry|child|ended):/;

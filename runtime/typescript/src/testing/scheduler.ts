@@ -2,10 +2,10 @@
 
 import { fail } from "node:assert";
 import { AsyncLocalStorage } from "node:async_hooks";
+import { nextLoop } from "../replay/flow/turns.js";
+import type { End, Execution, Run, StepRequest } from "../replay/host/run.js";
 import { field } from "../values/data.js";
 import { outsideCaller } from "../workflow/contexts.js";
-import type { End, Execution, Run, StepRequest } from "../workflow/run.js";
-import { nextLoop } from "../workflow/turns.js";
 import type { Ledger } from "./ledger.js";
 import type { TaskRecord } from "./record.js";
 import { NotModelled, Refusal } from "./refusals.js";

@@ -5,13 +5,13 @@
  * doubts.ts says where that is uncertain.
  */
 
+import type { Doubt } from "../release05/doubts.js";
+import { Merger } from "../release05/merger.js";
 import { type Data, textOf } from "./data.js";
 import { type Difference, differences, isSameJson } from "./differences.js";
-import type { Doubt } from "./doubts.js";
 import { encode, hasValuesOf04, parse, reportLosses, type Rules, validate } from "./encoding.js";
 import { InvalidValue } from "./errors.js";
 import { placeOf } from "./losses.js";
-import { Merger } from "./merger.js";
 import { Origins, type Trace } from "./origins.js";
 import { fieldsOf, type Part, partOf, partsIn, withFields, withoutFields } from "./parts.js";
 import { bytes, type Schema } from "./schema.js";

@@ -3,9 +3,9 @@
 import type { TaskView } from "../client/views.js";
 import { type Api, BRIEFLY } from "../http/api.js";
 import { pause } from "../http/peers.js";
+import type { Claimed } from "../replay/host/run.js";
+import type { WaitingTasks } from "../replay/host/waiting-tasks.js";
 import { Cancelled } from "../workflow/errors.js";
-import type { Claimed } from "../workflow/run.js";
-import type { WaitingTasks } from "../workflow/waiting-tasks.js";
 
 /** So many of the longest ids fit into the URL of a request. */
 export const IDS_PER_REQUEST = 30;

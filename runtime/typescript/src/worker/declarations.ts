@@ -1,10 +1,10 @@
 import type { Api } from "../http/api.js";
 import { route } from "../http/routes.js";
 import type { Call } from "../http/transport.js";
+import type { Claimed } from "../replay/host/run.js";
 import { durationText } from "../values/durations.js";
 import { isNewToLog } from "../values/losses.js";
 import type { Compat } from "../workflow/compat.js";
-import type { Claimed } from "../workflow/run.js";
 import type { Registered } from "./remote-run.js";
 
 const DECLARE_AGAIN_MILLIS = 60_000;

@@ -1,5 +1,5 @@
 import type { Api } from "../http/api.js";
-import { WaitingTasks } from "../workflow/waiting-tasks.js";
+import { WaitingTasks } from "../replay/host/waiting-tasks.js";
 import { watchParked } from "./checks.js";
 import { Claims, type Settings } from "./claims.js";
 import type { Registered } from "./remote-run.js";

@@ -4,18 +4,18 @@ import { type Api, BRIEFLY } from "../http/api.js";
 import { pause } from "../http/peers.js";
 import { route } from "../http/routes.js";
 import { hasCode } from "../http/transport.js";
+import { execute } from "../replay/execution.js";
+import { CACHED } from "../replay/host/history-cache.js";
+import type { Claimed, Execution, HistoryPage, Report, Run, StepRequest } from "../replay/host/run.js";
+import type { WaitingTasks } from "../replay/host/waiting-tasks.js";
+import { BATCH, type Head, withBatch } from "../replay/key-batch.js";
 import type { Session } from "../session/session.js";
 import { messageOf } from "../values/errors.js";
 import { outsideCaller } from "../workflow/contexts.js";
 import { describe, MeshError } from "../workflow/errors.js";
-import { execute } from "../workflow/execution.js";
-import { CACHED } from "../workflow/history-cache.js";
 import type { Interceptors } from "../workflow/interceptors.js";
 import type { Kind } from "../workflow/kinds.js";
-import type { Claimed, Execution, HistoryPage, Report, Run, StepRequest } from "../workflow/run.js";
 import type { Handler } from "../workflow/task.js";
-import type { WaitingTasks } from "../workflow/waiting-tasks.js";
-import { BATCH, type Head, withBatch } from "./key-batch.js";
 import type { Reports } from "./reports.js";
 
 /** The tries of an upload, a second apart, while the kind's share of the disk is full. */

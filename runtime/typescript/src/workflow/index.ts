@@ -9,5 +9,5 @@ export type { TaskHeaders } from "./headers.js";
 export type { Interceptor, RunningTask, RunOutcome, StartChanges, StartingTask } from "./interceptors.js";
 export { type Backoff, kind, type Kind, type KindOptions, signal, type Signal } from "./kinds.js";
 export type { Limit, TaskOptions } from "./options.js";
-export { refuseInTask } from "./scope.js";
+export { refuseInTask } from "../replay/host/scope.js";
 export type * from "./task.js";

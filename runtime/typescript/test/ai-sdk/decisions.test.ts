@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { generateText, hasToolCall, isLoopFinished, isStepCount, streamText, tool, ToolLoopAgent, type ToolSet } from "ai";
-import { mayBelongToRun } from "../../src/ai-sdk/closures.js";
 import { asStep, durable, inHandler } from "../../src/ai-sdk/index.js";
+import { mayBelongToRun } from "../../src/ai-sdk/release05/closures.js";
 import type { ContextHandler } from "../../src/index.js";
 import { inputSchema, limit, resultOf, start } from "./kit.js";
 import { provider, resultsIn, type Script, turnOf } from "./provider.js";

@@ -1,0 +1,80 @@
+import { Cancelled } from "../../workflow/errors.js";
+import type { History } from "../history/history.js";
+import { NextSignal, type Source } from "../history/sources.js";
+import type { Host } from "../host/host.js";
+import type { Steps } from "./steps.js";
+
+const MESSAGE = "the task was cancelled, or has expired";
+/** A handler that catches so many cancels in one run does so in a loop without end. */
+const MAX_REPEATS = 100_000;
+
+/** Decides which calls of a clean-up throw Cancelled. See "Cancels" in docs/histories.md. */
+export class Cancellation {
+  /** Whether the call at hand was made inside `uncancellable`. */
+  isShielded = false;
+  /** Whether the handler has got the cancel. */
+  isSeen = false;
+  /** Whether the handler has started anything since, as a compensation does. */
+  hasStartedSince = false;
+  private repeats = 0;
+
+  constructor(private readonly host: Host, private readonly history: History, private readonly steps: Steps) {}
+
+  get isPending(): boolean {
+    return !this.isSeen && this.history.has("cancel:");
+  }
+
+  get isDue(): boolean {
+    return !this.isShielded && this.isPending;
+  }
+
+  get isSticking(): boolean {
+    return this.isSeen && this.history.has("cancelled:sticky");
+  }
+
+  /** Throws the cancel from a new call, if it is due. */
+  deliver(call: string): void {
+    if (!this.isDue) return;
+    this.history.store("cancelled:", call);
+    if (!this.host.run.cancelsOnce) this.history.store("cancelled:sticky");
+    throw this.cancel();
+  }
+
+  /** Returns whether an earlier run has got the cancel from this call. */
+  hasHit(call: string): boolean {
+    return this.isDue && this.history.text("cancelled:") === call;
+  }
+
+  replay(call: string): void {
+    if (!this.hasHit(call)) return;
+    this.history.meetCall("cancelled:");
+    this.history.meetCall("cancelled:sticky");
+    throw this.cancel();
+  }
+
+  /** Ends the steps that were started before the cancel, and returns the error. */
+  cancel(): Cancelled {
+    this.isSeen = true;
+    const error = new Cancelled(MESSAGE);
+    for (const step of this.steps.all) {
+      if (step.plan.isShielded || this.steps.running.has(step) || this.steps.isSettled(step)) continue;
+      if (step.plan.isAtMostOnce && step.failure) continue; // the clean-up must learn that this step has started
+      this.steps.giveUp(step);
+      step.failure = { position: this.history.position("cancel:"), error, frozen: "" };
+    }
+    return error;
+  }
+
+  checkMayStart(): void {
+    if (this.isShielded || !this.isSticking) return void (this.hasStartedSince = this.isSeen);
+    if (++this.repeats <= MAX_REPEATS) throw new Cancelled(MESSAGE);
+    throw this.host.refuse(`the handler has caught its cancel ${MAX_REPEATS} times, and goes on; let Cancelled leave the loop`);
+  }
+
+  /** Lets a clean-up ask only for outcomes from before the cancel, such as a booking. */
+  mayAwait(source: Source): boolean {
+    if (this.isShielded || !this.isSticking || source.isKnown) return true;
+    const positions = ["", "failed:", "ended:"].map((it) => this.history.position(it + source.entry));
+    return !(source instanceof NextSignal) && positions.some((it) => it >= 0 && it < this.history.position("cancel:"));
+  }
+}

@@ -1,0 +1,269 @@
+import { Names } from "../../release05/names.js";
+import { type Data, field, sizeOf } from "../../values/data.js";
+import { soon, type Soon } from "../../values/encoding.js";
+import { NotCompleted, PermanentFailure, WrongVersion } from "../../workflow/errors.js";
+import type { Kind } from "../../workflow/kinds.js";
+import { taskFields, type TaskOptions } from "../../workflow/options.js";
+import { thaw } from "../history/failures.js";
+import { HandlerValues } from "../history/handler-values.js";
+import { History, OLD_WAY } from "../history/history.js";
+import { type Failure, NextSignal, Source, Step } from "../history/sources.js";
+import { unsent } from "../history/unsent-requests.js";
+import type { Host } from "../host/host.js";
+import type { StepRequest } from "../host/run.js";
+import { scopes } from "../host/scope.js";
+import { Cancellation } from "./cancellation.js";
+import { Interception } from "./interception.js";
+import { Steps } from "./steps.js";
+
+export const VOTE = "mesh.vote";
+/** The built-in kind that waits for another task, and ends as that task does. */
+export const WINNER = "mesh.winner";
+
+/** Spares the new table that `clear` allocates even for an empty collection. */
+function clear(collection: Map<string, unknown> | Set<string>): void {
+  if (collection.size > 0) collection.clear();
+}
+
+/**
+ * The law of a history: a handler sees what it has seen before, and does something new only when it has come across
+ * everything that it has done before. `beginNew` is that border. A `call` names a call in the same way in every run.
+ */
+export class Flow {
+  readonly history: History;
+  readonly values: HandlerValues;
+  readonly names: Names;
+  readonly steps: Steps;
+  readonly cancels: Cancellation;
+  readonly interception: Interception | undefined;
+  readonly signalsTaken = new Map<string, number>();
+  /** The entries of taken signals and of turns, which are stored as soon as the handler goes on. */
+  readonly marks = new Map<string, string>();
+  /** The failures that every later run gets, too. */
+  readonly stored = new Map<string, Error>();
+  /** The source of each failure that the handler has got. */
+  readonly failedSources = new Map<unknown, Source>();
+  /** Thrown by the latest wait. */
+  mismatch: WrongVersion | undefined;
+  /** The note of the latest wait for signals that has timed out. */
+  lapsed: string[] = [];
+  private readonly caught = new Map<string, Failure>();
+  private readonly replies = new Set<string>();
+  private readonly versions = new Map<string, boolean>();
+
+  constructor(readonly host: Host, readonly kind: Kind) {
+    this.history = new History(host);
+    this.values = new HandlerValues(host, this.history, kind);
+    this.names = new Names(host, this.history, this.values.warnings);
+    this.steps = new Steps(host, this.history, kind, this.values);
+    this.cancels = new Cancellation(host, this.history, this.steps);
+    this.interception = host.run.interceptors && new Interception(host.run.interceptors, host, this.history);
+  }
+
+  startTimer(name: string, timerMillis: number): Source {
+    if (this.isNew(name)) this.history.add(unsent(`start:${name}`, { name, timerMillis }));
+    return new Source(name);
+  }
+
+  startUnnamedTimer(prefix: string, timerMillis: number): Source {
+    this.names.countWait();
+    const name = this.names.unnamed(prefix);
+    const isAfterNewSignal = [...this.marks.keys()].some((it) => it.startsWith("taken:"));
+    const isLate = this.history.isLateTimer(name, isAfterNewSignal);
+    return Object.assign(this.startTimer(name, timerMillis), { isLate });
+  }
+
+  /** Stops the run if a timer without a name has taken the place of one that the code has lost. */
+  checkPlace(timer: Source): void {
+    if (!timer.isLate || !this.history.isAtEnd) return;
+    throw this.host.wrongVersion(
+      `the handler asks for '${timer.entry}' at a later point than an earlier run did;` +
+        " keep each sleep and time-out for older tasks (task.version tells them apart), and retry this task",
+    );
+  }
+
+  startChild(name: string, kind: string, options: TaskOptions, payload: () => Soon<Data>, isDetached: boolean): void {
+    const fields = taskFields(options);
+    if (!this.isNew(name)) {
+      const [id, check] = this.history.text(`start:${name}`).split(" ");
+      if (check === kind) return;
+      throw this.host.wrongVersion(
+        `the handler asks for a task of kind '${kind}' as '${name}', but an earlier run has started` +
+          ` task '${id}' there, with the kind '${check}'; ${OLD_WAY}`,
+      );
+    }
+    if (Object.keys(fields["tags"] ?? {}).length > 0) this.host.requireNotes(`'${name}' has tags`);
+    this.checkHeaders(name, fields);
+    const detached = isDetached || this.cancels.isShielded;
+    const request = (it: Data, all = fields): StepRequest => ({ name, task: { ...all, kind, ...field("payload", it) }, check: kind, detached });
+    const data = this.host.upload(`the payload of '${name}'`, payload());
+    const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
+    if (this.cancels.isShielded) this.history.markUncancellable(name);
+    const interception = kind === VOTE || kind === WINNER ? undefined : this.interception;
+    const changed = interception?.child(name, kind, options, (it) => this.checkHeaders(name, { ...fields, tracestate: undefined, ...taskFields(it) }));
+    if (!changed) return this.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
+    // The request keeps its place while the interceptors work.
+    this.history.add(scopes.run(undefined, () => unsent(`start:${name}`, Promise.all([data, changed]).then((it) => request(...it)), size)));
+  }
+
+  /** Returns the fields of a child, unless the mesh would drop its headers. */
+  private checkHeaders(name: string, fields: Record<string, unknown>): Record<string, unknown> {
+    if (this.host.isAtLevel3 || !("taskHeaders" in fields)) return fields;
+    throw new PermanentFailure(`'${name}' has headers, for which all peers need release 0.5; finish the upgrade, and retry this task`);
+  }
+
+  async childId(name: string): Promise<string> {
+    if (!this.history.text(`start:${name}`)) {
+      await this.history.flush();
+      await this.history.refresh();
+    }
+    return this.history.text(`start:${name}`).replace(/ .*/, "");
+  }
+
+  /** Returns whether no earlier run has started a timer or a child, so that this run must. */
+  private isNew(entry: string): boolean {
+    const start = `start:${entry}`;
+    this.cancels.checkMayStart();
+    this.cancels.replay(start);
+    this.history.meet(entry);
+    this.history.meetCall(start);
+    if (this.history.has(start) || this.history.has(entry)) return false;
+    this.beginNew(start);
+    return true;
+  }
+
+  version(mark: string): boolean {
+    const { history } = this;
+    if (!this.versions.has(mark)) {
+      this.cancels.replay(mark);
+      history.meetCall(mark);
+      if (!history.has(mark) && history.isAtEnd) {
+        this.beginNew(mark);
+        history.store(mark);
+      }
+      this.versions.set(mark, history.has(mark));
+    }
+    return this.versions.get(mark) === true;
+  }
+
+  /** Returns whether a reply is new, so that the caller has to store it. */
+  beginReply(signal: string): boolean {
+    const entry = `reply:${signal}`;
+    this.host.requireNotes(`the handler replies to '${signal}'`);
+    if (this.replies.has(entry)) throw this.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
+    this.cancels.replay(entry);
+    this.history.meet(entry);
+    const isNew = !this.history.has(entry);
+    if (isNew) {
+      this.beginNew(entry);
+      this.history.addState(); // the caller may read it right after the reply
+    }
+    this.replies.add(entry);
+    return isNew;
+  }
+
+  beginNew(call: string): void {
+    this.checkReplayed(`asks for '${call.replace(/^start:/, "")}'`);
+    this.values.defaults.markNote();
+    clear(this.history.waitAhead);
+    this.cancels.deliver(call);
+  }
+
+  /** Stops the run unless it has met the whole history. Then stores what it has seen. */
+  checkReplayed(what: string): void {
+    const { history } = this;
+    if (!history.isReplayed) throw this.host.wrongVersion(history.leftOut(what));
+    history.addTags();
+    this.names.store();
+    this.values.defaults.store();
+    for (const [name, failure] of this.caught) {
+      history.store(`failed:${name}`, failure.frozen);
+      this.stored.set(name, failure.error);
+    }
+    clear(this.caught);
+    this.steps.storeUnseenFailures();
+    for (const [mark, value] of this.marks) history.store(mark, value);
+    clear(this.marks);
+  }
+
+  /** Gives a signal its number. The history gets the mark when the handler goes on. */
+  take(source: Source): void {
+    if (!(source instanceof NextSignal) || source.number > 0) return;
+    source.number = (this.signalsTaken.get(source.signal) ?? 0) + 1;
+    this.signalsTaken.set(source.signal, source.number);
+    const mark = `taken:${source.entry}`;
+    this.names.follow(`signal:${source.signal}`, this.history.has(mark));
+    this.history.meetMark(source.signal, mark);
+    if (this.history.has(mark)) return;
+    // Release 0.2 had no marks, and only first signals.
+    if (source.number > 1 && !this.history.isReplayed) throw this.host.wrongVersion(this.history.leftOut(`asks for '${source.entry}'`));
+    this.marks.set(mark, "");
+  }
+
+  /** Returns the position of an outcome in the history; Infinity if there is none yet. */
+  position(source: Source): number {
+    const { history } = this;
+    const failed = history.entries.get(source.failedEntry);
+    if (failed) return failed.position;
+    const found = history.entries.get(source.entry)?.position ?? Infinity;
+    // The cancel has caused the ends of the children that follow it.
+    if (this.cancels.isDue) return source instanceof Step || found < history.position("cancel:") ? found : Infinity;
+    if (found < Infinity) return found;
+    if (source instanceof Step) return source.failure?.position ?? Infinity;
+    const ended = history.entries.get(`ended:${source.entry}`);
+    return ended?.value ? ended.position : Infinity;
+  }
+
+  /** Returns the failure of an outcome, and notes that the handler sees it. */
+  failureOf(source: Source): Error | undefined {
+    const error = this.errorOf(source);
+    if (error) this.failedSources.set(error, source);
+    return error;
+  }
+
+  private errorOf(source: Source): Error | undefined {
+    const { history } = this;
+    const name = source.entry;
+    source.isKnown = true;
+    if (source instanceof Step) source.isSeen = true;
+    if (history.has(source.failedEntry)) {
+      if (!this.stored.has(name)) this.stored.set(name, this.steps.thaw(name, history.text(source.failedEntry)));
+      return this.stored.get(name);
+    }
+    if (history.has(name)) {
+      if (source instanceof Step) this.steps.all.delete(source);
+      return undefined;
+    }
+    // That task has succeeded, so the handler must not compensate.
+    if (history.has(`unkept:${name}`) && !this.host.run.cancelsOnce) {
+      throw this.host.refuse(history.text(`ended:${name}`));
+    }
+    const failure = (source instanceof Step ? source.failure : this.caught.get(name)) ?? this.failureOfTask(name);
+    if (failure.frozen) this.caught.set(name, failure);
+    return failure.error;
+  }
+
+  private failureOfTask(name: string): Failure {
+    const position = this.history.position(`ended:${name}`);
+    const frozen = this.history.text(`cause:${name}`);
+    try {
+      if (frozen && this.history.position(`cause:${name}`) === position - 1) {
+        return this.steps.failure(name, position, thaw(frozen, this.kind));
+      }
+    } catch {
+      // The child's error has a class that only its own program knows.
+    }
+    const supersededBy = this.history.text(`winner:${name}`);
+    return this.steps.failure(name, position, Object.assign(new NotCompleted(this.history.text(`ended:${name}`)), supersededBy && { supersededBy }));
+  }
+
+  resultOf(source: Source): Soon<unknown> {
+    const what = `the value of '${source.entry}'`;
+    this.host.run.noteRead?.(source.entry);
+    const fresh = source instanceof Step ? source.fresh : undefined;
+    if (source instanceof Step) source.fresh = undefined;
+    const data = fresh ?? this.host.download(what, this.history.value(source.entry));
+    const value = soon(data, (it) => this.values.read(what, source.entry, it, source.schema));
+    return source instanceof NextSignal ? soon(value, source.wrap) : value;
+  }
+}

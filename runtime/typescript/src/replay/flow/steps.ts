@@ -1,0 +1,415 @@
+import { Leftovers, LIMITER_ADVICE, type Rescue } from "../../release05/leftovers.js";
+import { type Data, sizeOf, textOf } from "../../values/data.js";
+import { soon, type Soon } from "../../values/encoding.js";
+import { messageOf } from "../../values/errors.js";
+import { hasTags } from "../../values/tags.js";
+import { describe, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
+import type { Kind } from "../../workflow/kinds.js";
+import type { Checkpoint, ResumableStep, StepContext } from "../../workflow/task.js";
+import { Checkpoints } from "../history/checkpoints.js";
+import { freeze, thaw, unknownOutcome } from "../history/failures.js";
+import type { HandlerValues } from "../history/handler-values.js";
+import type { Entry, History } from "../history/history.js";
+import type { Failure, Step } from "../history/sources.js";
+import { stackOf } from "../history/stacks.js";
+import { ADDITIONS, storing, unsent } from "../history/unsent-requests.js";
+import { type Host, LEFT } from "../host/host.js";
+import { scopes } from "../host/scope.js";
+
+const MAX_PARALLEL = 32;
+const MAX_CHUNK_BYTES = 64 * 1024;
+
+type Outcome = { readonly result: Data } | { readonly error: unknown };
+
+/** Holds back the first half of a surrogate pair until the next text of its source, because UTF-8 has no form for it. */
+class Halves {
+  private half = "";
+
+  join(text: string): string {
+    const all = this.half + text;
+    this.half = /[\uD800-\uDBFF]/.test(all.slice(-1)) ? all.slice(-1) : "";
+    return all.slice(0, all.length - this.half.length);
+  }
+}
+
+/** One call of a step's work. */
+class Try implements ResumableStep {
+  private readonly controller = new AbortController();
+  isOver = false;
+  private readonly halves = new Halves();
+
+  /** @param isSpared whether the work goes on when the mesh stops the run */
+  constructor(readonly name: string, readonly isSpared: boolean, private readonly steps: Steps) {}
+
+  get signal(): AbortSignal {
+    return this.controller.signal;
+  }
+
+  get checkpoint(): Checkpoint {
+    return this.steps.checkpoints.of(this.name, this.isSpared, () => {
+      if (this.isOver) throw this.whyOver("save");
+    });
+  }
+
+  readonly emit = (chunk: Data): Promise<void> =>
+    this.isOver ? this.steps.rejection(this, this.whyOver("emit")) : this.steps.emit(this.name, chunk, this.halves);
+
+  private whyOver(action: string): Error {
+    return (this.signal.reason as Error | undefined) ?? new Error(`step '${this.name}' has ended; ${action} before its work returns`);
+  }
+
+  abort(reason: Error): void {
+    this.isOver = true;
+    this.controller.abort(reason);
+  }
+}
+
+/** Runs and retries the steps of one run. */
+export class Steps {
+  /** Without the steps whose results the handler has got, so that a long run does not keep their functions. */
+  readonly all = new Set<Step>();
+  hasEmittedOutside = false;
+  readonly checkpoints: Checkpoints;
+  readonly running = new Set<Step>();
+  /** Until the timer of a retry is over. */
+  readonly paused = new Set<Step>();
+  private readonly queued = new Set<Step>();
+  /** The steps whose failure is in no entry. */
+  private readonly failed: Step[] = [];
+  private readonly done: [Step, Outcome][] = [];
+  /** The work that has not returned, also after a time-out. */
+  private readonly tries = new Map<Try, Promise<unknown>>();
+  /** The steps that have begun, until their outcomes are recorded. */
+  private readonly begun = new Set<Step>();
+  /** The steps with late results, until those are kept. */
+  private readonly ending = new Set<Promise<void>>();
+  private readonly halvesOutsideSteps = new Halves();
+  private stopWatching: (() => void) | undefined;
+  private rescue: Rescue | undefined;
+
+  constructor(
+    private readonly host: Host,
+    private readonly history: History,
+    private readonly kind: Kind,
+    private readonly values: HandlerValues,
+  ) {
+    this.checkpoints = new Checkpoints(host, history, values);
+  }
+
+  add(step: Step): void {
+    const { history } = this;
+    this.all.add(step);
+    history.meet(step.name);
+    while (history.has(`start:${step.retryTimer(1)}`)) {
+      step.retried++;
+      if (history.position(`start:${step.retryTimer()}`) < history.position("retried:")) step.forgiven++;
+      history.meet(step.retryTimer());
+    }
+    for (; history.has(step.unseenEntry(1)); step.unseen++) history.meet(step.unseenEntry(1));
+    const unseen = this.unseenFailure(step);
+    if (unseen) {
+      const frozen = textOf(unseen.value);
+      // An earlier run may have gone on with later outcomes while this step worked.
+      const position = frozen === unknownOutcome(step.name) ? history.nextPosition() : unseen.position;
+      step.failure = { position, error: this.thaw(step.name, frozen), frozen };
+    }
+    this.want(step);
+  }
+
+  thaw(name: string, frozen: string): Error {
+    try {
+      return thaw(frozen, this.kind);
+    } catch (error) {
+      throw this.host.wrongVersion(`this code cannot create the failure of '${name}' again: ${messageOf(error)}`);
+    }
+  }
+
+  /** Copies an error, and warns if the copy lacks something. */
+  failure(name: string, position: number, thrown: unknown): Failure {
+    const { entry, losses, hasNamelessClass } = freeze(thrown, this.kind, this.host.isAtLevel3);
+    const { add: warn } = this.values.warnings;
+    if (losses.length > 0) {
+      warn(
+        `the handler of '${this.kind.name}' gets a copy of the error of '${name}' that lacks ${losses.slice(0, 5).join(", ")};` +
+          " list your classes in the 'errors' of the kind, and decide by fields that are plain data",
+      );
+    }
+    if (hasNamelessClass) warn(`the error of '${name}' has a minified class, which a later build may mistake; give each class a field like name = "Declined"`);
+    return { position, error: this.thaw(name, entry), frozen: entry };
+  }
+
+  isSettled(step: Step): boolean {
+    return this.history.has(step.name) || this.history.has(step.failedEntry);
+  }
+
+  private unseenFailure(step: Step): Entry | undefined {
+    const entry = this.history.entries.get(step.unseenEntry());
+    const isForgiven = entry && entry.position < this.history.position("retried:") && !step.plan.isAtMostOnce;
+    return entry?.value && !isForgiven && !this.isSettled(step) ? entry : undefined;
+  }
+
+  private storeUnseen(step: Step, frozen: string): void {
+    step.unseen++;
+    this.history.store(step.unseenEntry(), frozen);
+  }
+
+  /** Stores the failures that the handler has not got, so that no wait lets their steps run again. */
+  storeUnseenFailures(): void {
+    if (this.failed.length === 0) return;
+    for (const step of this.failed.splice(0)) {
+      if (!step.isSeen && step.failure?.frozen) this.storeUnseen(step, step.failure.frozen);
+    }
+  }
+
+  /** Lets the next attempt run each failed step again, except those with a permanent failure that `stays`. */
+  dropUnseenFailures(stays: (error: Error) => boolean): void {
+    for (const step of this.all) {
+      const { failure } = step;
+      if (step.plan.isAtMostOnce) continue;
+      const kept = failure && this.hasFinalFailure(step) && stays(failure.error) ? failure.frozen : "";
+      if ((kept !== "") !== (this.unseenFailure(step) !== undefined)) this.storeUnseen(step, kept);
+    }
+  }
+
+  /** Keeps the next attempt from running a step again whose failure is permanent. */
+  keepFinalFailures(): void {
+    for (const step of this.all) {
+      if (step.failure && this.hasFinalFailure(step) && !this.unseenFailure(step)) this.storeUnseen(step, step.failure.frozen);
+    }
+  }
+
+  private hasFinalFailure(step: Step): boolean {
+    const { failure, plan } = step;
+    return Boolean(failure?.frozen) && (plan.isFinal || failure?.error instanceof PermanentFailure) && !this.isSettled(step);
+  }
+
+  /** The running steps, without those that a failed report has kept from beginning. Their calls may follow a child that the history lacks. */
+  get working(): Step[] {
+    return [...this.running].filter((it) => this.begun.has(it));
+  }
+
+  want(step: Step): void {
+    step.isWanted = true;
+    step.isGivenUp = false;
+    this.enqueue(step);
+  }
+
+  private enqueue(step: Step): void {
+    if (this.queued.has(step) || this.running.has(step) || this.paused.has(step) || step.failure || this.isSettled(step)) return;
+    if (step.isGivenUp) return;
+    (step.retried === 0 || this.history.has(step.retryTimer()) ? this.queued : this.paused).add(step);
+  }
+
+  /** Keeps a step from starting or being retried. */
+  giveUp(step: Step): void {
+    step.isWanted = false;
+    step.isGivenUp = true;
+    this.queued.delete(step);
+    this.paused.delete(step);
+  }
+
+  takeDue(mayStart: (step: Step) => boolean): Step[] {
+    for (const step of this.paused) {
+      if (this.history.has(step.retryTimer()) && this.paused.delete(step)) this.enqueue(step);
+    }
+    const due: Step[] = [];
+    for (const step of this.queued) {
+      if (this.running.size === MAX_PARALLEL) break;
+      if (!mayStart(step)) continue;
+      this.queued.delete(step);
+      this.running.add(step);
+      due.push(step);
+    }
+    return due;
+  }
+
+  async start(due: Step[]): Promise<void> {
+    for (const step of due) if (step.plan.isAtMostOnce) this.storeUnseen(step, unknownOutcome(step.name));
+    for (const step of due) if (step.plan.isShielded) this.history.markUncancellable(step.name);
+    await this.history.flush();
+    for (const step of due) {
+      this.host.checkGoesOn();
+      this.host.hasRunStep = true;
+      this.begun.add(step);
+      if (!this.host.isAs04) this.stopWatching ??= Leftovers.watchSteps(() => this.tries.keys(), (it) => (this.rescue = it));
+      const ended = this.work(step);
+      if (this.mayEndLate(step)) {
+        this.ending.add(ended);
+        void ended.then(() => this.ending.delete(ended));
+      }
+      if (this.host.run.isSerial) await ended;
+    }
+  }
+
+  /** Returns whether the result of a step still reaches the clean-up after a stop. */
+  private mayEndLate({ plan }: Step): boolean {
+    return plan.isShielded && this.host.isAtLevel3;
+  }
+
+  private warnOfStall(name: string): void {
+    this.values.warnings.add(`step '${name}' takes long, so the promises of ended runs that may hold a permit are rejected; ${LIMITER_ADVICE}`);
+  }
+
+  /** Calls the work of a step. Resolves when that has returned, and its outcome is kept. */
+  private work(source: Step): Promise<void> {
+    const { name, plan: { work, timeoutMillis, context, isAtMostOnce, onTaskCall } } = source;
+    const { run } = this.host;
+    const step = new Try(name, isAtMostOnce && this.mayEndLate(source), this);
+    let hasExpired = false;
+    const expire = (): void => {
+      const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
+      hasExpired = true;
+      this.finish(source, { error });
+      step.abort(error);
+    };
+    const timer = timeoutMillis === undefined ? undefined : setTimeout(expire, timeoutMillis);
+    const leavesInTime = (): boolean => {
+      clearTimeout(timer);
+      step.isOver = true;
+      this.tries.delete(step);
+      if (this.rescue?.noteProgress()) this.warnOfStall(name);
+      return !hasExpired;
+    };
+    const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
+    const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step, onTaskCall }, call);
+    const working = context ? context.runInAsyncScope(inScope) : inScope();
+    this.tries.set(step, working);
+    return working.then(
+      (result) => (leavesInTime() ? this.keep(source, result) : undefined),
+      (error: unknown) => (leavesInTime() ? this.finish(source, { error }) : undefined),
+    );
+  }
+
+  /** Stores a result. A trouble here is no failure of the work, so the handler must not catch it. */
+  private keep(step: Step, value: unknown): Soon<void> {
+    if (!this.host.takesWork && !(this.mayEndLate(step) && this.host.loss)) return;
+    const what = `step '${step.name}' has run, but its result`;
+    const refuse = (error: unknown): void => {
+      this.running.delete(step);
+      if (error !== LEFT) this.host.refuse(messageOf(error));
+      this.host.wake();
+    };
+    try {
+      const data = this.values.write(what, value, step.schema, { keepsUndeclared: true });
+      const stored = soon(data, (it) => this.host.upload(what, (step.fresh = it)));
+      return stored instanceof Promise ? stored.then((it) => this.addResult(step, it)).catch(refuse) : this.addResult(step, stored);
+    } catch (error) {
+      refuse(error);
+    }
+  }
+
+  private addResult(step: Step, result: Data): void {
+    const { outbox } = this.history;
+    const isTagged = typeof step.fresh === "string" && hasTags(step.fresh);
+    if (isTagged) this.history.markAdditions();
+    if (this.mayEndLate(step)) outbox.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
+    outbox.addAhead(storing(step.name, result));
+    this.finish(step, { result });
+  }
+
+  private finish(step: Step, outcome: Outcome): void {
+    this.done.push([step, outcome]);
+    this.host.wake();
+  }
+
+  /** Adds a chunk of a step, or with an empty name of the handler. Never rejects. */
+  async emit(step: string, chunk: unknown, halves = this.halvesOutsideSteps): Promise<void> {
+    const { host } = this;
+    this.hasEmittedOutside ||= step === "";
+    try {
+      if (step) host.checkTakesWork();
+      else host.checkGoesOn();
+      host.requireNotes("the handler emits a chunk");
+      if (typeof chunk !== "string" && !(chunk instanceof Uint8Array)) {
+        throw host.refuse(`a chunk has the type ${typeof chunk}; emit text or bytes`);
+      }
+      const whole = typeof chunk === "string" ? halves.join(chunk) : chunk;
+      if (sizeOf(whole) > MAX_CHUNK_BYTES) throw host.refuse(`a chunk has ${sizeOf(whole)} bytes, more than ${MAX_CHUNK_BYTES}; split it`);
+      if (whole.length > 0) await this.history.outbox.addChunk(step, whole);
+    } catch {
+      await new Promise(setImmediate); // the run is over, and a loop of chunks must not starve its end
+    }
+  }
+
+  /** Returns a rejection that belongs to a step, whichever callback drops it. */
+  rejection(step: StepContext, reason: Error): Promise<never> {
+    return scopes.run({ owner: this.host, step }, () => Promise.reject(reason));
+  }
+
+  /** Records the ends of steps. With `pollMillis`, waits only so long, and reads events first. */
+  async awaitWork(pollMillis?: number): Promise<void> {
+    if (this.done.length === 0) await this.history.flush();
+    if (this.done.length === 0) await this.host.pause(pollMillis);
+    if (pollMillis) await this.history.refresh();
+    for (const [step, outcome] of this.done.splice(0)) this.record(step, outcome);
+  }
+
+  /** Records the ends of all wanted steps that work now, so that a retry finds them. */
+  async drain(): Promise<void> {
+    while ([...this.running].some((it) => it.isWanted)) await this.awaitWork();
+  }
+
+  /** Does the same after a call has failed the attempt. Sends none of the handler's requests, which may be the cause. */
+  async drainAfterEnd(): Promise<void> {
+    const { host } = this;
+    while (host.takesWork && this.working.some((it) => it.isWanted)) {
+      if (this.done.length === 0) await new Promise<void>((resolve) => (host.wake = resolve));
+      for (const [step, outcome] of this.done.splice(0)) this.record(step, outcome);
+    }
+  }
+
+  private record(step: Step, outcome: Outcome): void {
+    const { history } = this;
+    const used = step.retried - step.forgiven;
+    this.running.delete(step);
+    this.begun.delete(step);
+    if ("result" in outcome) {
+      if (!history.has(step.name)) history.append(step.name, outcome.result);
+    } else if (used < step.plan.retries && !(outcome.error instanceof PermanentFailure || outcome.error instanceof WrongVersion)) {
+      const backoffMillis = Math.min(step.plan.firstPauseMillis * 2 ** Math.min(used, 31), step.plan.longestPauseMillis);
+      const timerMillis = outcome.error instanceof RetryAfter ? outcome.error.afterMillis : backoffMillis;
+      const note = `${step.name}: ${describe(outcome.error)}`.slice(0, 200).replace(/[^ -~]/g, "?");
+      step.retried++;
+      history.noteStack(stackOf(outcome.error));
+      this.host.run.logRetry?.(step.name, outcome.error);
+      history.add(unsent(`start:${step.retryTimer()}`, { name: step.retryTimer(), timerMillis, note }));
+      this.enqueue(step);
+    } else if (step.plan.isAtMostOnce && outcome.error instanceof TimedOut) {
+      const frozen = unknownOutcome(step.name, "has timed out");
+      step.failure = { position: history.nextPosition(), error: this.thaw(step.name, frozen), frozen };
+      this.storeUnseen(step, frozen);
+    } else {
+      step.failure = this.failure(step.name, history.nextPosition(), outcome.error);
+      if (step.plan.isAtMostOnce) this.storeUnseen(step, step.failure.frozen);
+      else this.failed.push(step);
+    }
+  }
+
+  /** Stops the search for stalled steps, until another step starts. */
+  rest(): void {
+    this.stopWatching?.();
+    this.stopWatching = undefined;
+  }
+
+  /** @param spares whether the steps inside `uncancellable` that start at most once go on */
+  abort(reason: () => Error, spares: boolean): void {
+    this.rest();
+    for (const step of this.tries.keys()) {
+      if (!(spares && step.isSpared)) scopes.run({ owner: this.host, step }, () => step.abort(reason()));
+    }
+  }
+
+  get hasSparedWork(): boolean {
+    return [...this.tries.keys()].some((it) => it.isSpared && !it.isOver);
+  }
+
+  get isIdle(): boolean {
+    return this.tries.size + this.ending.size === 0 && !this.history.outbox.late.sent;
+  }
+
+  /** Resolves when all work has returned, and its late results are sent. */
+  async idle(): Promise<void> {
+    await Promise.allSettled([...this.tries.values(), ...this.ending]);
+    await this.history.outbox.late.sent;
+  }
+}

@@ -1,0 +1,351 @@
+import { Leftovers, LIMITER_ADVICE, RunEnded } from "../../release05/leftovers.js";
+import { dataOf, referenceIn, sizeOf } from "../../values/data.js";
+import type { Soon } from "../../values/encoding.js";
+import { OLD_WAY } from "../history/history.js";
+import { NextSignal, type Source, Step } from "../history/sources.js";
+import { storing } from "../history/unsent-requests.js";
+import type { End } from "../host/run.js";
+import type { Flow } from "./flow.js";
+import { AllWait, MAX_AWAITED, type Wait } from "./waits.js";
+
+/** A cancelled task keeps no larger payload for a late report of its first step. */
+const MAX_KEPT_PAYLOAD = 1024;
+/** A long replay lets the event loop run after so many turns. */
+const TURNS_IN_A_ROW = 256;
+/** An unwound handler that catches so many rejections does so in a loop without end. */
+const MAX_REJECTIONS = 10_000;
+
+// The fake timers of a user's test must not stop the engine.
+const nextTick = process.nextTick.bind(process);
+export const nextLoop = setImmediate;
+
+interface Settler {
+  resolve(value: unknown): void;
+  reject(error: unknown): void;
+}
+
+interface Open extends Settler {
+  readonly wait: Wait;
+  readonly isShielded: boolean;
+  /** The wait's position, which holds while the history has the length `knownAt`. This keeps a fan-out cheap. */
+  position: number;
+  knownAt: number;
+}
+
+/**
+ * Makes concurrent code repeat itself. See "Concurrent waits" in docs/histories.md.
+ *
+ * In a turn, one wait ends, and the handler runs until all its microtasks are done. The wait with the lowest position
+ * has the turn. Where a later run could see other positions, the choice is stored. So every run settles the handler's
+ * promises in the same order. When the run is over, no promise is settled any more, so no `finally` sees that;
+ * leftovers.ts has the one exception.
+ */
+export class Turns {
+  private open: Open[] = [];
+  /** Calls that wait for no outcome. They have their turns first. */
+  private readonly chores: (Settler & { readonly work: () => unknown })[] = [];
+  /** The promises that get no turn, because the run has ended. */
+  private readonly parked: Settler[] = [];
+  /** The waits that the end of the handler has cut off. */
+  private readonly abandoned: Open[] = [];
+  private rejections = 0;
+  isUnwound = false;
+  private isBetweenTurns = false;
+  private turns = 0;
+  /** The number of turns at which several waits were open. */
+  private contested = 0;
+  private noted = "";
+
+  /** @param leave ends the run for a wait. It throws, unless the run is kept and a claim resumes it. */
+  constructor(private readonly flow: Flow, private readonly leave: (end: End) => Promise<void>) {}
+
+  /** Whether something that the history does not know has woken the present code. */
+  get isOutOfTurn(): boolean {
+    return this.isBetweenTurns && this.open.length > 0;
+  }
+
+  get isAwaited(): boolean {
+    return this.open.length + this.chores.length > 0;
+  }
+
+  wait<T>(wait: Wait<T>): Promise<T> {
+    const { cancels, host } = this.flow;
+    for (const source of wait.sources) this.checkNoRival(source);
+    host.wake();
+    const { isShielded } = cancels;
+    return new Promise((resolve, reject) => this.open.push({ wait, isShielded, resolve, reject, position: Infinity, knownAt: -1 }));
+  }
+
+  chore<T>(work: () => T | Promise<T>): Promise<T> {
+    this.flow.host.wake();
+    return new Promise((resolve, reject) => this.chores.push({ work, resolve, reject }));
+  }
+
+  /** Returns the promise of a call after the end of the run. */
+  park(): Promise<never> {
+    const promise = new Promise<never>((resolve, reject) => this.parked.push({ resolve, reject }));
+    if (this.isUnwound && ++this.rejections <= MAX_REJECTIONS) this.unwind();
+    return promise;
+  }
+
+  get hasParked(): boolean {
+    return this.parked.length + this.abandoned.length > 0;
+  }
+
+  /** Rejects all promises of a run that is over, also those of later calls. Returns whether there were any. */
+  readonly unwind = (): boolean => {
+    this.isUnwound = true;
+    const error = new RunEnded("the run is over, and its task goes on in another one; let this error leave the handler");
+    const pending = [...this.open.splice(0), ...this.chores.splice(0), ...this.abandoned.splice(0), ...this.parked.splice(0)];
+    for (const it of pending) it.reject(error);
+    return pending.length > 0;
+  };
+
+  /** Refuses a second wait for the same signal, because a forgotten first one would swallow that signal. */
+  checkNoRival(source: Source): void {
+    if (!(source instanceof NextSignal)) return;
+    if (!this.open.some(({ wait }) => wait.sources.some((it) => it !== source && it.entry === source.entry))) return;
+    throw this.flow.host.refuse(
+      `the handler waits for the signal '${source.signal}' twice at the same time;` +
+        " use task.all for several, and the option 'timeout' or task.first in place of a race",
+    );
+  }
+
+  /** Gets each started step that has not lost and that the handler has not got. */
+  async awaitStarted(isShielded: boolean): Promise<void> {
+    const { cancels, steps } = this.flow;
+    for (const step of steps.all) {
+      if (!step.isWanted || step.isSeen) continue;
+      cancels.isShielded = isShielded || cancels.isSticking; // after a cancel, these are steps of the clean-up
+      await this.wait(new AllWait(this.flow, step.entry, [step], () => undefined));
+    }
+  }
+
+  /**
+   * Gives turns until the code has ended, and returns how. The branches that it leaves behind go on inside
+   * `uncancellable` and to get their cancel. After a success, they also go on while they wait for steps.
+   */
+  async run<T>(code: Promise<T>): Promise<T> {
+    const { host, cancels } = this.flow;
+    let end: "returned" | "thrown" | undefined;
+    const ending = (how: typeof end) => (): void => {
+      end = how;
+      host.wake();
+    };
+    code.then(ending("returned"), ending("thrown"));
+    for (;;) {
+      this.isBetweenTurns = false;
+      await new Promise((resolve) => (++this.turns % TURNS_IN_A_ROW ? nextTick(resolve) : nextLoop(resolve)));
+      host.checkGoesOn();
+      if (end && !cancels.isSticking) {
+        const goesOn = (it: Open): boolean => it.isShielded || (end === "returned" && it.wait.sources.some(isStep));
+        for (const it of this.open) if (!goesOn(it)) this.abandoned.push(it);
+        this.open = this.open.filter(goesOn);
+      }
+      this.isBetweenTurns = this.isAwaited;
+      if (this.isAwaited) await this.giveTurn();
+      else if (end) return code;
+      else if (host.isAs04) await host.pause();
+      else await Leftovers.of(this.flow.kind).watch(host.pause(), this.warnOfStall);
+    }
+  }
+
+  /** Warns if the handler has left waits behind, unless they may belong to the loser of a race. */
+  warnOfOpenWaits(): void {
+    const { branches, isAs04 } = this.flow.host;
+    const waits = [...this.abandoned, ...this.open];
+    if (waits.length === 0 || isAs04 || branches.mayHavePendingLoser()) return;
+    const entries = [...new Set(waits.flatMap((it) => it.wait.sources.map((source) => `'${source.entry}'`)))];
+    this.flow.values.warnings.add(
+      `the handler has returned while a branch still waits for ${entries.slice(0, 3).join(", ")}, so the rest of that branch never runs;` +
+        " await each branch, as with Promise.all(items.map(...))",
+    );
+  }
+
+  private readonly warnOfStall = (isFreed: boolean): void => {
+    if (!isFreed && this.flow.history.isAtEnd) return;
+    const outcome = isFreed ? "the promises of ended runs are rejected" : "its replay does not go on";
+    this.flow.values.warnings.add(`the handler has long waited for a promise that is not its task's, so ${outcome}; ${LIMITER_ADVICE}`);
+  };
+
+  private async giveTurn(): Promise<void> {
+    const chore = this.chores[0];
+    if (chore) return this.settle(chore, chore.work, this.chores);
+    let next = this.choose();
+    for (let pollMillis = 20; !next; pollMillis = Math.min(2 * pollMillis, 500)) {
+      await this.advance(pollMillis);
+      this.flow.host.checkGoesOn();
+      next = this.choose();
+    }
+    return this.settle(next, () => this.finish(next), this.open, next.wait.sources);
+  }
+
+  private settle(settler: Settler, work: () => unknown, list: Settler[], sources: readonly Source[] = []): Soon<void> {
+    const resolve = (value: unknown): void => this.beginTurn(settler, list, sources, () => settler.resolve(value));
+    const reject = (error: unknown): void => this.beginTurn(settler, list, sources, () => settler.reject(error));
+    let value: unknown;
+    try {
+      value = work();
+    } catch (error) {
+      return reject(error);
+    }
+    return value instanceof Promise ? value.then(resolve, reject) : resolve(value);
+  }
+
+  private beginTurn(settler: Settler, list: Settler[], sources: readonly Source[], wakeHandler: () => void): void {
+    this.flow.host.checkGoesOn();
+    list.splice(list.indexOf(settler), 1);
+    this.isBetweenTurns = false;
+    this.flow.host.branches.beginTurn(sources.filter(isTakenSignal).map((it) => it.signal));
+    wakeHandler();
+  }
+
+  /** Makes a wait the call at hand. */
+  private enter(open: Open): Wait {
+    this.flow.cancels.isShielded = open.isShielded;
+    return open.wait;
+  }
+
+  /** Peers of 0.3 refuse a name with "~", so a turn that was stored at feature level 1 has another one. */
+  private get turnEntry(): string {
+    const { history, host } = this.flow;
+    const usual = `first:~turn:${this.contested + 1}`;
+    const atLevel1 = `first::turn:${this.contested + 1}`;
+    return history.has(atLevel1) || !(host.takesNotes || history.has(usual)) ? atLevel1 : usual;
+  }
+
+  /** Returns the wait that has the next turn, if any can end. A due cancel ends a wait only when no outcome does. */
+  private choose(): Open | undefined {
+    const { cancels, history } = this.flow;
+    const candidates = this.candidates();
+    let best: Open | undefined;
+    let lowest = Infinity;
+    for (const it of candidates) {
+      const position = it.knownAt === history.length ? it.position : this.position(it);
+      if (position < lowest) [best, lowest] = [it, position];
+    }
+    return best ?? (cancels.isPending ? candidates.find((it) => !it.isShielded) : undefined);
+  }
+
+  private position(open: Open): number {
+    const { cancels, history } = this.flow;
+    const wait = this.enter(open);
+    if (cancels.isSticking && wait.isBarred()) return -1;
+    open.position = wait.position();
+    if (!history.has("cancel:")) open.knownAt = history.length; // a cancel hides outcomes until the handler has got it
+    return open.position;
+  }
+
+  private hasResult(source: Source): boolean {
+    return this.flow.history.has(source.entry) && !this.flow.history.has(source.failedEntry);
+  }
+
+  private candidates(): Open[] {
+    const call = this.open.length > 1 && this.flow.history.text(this.turnEntry);
+    if (!call) return this.open;
+    const stored = this.open.filter((it) => it.wait.call === call);
+    if (stored.length > 0) return stored;
+    throw this.flow.host.wrongVersion(`in an earlier run, '${call}' came first where the handler no longer waits for it; ${OLD_WAY}`);
+  }
+
+  private finish(open: Open): unknown {
+    const { cancels, history, marks } = this.flow;
+    const wait = this.enter(open);
+    if (this.open.length > 1) {
+      history.meet(this.turnEntry);
+      if (!history.has(this.turnEntry) && !wait.isBarred() && !this.keepsItsPlace(wait)) marks.set(this.turnEntry, wait.call);
+      this.contested++;
+      if (history.waitAhead.size >= MAX_AWAITED) history.waitAhead.clear(); // a full note may lack this wait
+    }
+    if (wait.isBarred()) cancels.checkMayStart();
+    cancels.replay(wait.call);
+    if (wait.position() === Infinity) {
+      this.missing();
+      this.flow.beginNew(this.enter(open).call); // throws the cancel
+    }
+    return wait.finish();
+  }
+
+  /**
+   * Returns whether a later run picks this wait by the positions alone. A failure is stored later than it happens,
+   * and an event may reach the mesh while the result of a step is on its way.
+   */
+  private keepsItsPlace(wait: Wait): boolean {
+    const { flow } = this;
+    const position = wait.position();
+    const ended = wait.sources.filter((it) => flow.position(it) <= position);
+    if (position === Infinity || !ended.every((it) => this.hasResult(it))) return false;
+    const isFresh = ended.some((it) => isStep(it) && flow.position(it) >= flow.history.firstFresh);
+    return !isFresh || this.open.every((it) => it.wait.sources.every(isStep));
+  }
+
+  private missing(): Source[] {
+    const sources: Source[] = []; // flatMap is many times slower
+    for (const it of this.open) sources.push(...this.enter(it).missing());
+    return sources;
+  }
+
+  /** Returns when something may have changed, or ends the run for a wait. */
+  private async advance(pollMillis: number): Promise<void> {
+    const { cancels, history, steps } = this.flow;
+    const awaited = this.missing();
+    const { call } = this.enter(this.open[0] as Open);
+    this.flow.beginNew(call);
+    const own = awaited.filter(isStep);
+    const events = awaited.filter((it) => !isStep(it)).map((it) => it.entry);
+    for (const step of own) steps.want(step);
+    const due = steps.takeDue((it) => !cancels.isPending || it.plan.isShielded || own.includes(it));
+    if (steps.running.size === 0) {
+      this.checkNotSwallowed();
+      return this.leave({ waitFor: bounded([...new Set([...events, ...[...own, ...steps.paused].map((it) => it.retryTimer())])]) });
+    }
+    const stand = `${call} ${this.contested}`;
+    if (due.length > 0 || stand !== this.noted) {
+      this.noted = stand;
+      history.awaited = bounded(awaited.map((it) => it.entry));
+      this.note();
+    }
+    if (due.length > 0) await steps.start(due);
+    await steps.awaitWork(events.length + steps.paused.size > 0 ? pollMillis : undefined);
+  }
+
+  /** Refuses to wait without a time-out for a signal that has come already, but has gone to the loser of a race. */
+  private checkNotSwallowed(): void {
+    const { host } = this.flow;
+    for (const source of this.open.flatMap((it) => (it.wait instanceof AllWait ? this.enter(it).missing() : []))) {
+      if (!(source instanceof NextSignal) || !host.branches.hasSwallowed(source.signal)) continue;
+      const why =
+        `the handler waits for the signal '${source.signal}', but a branch that had lost a race has taken the last one;` +
+        " use the option 'timeout' or task.first in place of the race";
+      if (!host.isAs04) throw host.refuse(why);
+      this.flow.values.warnings.add(why);
+    }
+  }
+
+  /** Notes where the handler stands. The very first steps do not wait for that, which saves a commit. */
+  private note(): void {
+    const { history, host, steps } = this.flow;
+    const payload = host.hasRunStep ? "" : dataOf(host.run.claimed, "payload");
+    if (host.hasRunStep || history.entries.size > 0 || sizeOf(payload) > MAX_KEPT_PAYLOAD || referenceIn(payload)) {
+      if (!host.hasRunStep && !host.isBegunStored) history.store("begun:");
+      history.note(steps.running);
+    } else {
+      history.outbox.addStart([storing("begun:"), ...(host.takesNotes ? [history.noteOf(steps.running)] : [])]);
+    }
+  }
+}
+
+function isStep(source: Source): source is Step {
+  return source instanceof Step;
+}
+
+function isTakenSignal(source: Source): source is NextSignal {
+  return source instanceof NextSignal && source.number > 0;
+}
+
+/** Keeps as many entries as the mesh takes. Children come last, so that a fan-out cannot hide its time-out. */
+function bounded(entries: string[]): string[] {
+  if (entries.length <= MAX_AWAITED) return entries;
+  const isChild = (entry: string): boolean => entry.startsWith("child:");
+  return [...entries.filter((it) => !isChild(it)), ...entries.filter(isChild)].slice(0, MAX_AWAITED);
+}

@@ -1,0 +1,127 @@
+/** The two ways to wait: for all of some outcomes, and for the first. `Turns` decides when a wait ends. */
+
+import { WrongVersion } from "../../workflow/errors.js";
+import { OLD_WAY, TIMER } from "../history/history.js";
+import { NextSignal, type Source, Step } from "../history/sources.js";
+import type { Flow } from "./flow.js";
+
+export const MAX_AWAITED = 100;
+
+export interface Wait<T = unknown> {
+  readonly call: string;
+  readonly sources: readonly Source[];
+  /** Returns whether a cancel that the handler has got forbids this wait. */
+  isBarred(): boolean;
+  /** Returns the position at which the wait is over; Infinity if it is not. */
+  position(): number;
+  /** Meets the wait, and returns the sources of which one has to end next. */
+  missing(): readonly Source[];
+  /** Returns or throws what the handler gets. */
+  finish(): T | Promise<T>;
+}
+
+export class AllWait<T> implements Wait<T> {
+  /** @param result called if no source has failed */
+  constructor(
+    private readonly flow: Flow,
+    readonly call: string,
+    readonly sources: readonly Source[],
+    private readonly result: () => T | Promise<T>,
+  ) {}
+
+  isBarred(): boolean {
+    return !this.sources.every((it) => this.flow.cancels.mayAwait(it));
+  }
+
+  position(): number {
+    let highest = 0;
+    for (let i = this.sources.length - 1; i >= 0 && highest < Infinity; i--) {
+      highest = Math.max(highest, this.flow.position(this.sources[i] as Source));
+    }
+    return highest;
+  }
+
+  /** Goes from the last to the first: the last most likely ends last, which saves wake-ups. */
+  missing(): Source[] {
+    for (const source of this.sources.toReversed()) {
+      this.flow.history.meetWait([source]);
+      const position = this.flow.position(source);
+      if (position === Infinity) return [source];
+      this.flow.history.reach(position);
+    }
+    return [];
+  }
+
+  finish(): T | Promise<T> {
+    const { flow } = this;
+    flow.mismatch = undefined;
+    this.missing();
+    for (const source of this.sources) {
+      flow.take(source);
+      flow.checkPlace(source);
+    }
+    const failure = this.sources.map((it) => flow.failureOf(it)).find((it) => it);
+    if (failure instanceof WrongVersion) flow.mismatch = failure;
+    if (failure) throw failure;
+    return this.result();
+  }
+}
+
+/** Its result is the index of the winner. */
+export class FirstWait implements Wait<number> {
+  constructor(private readonly flow: Flow, readonly call: string, readonly sources: readonly Source[]) {}
+
+  isBarred(): boolean {
+    return this.flow.cancels.isSticking && !this.flow.cancels.isShielded;
+  }
+
+  position(): number {
+    const { flow } = this;
+    if (!flow.history.has(this.call)) return Math.min(...this.sources.map((it) => flow.position(it)));
+    return Math.min(flow.position(this.storedWinner()), flow.history.position(this.call));
+  }
+
+  missing(): readonly Source[] {
+    this.flow.history.meetWait(this.sources);
+    return this.sources;
+  }
+
+  finish(): number {
+    const { flow } = this;
+    flow.history.meetCall(this.call);
+    if (!flow.history.has(this.call)) this.decide();
+    const winner = this.storedWinner();
+    flow.take(winner);
+    flow.checkPlace(winner);
+    for (const it of this.sources) {
+      if (!(it instanceof Step)) continue;
+      if (it.isGivenUp) flow.steps.want(it); // as the run did that has waited here
+      it.isWanted = it === winner;
+    }
+    winner.isKnown = true;
+    return this.sources.indexOf(winner);
+  }
+
+  private storedWinner(): Source {
+    const stored = this.flow.history.text(this.call);
+    const winner = this.sources.find((it) => it.entry === stored);
+    if (winner) return winner;
+    throw this.flow.host.wrongVersion(
+      `in an earlier run, '${stored}' came first at '${this.call}', where the handler no longer waits for it; ${OLD_WAY}`,
+    );
+  }
+
+  private decide(): void {
+    const { flow, sources } = this;
+    flow.history.meetWait(sources);
+    // The decision crosses the border, and a wrong version stores nothing.
+    for (const it of sources) if (flow.history.has(it.entry)) flow.checkPlace(it);
+    flow.beginNew(this.call);
+    flow.mismatch = undefined;
+    const winner = sources.reduce((best, it) => (flow.position(it) < flow.position(best) ? it : best));
+    flow.history.reach(flow.position(winner));
+    flow.history.store(this.call, winner.entry);
+    const signals = sources.filter((it) => it instanceof NextSignal).map((it) => it.entry);
+    if (TIMER.test(winner.entry) && signals.length > 0) flow.lapsed = [this.call, winner.entry, ...signals];
+  }
+}

@@ -1,0 +1,157 @@
+/** Errors as entries of a history. The first run gets a copy too, so that it sees no more than a replay. */
+
+import { types } from "node:util";
+import { isObject } from "../../values/builtins.js";
+import { sizeOf } from "../../values/data.js";
+import { encode } from "../../values/encoding.js";
+import { messageOf } from "../../values/errors.js";
+import { parseTagged } from "../../values/tags.js";
+import { write } from "../../values/writer.js";
+import { NotCompleted, OutcomeUnknown, PermanentFailure, WrongVersion } from "../../workflow/errors.js";
+import type { Kind } from "../../workflow/kinds.js";
+import { ErrorClasses } from "./error-classes.js";
+
+const LANGUAGE = "typescript:";
+const MAX_ERRORS = 20;
+const MAX_STACK = 1000;
+/** For the messages and fields of an error and all its causes. */
+const MAX_BYTES = 64 * 1024;
+/** Libraries often define these fields as not enumerable. */
+const HIDDEN_FIELDS = ["code", "cause", "errors", "issues", "response"];
+/** The kept fields of the response in an HTTP client's error. The rest has sockets, and the request's credentials. */
+const OF_A_RESPONSE = ["status", "statusCode", "statusText", "data"];
+
+type Listing = Pick<Kind, "name" | "errors">;
+
+/** A failure from another language has only `message` and `type` in this form. */
+interface Stored {
+  message: string;
+  type?: string;
+  name?: string;
+  listed?: string;
+  stack?: string;
+  fields?: Record<string, unknown>;
+  cause?: Stored;
+  errors?: Stored[];
+}
+
+export interface Frozen {
+  readonly entry: string;
+  /** The parts that the copy lacks. */
+  readonly losses: readonly string[];
+  /** Whether a class has nothing but its place in the kind's list to be known by in the next build. */
+  readonly hasNamelessClass: boolean;
+}
+
+/** The prototype of a copy of Zod's errors. As with the original, it is an Error, and Zod adds its methods to it. */
+class ErrorWithIssues extends Error {}
+
+function isError(it: unknown): it is Error {
+  return it instanceof Error || types.isNativeError(it);
+}
+
+/** Writes one error with its causes, and collects what the copy lacks. */
+class Writer {
+  readonly losses = new Set<string>();
+  hasNamelessClass = false;
+  private errors = 0;
+  private room = MAX_BYTES;
+
+  constructor(private readonly classes: ErrorClasses, private readonly isAtLevel3: boolean) {}
+
+  write(thrown: unknown): Stored {
+    const whole = messageOf(thrown);
+    const message = this.fits("the end of its message", () => whole) ? whole : whole.slice(0, 500);
+    const source = isObject(thrown) ? thrown : {};
+    const { className, type, isExact } = this.classes.classOf(thrown);
+    if (!isExact) this.losses.add(isError(thrown) ? `the class ${thrown.constructor.name}` : "its type, which is no Error");
+    const stored: Stored = { message, type: LANGUAGE + className };
+    if (typeof source["name"] === "string") stored.name = source["name"].slice(0, 100);
+    if (typeof source["stack"] === "string") stored.stack = source["stack"].slice(0, MAX_STACK);
+    const { cause, errors } = source;
+    if (isError(cause) && this.admits(1)) stored.cause = this.write(cause);
+    if (Array.isArray(errors) && errors.every(isError) && this.admits(errors.length)) {
+      stored.errors = errors.map((it) => this.write(it));
+    }
+    const keys = [...new Set([...Object.keys(source), ...HIDDEN_FIELDS])].filter((it) => it === "type" || !Object.hasOwn(stored, it));
+    stored.fields = this.fields(source, keys, "");
+    if (!("response" in stored.fields) && isObject(source["response"])) {
+      stored.fields["response"] = this.fields(source["response"], OF_A_RESPONSE, "response.");
+      this.losses.delete("the field 'response'");
+      this.losses.add("the rest of the field 'response' besides its status and data");
+    }
+    const listed = this.classes.placeOf(type, stored.name);
+    this.hasNamelessClass ||= listed !== undefined;
+    return this.isAtLevel3 ? { ...stored, listed } : stored;
+  }
+
+  private fields(source: Record<string, unknown>, keys: string[], prefix: string): Record<string, unknown> {
+    const kept = keys.filter((it) => this.fits(`the field '${prefix}${it}'`, () => ({ [it]: source[it] })));
+    return Object.fromEntries(kept.map((it) => [it, source[it]]));
+  }
+
+  private admits(count: number): boolean {
+    return (this.errors += count) < MAX_ERRORS;
+  }
+
+  private fits(part: string, read: () => unknown): boolean {
+    try {
+      const rules = { isStrict: true, keepsTypes: this.isAtLevel3, maxBytes: this.room, warn: () => undefined };
+      this.room -= sizeOf(encode(part, read(), undefined, rules));
+      return true;
+    } catch {
+      this.losses.add(part);
+      return false;
+    }
+  }
+}
+
+export function freeze(thrown: unknown, kind: Listing, isAtLevel3 = false): Frozen {
+  try {
+    const writer = new Writer(new ErrorClasses(kind), isAtLevel3);
+    const entry = write("the error", writer.write(thrown), isAtLevel3).text;
+    return { entry, losses: [...writer.losses], hasNamelessClass: writer.hasNamelessClass };
+  } catch {
+    return { ...freeze(messageOf(thrown), kind), losses: ["everything but its message"] };
+  }
+}
+
+/** Returns the failure that stands for a step with `atMostOnce` until its outcome is stored, or with another reason for good. */
+export function unknownOutcome(step: string, why = "has started, but its run was lost"): string {
+  const message = `step '${step}' ${why}, so it may or may not have had its effect`;
+  return JSON.stringify({ message, type: `${LANGUAGE}OutcomeUnknown`, name: "OutcomeUnknown", fields: { status: 0, code: "" } } satisfies Stored);
+}
+
+/** Creates a stored failure again. Throws if its class is unknown. */
+export function thaw(entry: string, kind: Listing): Error {
+  return build(parseTagged(entry) as Stored, new ErrorClasses(kind));
+}
+
+function build(stored: Stored, classes: ErrorClasses): Error {
+  if (!stored.type?.startsWith(LANGUAGE)) return buildForeign(stored);
+  const className = stored.type.slice(LANGUAGE.length);
+  const type = classes.find({ className, name: stored.name, listed: stored.listed });
+  const bare = Reflect.construct(Error, [stored.message], type) as Error;
+  // No constructor is called, except where `instanceof` needs it: Zod's takes the issues.
+  const issues = stored.fields?.["issues"];
+  const error = issues && !(bare instanceof type) ? (Reflect.construct(type, [issues], ErrorWithIssues) as Error) : bare;
+  const define = (key: string, value: unknown, enumerable = false): void => {
+    if (value !== undefined) Reflect.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
+  };
+  define("message", stored.message);
+  define("name", stored.name);
+  define("stack", stored.stack ?? `${className}: ${stored.message}`);
+  define("cause", stored.cause && build(stored.cause, classes));
+  define("errors", stored.errors?.map((it) => build(it, classes)));
+  for (const [key, value] of Object.entries(stored.fields ?? {})) define(key, value, true);
+  return error;
+}
+
+/** Another language keeps fields in its own way, so only a class without any can stand in. */
+function buildForeign({ type = "Error", message }: Stored): Error {
+  const name = type.replace(/.*[:.$]/, "");
+  if (name === "PermanentFailure") return new PermanentFailure(message);
+  if (name === "OutcomeUnknown") return new OutcomeUnknown(message);
+  if (name === "NotCompleted") return new NotCompleted(message);
+  throw new WrongVersion(`another language has stored this ${name}; give the task to a worker of that language`);
+}

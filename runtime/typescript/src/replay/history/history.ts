@@ -1,0 +1,267 @@
+import { type Data, dataOf, field, textOf } from "../../values/data.js";
+import type { Soon } from "../../values/encoding.js";
+import { type Delta, deltaOf, type HistoryCache, RawHistory } from "../host/history-cache.js";
+import type { Host } from "../host/host.js";
+import type { HistoryPage, WireEntry } from "../host/run.js";
+import { STACK_NOTE } from "./stacks.js";
+import { ADDITIONS, BY_HANDLER, Outbox, showsSteps, storing, type Unsent, unsent } from "./unsent-requests.js";
+
+export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
+export const TIMER = /^(sleep|timer|retry):/;
+const OF_A_CALL = /^((taken|first|version|reply|cancelled):|start:(?!retry:))/;
+
+export interface Entry {
+  readonly position: number;
+  readonly value: Data;
+}
+
+/** A run's copy of its task's history, and how far the run has replayed it. See "The replay" in docs/histories.md. */
+export class History {
+  readonly outbox: Outbox;
+  readonly entries = new Map<string, Entry>();
+  /** The steps that an earlier run was in, and that this run has yet to meet. */
+  readonly openSteps = new Set<string>();
+  readonly waitAhead = new Set<string>();
+  /** Set by the handler, and not yet requested. */
+  readonly tags = new Map<string, string>();
+  state: Data | undefined;
+  /** By the latest wait, unless the history shows a later call. */
+  awaited: readonly string[] = [];
+  lastCall = "";
+  /** The first position that this run has given out. */
+  firstFresh = 0;
+  raw = new RawHistory(undefined);
+  private readonly unmet = new Set<string>();
+  /** Goes through `unmet` once, because a new iterator would pass all deleted entries again. */
+  private readonly unmetInOrder = this.unmet.values();
+  private oldestUnmet: string | undefined = "";
+  /** The signals that an earlier run has taken at another point, with the position of the last mark. */
+  private readonly moved = new Map<string, number>();
+  /** The reached position at the last late timer, by the timer's prefix. */
+  private readonly late = new Map<string, number>();
+  private positions = 0;
+  private reached = -1;
+  /** The entry ADDITIONS is not in the copy, so it has no position, and every run has met it. */
+  private hasAdditions = false;
+  private hasSentStack = false;
+
+  constructor(private readonly host: Host) {
+    this.outbox = new Outbox(host);
+  }
+
+  has(name: string): boolean {
+    return this.entries.has(name);
+  }
+
+  /** Returns -1 if there is no such entry. */
+  position(name: string): number {
+    return this.entries.get(name)?.position ?? -1;
+  }
+
+  value(name: string): Data {
+    return this.entries.get(name)?.value ?? "";
+  }
+
+  text(name: string): string {
+    return textOf(this.value(name));
+  }
+
+  get length(): number {
+    return this.positions;
+  }
+
+  nextPosition(): number {
+    return this.positions++;
+  }
+
+  /** Adds an entry to the copy only. */
+  append(name: string, value: Data): void {
+    this.entries.set(name, { position: this.nextPosition(), value });
+  }
+
+  async load(cache: HistoryCache | undefined): Promise<void> {
+    const { claimed } = this.host.run;
+    const delta = deltaOf(claimed);
+    const cached = cache?.take(claimed.id, delta);
+    this.raw = cached ?? cache?.create() ?? this.raw;
+    if (delta && cached) {
+      cached.replace(delta);
+      this.addEntries(cached.entries ?? []);
+    }
+    const isBaseMissing = delta && !this.raw.isBaseOf(delta);
+    if (isBaseMissing || this.addPage(delta ?? claimed)) await this.refresh();
+    this.firstFresh = this.positions;
+    for (const name of this.entries.keys()) {
+      if (BY_HANDLER.test(name) || TIMER.test(name) || /^(run|child):/.test(name)) this.unmet.add(name);
+    }
+    for (const word of this.text("note:").split(" ")) {
+      if (word.startsWith("start:")) this.openSteps.add(word.slice("start:".length));
+      else if (word && !word.startsWith("first:")) this.waitAhead.add(word);
+    }
+  }
+
+  /** Takes what has happened while a kept run was parked. */
+  async readOn(): Promise<void> {
+    const delta = deltaOf(this.host.run.claimed) as Delta;
+    this.awaited = [];
+    this.raw.replace(delta);
+    this.addEntries(delta.replaced.filter((it) => it.name.startsWith("note:")));
+    if (this.addPage(delta)) await this.refresh();
+  }
+
+  /** Reads the events that have happened during this run. */
+  async refresh(): Promise<void> {
+    while (this.addPage(await this.host.ask(() => this.host.run.read(this.raw.length))));
+  }
+
+  /** Returns whether another page follows. */
+  private addPage({ steps = [], moreSteps = false }: HistoryPage): boolean {
+    this.addEntries(steps);
+    this.raw.add(steps);
+    return moreSteps;
+  }
+
+  private addEntries(steps: readonly WireEntry[]): void {
+    for (const step of steps) {
+      const { name } = step;
+      const value = dataOf(step, "value");
+      if (name === ADDITIONS) this.hasAdditions = true;
+      else if (!this.has(name) || /^(ended|cause|retried):/.test(name)) this.append(name, value);
+      else if (/^(start|note):/.test(name)) this.entries.set(name, { position: this.position(name), value });
+      this.host.isBegunStored ||= name !== ADDITIONS && showsSteps(name);
+    }
+  }
+
+  get isReplayed(): boolean {
+    return this.unmet.size + this.openSteps.size + this.moved.size === 0;
+  }
+
+  /** Whether no earlier run has come further than this one. */
+  get isAtEnd(): boolean {
+    return this.isReplayed && this.waitAhead.size === 0;
+  }
+
+  /** Says that the handler does something although the history is not replayed. */
+  leftOut(what: string): string {
+    const [missing] = this.unmet.size > 0 ? this.unmet : this.openSteps;
+    const [signal] = this.moved.keys();
+    return missing
+      ? `the handler ${what}, but has left out '${missing.replace(/^start:/, "")}' of an earlier run; ${OLD_WAY}`
+      : `the handler ${what}, but takes the signal '${signal}' at another point than an earlier run did; ${OLD_WAY}`;
+  }
+
+  meet(name: string): void {
+    if (this.unmet.size > 0) for (const prefix of ["", "start:", "failed:"]) this.unmet.delete(prefix + name);
+    this.openSteps.delete(name);
+  }
+
+  meetCall(name: string): void {
+    this.meet(name);
+    this.reach(this.position(name));
+    for (const [signal, mark] of this.moved) {
+      const isItsTimeout = name.startsWith(`start:timer:${signal}:`) || name.startsWith(`first:${signal}:`);
+      if (mark < this.position(name) && !isItsTimeout) this.moved.delete(signal);
+    }
+  }
+
+  /** Notes that the handler has taken a signal, whose mark the history may have. */
+  meetMark(signal: string, mark: string): void {
+    while (this.oldestUnmet !== undefined && !this.unmet.has(this.oldestUnmet)) this.oldestUnmet = this.unmetInOrder.next().value;
+    const oldest = this.oldestUnmet ?? mark;
+    // A failure is stored before the marks, and that of a predecessor needs no earlier call.
+    const isAhead = this.position(oldest) < this.position(mark) && !oldest.startsWith("failed:after:");
+    const isMoved = this.unmet.has(mark) && !this.has("upgraded:") && (this.moved.has(signal) || this.isBehind(mark) || isAhead);
+    const { reached } = this;
+    this.meetCall(mark);
+    if (isMoved) {
+      this.reached = reached; // the calls before the mark are still in their places
+      this.moved.set(signal, this.position(mark));
+    }
+  }
+
+  meetWait(awaited: readonly { readonly entry: string }[]): void {
+    if (this.waitAhead.size === 0 || !awaited.some((it) => this.waitAhead.has(it.entry))) return;
+    this.waitAhead.clear();
+    this.reach(this.nextPosition());
+    for (const signal of this.moved.keys()) {
+      if (!awaited.some((it) => `${it.entry}:`.startsWith(`signal:${signal}:`))) this.moved.delete(signal);
+    }
+  }
+
+  reach(position: number): void {
+    this.reached = Math.max(this.reached, position);
+  }
+
+  private isBehind(name: string): boolean {
+    return this.has(name) && this.position(name) < this.reached;
+  }
+
+  /** Returns whether an earlier run has started this timer, or the like one just before, at an earlier point. */
+  isLateTimer(timer: string, isAfterNewSignal: boolean): boolean {
+    const start = `start:${timer}`;
+    const series = timer.slice(0, timer.lastIndexOf(":"));
+    const isLate =
+      this.has(start) &&
+      (this.isBehind(start) || (isAfterNewSignal && !this.has("upgraded:")) || this.late.get(series) === this.reached);
+    if (isLate) this.late.set(series, this.reached);
+    return isLate;
+  }
+
+  /** Keeps workers of release 0.4 from going on with this task. A result that has tags must follow at once. */
+  markAdditions(): void {
+    if (!this.hasAdditions) this.outbox.addAhead(storing(ADDITIONS, "true"));
+    this.hasAdditions = true;
+  }
+
+  /** Shows a stack with the task. An empty one removes the last. */
+  noteStack(stack: string): void {
+    if (!this.host.isAtLevel3 || !(stack || this.hasSentStack || this.text(STACK_NOTE))) return;
+    this.outbox.setRider(storing(STACK_NOTE, stack));
+    this.hasSentStack = true;
+  }
+
+  /** The copy lacks a value that is still being checked. */
+  store(name: string, value: Soon<Data> = ""): void {
+    if (value instanceof Promise) this.add(unsent(name, value.then((it) => ({ name, ...field("value", it) }))));
+    else this.add(storing(name, value), value);
+  }
+
+  add(request: Unsent, value: Data = ""): void {
+    this.outbox.add(request);
+    this.append(request.entry, value);
+    if (OF_A_CALL.test(request.entry)) {
+      this.lastCall = request.entry;
+      this.awaited = [];
+    }
+  }
+
+  noteOf(working: Iterable<{ readonly entry: string }>): Unsent {
+    return storing("note:", [...working].map((it) => `start:${it.entry}`).concat(this.awaited).join(" "));
+  }
+
+  note(working: Iterable<{ readonly entry: string }>): void {
+    if (this.host.takesNotes) this.outbox.add(this.noteOf(working));
+  }
+
+  flush(): Promise<void> | undefined {
+    this.addState();
+    return this.outbox.flush();
+  }
+
+  /** Marks a step or a child that begins inside `uncancellable`, for later repairs. */
+  markUncancellable(call: string): void {
+    if (this.host.isAtLevel3) this.outbox.add(storing("note:uncancellable", call));
+  }
+
+  /** Adds the latest value of each tag, but none that a replay has only passed through. */
+  addTags(): void {
+    if (this.tags.size === 0 || !this.isReplayed) return;
+    for (const name of [...this.tags.keys()].sort()) this.outbox.add(storing(`note:tag:${name}`, this.tags.get(name)));
+    this.tags.clear();
+  }
+
+  /** Adds the latest state, but none that a replay has only passed through. */
+  addState(): void {
+    if (this.state && this.isReplayed && this.text("state:") !== this.state) this.store("state:", this.state);
+  }
+}

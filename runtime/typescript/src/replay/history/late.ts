@@ -1,0 +1,45 @@
+import { type Data, field } from "../../values/data.js";
+import { type Host, ignore } from "../host/host.js";
+import type { StepRequest } from "../host/run.js";
+import { scopes } from "../host/scope.js";
+
+/**
+ * The results from inside `uncancellable` that the mesh has not confirmed.
+ *
+ * A lost run sends them before it is given back, so that the clean-up does not repeat their steps.
+ */
+export class LateResults {
+  /** Resolves when no late report is under way; undefined before the first. */
+  sent: Promise<void> | undefined;
+  /** By step. */
+  private readonly unconfirmed = new Map<string, StepRequest[]>();
+
+  constructor(private readonly host: Host) {}
+
+  get isPending(): boolean {
+    return this.unconfirmed.size > 0;
+  }
+
+  /** @param mark a step of the library that must precede this result */
+  add(step: string, value: Data, mark?: string): void {
+    const marks = mark ? [{ name: `note:late:${mark}`, value: "true" }] : [];
+    this.unconfirmed.set(step, [...marks, { name: `note:late:${step}`, ...field("value", value) }]);
+    this.sendIfLost();
+  }
+
+  confirm(entry: string): void {
+    this.unconfirmed.delete(entry);
+  }
+
+  sendIfLost(): void {
+    const { host } = this;
+    if (!host.loss) return;
+    const begun: StepRequest[] = host.isBegunStored ? [] : [{ name: "begun:" }];
+    for (const results of this.unconfirmed.values()) {
+      // Without the last request, the report would let the clean-up begin.
+      const report = [...begun, ...results, { name: "note:working" }];
+      this.sent = (this.sent ?? Promise.resolve()).then(() => scopes.run(undefined, () => host.run.store(report))).catch(ignore);
+    }
+    this.unconfirmed.clear();
+  }
+}

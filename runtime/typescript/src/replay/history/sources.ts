@@ -1,0 +1,94 @@
+/** What a handler can wait for. */
+
+import type { AsyncResource } from "node:async_hooks";
+import type { Data } from "../../values/data.js";
+import type { Schema } from "../../values/schema.js";
+import type { ResumableStep } from "../../workflow/task.js";
+
+/** A timer, a child or a predecessor, and the base of steps and signals. */
+export class Source {
+  /** Whether the handler has got the outcome, or has seen it come first. */
+  isKnown = false;
+  /** Whether this timer may be that of a call which the code has lost. */
+  isLate = false;
+  readonly failedEntry: string;
+
+  constructor(readonly name: string, readonly schema?: Schema<unknown>) {
+    this.failedEntry = `failed:${name}`;
+  }
+
+  get entry(): string {
+    return this.name;
+  }
+}
+
+export function signalEntry(name: string, number: number): string {
+  return number === 1 ? `signal:${name}` : `signal:${name}:${number}`;
+}
+
+/** The next signal of a name. It gets its number when the handler takes it. */
+export class NextSignal extends Source {
+  number = 0;
+  /** Turns the value into what the handler gets. */
+  wrap = (value: unknown): unknown => value;
+
+  constructor(readonly signal: string, schema: Schema<unknown> | undefined, private readonly taken: ReadonlyMap<string, number>) {
+    super(signalEntry(signal, 1), schema);
+  }
+
+  override get entry(): string {
+    return signalEntry(this.signal, this.number || (this.taken.get(this.signal) ?? 0) + 1);
+  }
+}
+
+/** A failure that the handler has not gone on from, so that a retry of the task may undo it. */
+export interface Failure {
+  readonly position: number;
+  readonly error: Error;
+  /** Empty for the cancel of the task, which is not stored as a failure. */
+  readonly frozen: string;
+}
+
+export interface StepPlan {
+  readonly work: (step: ResumableStep) => unknown;
+  readonly retries: number;
+  readonly firstPauseMillis: number;
+  readonly longestPauseMillis: number;
+  readonly timeoutMillis: number | undefined;
+  readonly isShielded: boolean;
+  readonly isFinal: boolean;
+  readonly isAtMostOnce: boolean;
+  readonly onTaskCall?: () => void;
+  /** Whether the step itself names 0 retries. */
+  readonly hasOwnZero: boolean;
+  /** The async context of the call, in which the work runs. */
+  readonly context: AsyncResource | undefined;
+}
+
+export class Step extends Source {
+  /** Whether the task waits for the step; not after it has lost in `first`. */
+  isWanted = true;
+  /** Whether the step may neither start nor be retried, until the handler waits for it. */
+  isGivenUp = false;
+  isSeen = false;
+  retried = 0;
+  /** The retries before the latest manual retry, which no longer count. */
+  forgiven = 0;
+  /** The number of its entries `unseen:`. */
+  unseen = 0;
+  failure: Failure | undefined;
+  /** A result of this run until the handler gets it, which saves a download. */
+  fresh: Data | undefined;
+
+  constructor(name: string, schema: Schema<unknown> | undefined, readonly plan: StepPlan) {
+    super(name, schema);
+  }
+
+  retryTimer(later = 0): string {
+    return `retry:${this.name}:${this.retried + later}`;
+  }
+
+  unseenEntry(later = 0): string {
+    return `unseen:${this.name}:${this.unseen + later}`;
+  }
+}

@@ -1,0 +1,170 @@
+import { Branches } from "../../release05/branches.js";
+import { RunEnded } from "../../release05/leftovers.js";
+import { bytesOf, type Data, MAX_VALUE_BYTES, needsReference, referenceIn, referenceTo, sizeOf } from "../../values/data.js";
+import type { Soon } from "../../values/encoding.js";
+import { messageOf } from "../../values/errors.js";
+import { Cancelled, MeshError, withCauses } from "../../workflow/errors.js";
+import type { TaskHeaders } from "../../workflow/headers.js";
+import type { End, Run } from "./run.js";
+import { type Owner, type Scope, scopes } from "./scope.js";
+
+/** Unwinds the engine when the run is over. A handler never gets it: its promise stays pending instead. */
+export const LEFT = new Error("the run is over");
+
+export function ignore(): void {}
+
+/** A run's way to the mesh, and the end that one of its calls has decided. */
+export class Host implements Owner {
+  readonly takesNotes: boolean;
+  /** Whether a history may get what release 0.4 has not stored: tags, warnings and generated defaults. */
+  readonly isAtLevel3: boolean;
+  readonly isAs04: boolean;
+  readonly headers: TaskHeaders;
+  readonly branches = new Branches();
+  readonly unhandled = new Map<object, unknown>();
+  end: End | undefined;
+  /** Why the run is lost. */
+  loss: Error | undefined;
+  hasRunStep = false;
+  /** Whether the run waits for no more steps. */
+  isDrained = false;
+  hasAskedForAttempt = false;
+  isBegunStored = false;
+  /** Whether the handler has made a call after the end, so that the run cannot be kept. */
+  hasDroppedCall = false;
+  /** Whether the run has sent its last report long before its end. */
+  isEvicted = false;
+  /** The size of the large values that the run has read or stored. */
+  transferredBytes = 0;
+  onLoss: (reason: Error) => void = ignore;
+  onResume: () => void = ignore;
+  /** Ends the engine's `pause`. */
+  wake: () => void = ignore;
+
+  constructor(public run: Run) {
+    this.takesNotes = run.claimed.notes === true;
+    this.isAtLevel3 = (run.claimed.level ?? 0) >= 3;
+    this.isAs04 = run.isAs04 === true;
+    this.headers = Object.freeze({ ...run.claimed.taskHeaders });
+  }
+
+  /** Lets a kept run go on under another claim. */
+  resume(run: Run): void {
+    run.takeOver?.(this.run);
+    this.run = run;
+    this.end = undefined;
+    this.hasRunStep = false;
+    this.onResume();
+  }
+
+  get isOver(): boolean {
+    return this.end !== undefined || this.loss !== undefined;
+  }
+
+  /** Whether the work of steps still counts. A failed attempt waits for it, so that the retry does not repeat it. */
+  get takesWork(): boolean {
+    return !this.loss && (!this.end || (this.end.error !== undefined && !this.isDrained));
+  }
+
+  get scope(): Scope | undefined {
+    const scope = scopes.getStore();
+    return scope?.owner === this ? scope : undefined;
+  }
+
+  noteRejection(promise: object, reason: unknown, step?: string): void {
+    if (withCauses(reason).some((it) => it instanceof RunEnded)) return;
+    const where = step === undefined ? "its handler" : `step '${step}'`;
+    if (step === undefined && !this.isOver) this.unhandled.set(promise, reason); // the handler may still await it
+    else this.run.warn(`task '${this.run.claimed.id}' has an unhandled rejection in ${where}; await each promise`, reason);
+  }
+
+  /** Waits for `wake`, or for at most that long. */
+  async pause(millis?: number): Promise<void> {
+    this.checkGoesOn();
+    const woken = new Promise<void>((resolve) => (this.wake = resolve));
+    const timer = millis === undefined ? undefined : setTimeout(this.wake, millis);
+    await woken;
+    clearTimeout(timer);
+    this.checkGoesOn();
+  }
+
+  later(millis: number, action: () => void): () => void {
+    if (this.run.later) return this.run.later(millis, action);
+    const timer = setTimeout(action, millis);
+    return () => clearTimeout(timer);
+  }
+
+  /** Writes or reads the history. */
+  ask<T>(request: () => Promise<T>): Promise<T> {
+    if (this.loss) throw LEFT;
+    return scopes.run(undefined, request).catch((error: unknown) => {
+      if (error instanceof MeshError && [400, 413].includes(error.status)) throw this.refuse(error.message);
+      this.lose(new Cancelled(`the run is lost: ${messageOf(error)}`, { cause: error }));
+      throw LEFT;
+    });
+  }
+
+  requireNotes(what: string): void {
+    if (!this.takesNotes) throw this.refuse(`${what}, for which all peers need release 0.4; upgrade them, and retry this task`);
+  }
+
+  /** Returns a small value as it is, and without a promise. Stores any other one, and returns its reference. */
+  upload(what: string, data: Soon<Data>): Soon<Data> {
+    if (data instanceof Promise) return data.then((it) => this.upload(what, it));
+    if (!needsReference(data)) return data;
+    if (sizeOf(data) > MAX_VALUE_BYTES) this.requireNotes(`${what} has ${sizeOf(data)} bytes, more than ${MAX_VALUE_BYTES}`);
+    if (!this.takesNotes) return data;
+    this.transferredBytes += data.length;
+    return this.transfer(`${what} cannot be stored`, () => this.run.upload(bytesOf(data)).then(referenceTo));
+  }
+
+  /** Returns the value behind a reference, and any other value as it is. */
+  download(what: string, data: Data): Data | Promise<Data> {
+    const name = this.takesNotes && referenceIn(data);
+    if (!name) return data;
+    this.transferredBytes += Number(name.split("-")[1]);
+    return this.transfer(`${what} cannot be read`, () => this.run.download(name));
+  }
+
+  private async transfer(trouble: string, request: () => Promise<Data>): Promise<Data> {
+    try {
+      return await scopes.run(undefined, request);
+    } catch (error) {
+      if (this.end?.error === undefined) this.end = undefined; // a result or a wait may rest on this value
+      throw this.leave({ error: `${trouble}: ${messageOf(error)}` });
+    }
+  }
+
+  checkGoesOn(): void {
+    if (this.isOver) throw LEFT;
+  }
+
+  checkTakesWork(): void {
+    if (!this.takesWork) throw LEFT;
+  }
+
+  lose(reason: Error): void {
+    if (this.loss) return;
+    this.loss = reason;
+    this.onLoss(reason);
+    this.wake();
+  }
+
+  /** Decides the end of the run. Returns what to throw. */
+  leave(end: End): Error {
+    this.end ??= end;
+    this.wake();
+    return LEFT;
+  }
+
+  wrongVersion(why: string): Error {
+    return this.leave({ error: why, wrongVersion: true });
+  }
+
+  /** Fails the task for good, because the handler does what cannot work. */
+  refuse(why: string): Error {
+    if (!this.end?.permanent) this.end = undefined;
+    this.isDrained = true; // a step may await the refused call, whose promise stays pending
+    return this.leave({ error: why, permanent: true });
+  }
+}

@@ -1,0 +1,64 @@
+/** Tells which run, step and `uncancellable` block the present code belongs to. */
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { Branches } from "../../release05/branches.js";
+import { PermanentFailure } from "../../workflow/errors.js";
+import type { StepContext } from "../../workflow/task.js";
+
+/** The run that owns a scope. */
+export interface Owner {
+  readonly branches: Branches;
+  readonly unhandled: Map<object, unknown>;
+  noteRejection(promise: object, reason: unknown, step?: string): void;
+  /** Fails the task for good. */
+  refuse(why: string): Error;
+}
+
+export interface Scope {
+  readonly owner: Owner;
+  readonly isShielded?: boolean;
+  readonly step?: StepContext;
+  readonly onTaskCall?: () => void;
+}
+
+export const scopes = new AsyncLocalStorage<Scope | undefined>();
+
+/**
+ * Fails the calling task for good, and throws PermanentFailure. Does nothing outside of handlers and steps.
+ *
+ * This is for a library whose code must not run in a task, and whose errors a caller may swallow.
+ */
+export function refuseInTask(why: string): void {
+  const owner = scopes.getStore()?.owner;
+  if (!owner) return;
+  owner.refuse(why);
+  throw new PermanentFailure(why);
+}
+
+let isWatching = false;
+
+/**
+ * Gives the unhandled rejections of handlers and steps to their runs. All others take their usual way.
+ *
+ * A listener could not do this: it would turn off Node's default for the whole program, and the
+ * program's own listener, which often exits, would still be called.
+ */
+export function watchRejections(): void {
+  if (isWatching) return;
+  isWatching = true;
+  const owners = new WeakMap<object, Owner>();
+  const emit = process.emit.bind(process) as (event: string, ...args: unknown[]) => boolean;
+  process.emit = ((event: string, ...args: object[]): boolean => {
+    const scope = scopes.getStore();
+    const promise = args.at(-1) as object;
+    if (event === "unhandledRejection" && scope) {
+      owners.set(promise, scope.owner);
+      scope.owner.noteRejection(promise, args[0], scope.step?.name);
+    } else if (event === "rejectionHandled" && owners.has(promise)) {
+      owners.get(promise)?.unhandled.delete(promise);
+    } else {
+      return emit(event, ...args);
+    }
+    return true;
+  }) as typeof process.emit;
+}

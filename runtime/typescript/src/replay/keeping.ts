@@ -1,0 +1,159 @@
+import { Branches } from "../release05/branches.js";
+import { Leftovers } from "../release05/leftovers.js";
+import { policyOf } from "../workflow/policies.js";
+import type { Flow } from "./flow/flow.js";
+import { storing } from "./history/unsent-requests.js";
+import { CACHED, deltaOf } from "./host/history-cache.js";
+import { LEFT } from "./host/host.js";
+import type { End, Report, Run, StepRequest } from "./host/run.js";
+import type { Parked, WaitingTasks } from "./host/waiting-tasks.js";
+import { Stint, type Working } from "./stint.js";
+
+/** A run that ends sooner needs no report of its kind's time-out. */
+const POLICY_LINGER_MILLIS = 50;
+
+/** The handler's run, as `Keeping` needs it. */
+export interface Keepable extends Working {
+  /** Resolves when the run and its interceptors are over. */
+  readonly ended: Promise<unknown>;
+  /** Rejects the handler's promises. Returns whether there were any. */
+  unwind(): boolean;
+}
+
+/**
+ * Takes a handler's run from one claim to the next. See "Cached histories" in docs/histories.md.
+ *
+ * A parked run has the `end` of its wait, like a run that is not kept, so it sends nothing and can start nothing.
+ * A claim takes that end back. An eviction lets the engine go on to the end of the run.
+ */
+export class Keeping {
+  private current: Stint;
+  private stopWatching: (() => void) | undefined = Branches.watch();
+
+  constructor(private readonly flow: Flow, private readonly run: Keepable) {
+    this.current = new Stint(run);
+  }
+
+  get stint(): Stint {
+    return this.current;
+  }
+
+  /** Undefined if the worker keeps nothing of this task. */
+  private get waiting(): WaitingTasks | undefined {
+    const { isAtLevel3, run: { waiting } } = this.flow.host;
+    return isAtLevel3 && !waiting?.isClosed ? waiting : undefined;
+  }
+
+  /** Reads the history of the first claim, and lets an earlier run of the task end before this one begins. */
+  async begin(): Promise<void> {
+    const { history, host: { run: { claimed, waiting } } } = this.flow;
+    const evicted = waiting?.evict(claimed.id);
+    await history.load(this.waiting?.histories);
+    const cancelled = history.text("cancel:");
+    const stopped = waiting?.evict(cancelled);
+    waiting?.histories.take(cancelled);
+    if (evicted || stopped) await Promise.all([evicted, stopped]);
+    this.announcePolicy();
+  }
+
+  private announcePolicy(): void {
+    const { history, host, kind } = this.flow;
+    const isNews = history.has("note:policy") ? history.text("note:policy") !== policyOf(kind) : kind.timeout !== undefined;
+    if (isNews && host.takesNotes) history.outbox.addAhead(storing("note:policy", policyOf(kind)), POLICY_LINGER_MILLIS);
+  }
+
+  /** Turns the hooks of promises off, for a wait or for good. */
+  rest(): void {
+    this.stopWatching?.();
+    this.stopWatching = undefined;
+  }
+
+  /** Lets a stall of another run unwind this one, which release 0.4 never did. Returns what takes that back. */
+  addLeftover(unwind: () => boolean, valueBytes: number): (() => void) | undefined {
+    const { host, kind, values } = this.flow;
+    return host.isAs04 ? undefined : Leftovers.of(kind).add(unwind, valueBytes, host.branches.mayHoldPermit, values.warnings.log);
+  }
+
+  /** Returns the last requests of a run, with `note:cached` if the worker keeps the history. */
+  withCache(end: End | undefined, steps: StepRequest[], isKept = false): StepRequest[] {
+    const { history: { raw }, host: { isEvicted, run: { claimed } } } = this.flow;
+    const isCached = end?.waitFor && !isEvicted && this.waiting?.histories.put(claimed.id, claimed.token, raw, isKept);
+    return isCached ? [...steps, { name: CACHED, value: `${raw.length}${isKept ? " kept" : ""}` }] : steps;
+  }
+
+  /** Ends the stint with a wait, and resolves when a claim has resumed the run. Throws LEFT if the run is not kept, or is evicted. */
+  async wait(end: End): Promise<void> {
+    const { history, host, kind, steps, values } = this.flow;
+    host.leave(end);
+    if (!kind.keepAlive || !this.waiting) throw LEFT;
+    if (steps.hasEmittedOutside) {
+      values.warnings.add(`the handler emits a chunk outside its steps, so 'keepAlive' of kind '${kind.name}' cannot keep its runs; emit inside steps`);
+    }
+    if (!this.isIntact(end)) throw LEFT;
+    history.addTags();
+    history.addState();
+    const rest = await history.outbox.close(end);
+    const { waiting } = this;
+    if (!waiting || !this.isIntact(end)) throw LEFT;
+    history.outbox.clear();
+    steps.rest();
+    this.rest();
+    if (!(await this.park(waiting, end, { ...end, steps: this.withCache(end, rest, true) }))) throw LEFT;
+    await history.readOn();
+    this.announcePolicy();
+  }
+
+  /** Returns whether the handler can go on from a wait as a replay would. */
+  private isIntact(end: End): boolean {
+    const { host, steps } = this.flow;
+    return host.end === end && !host.loss && !host.hasDroppedCall && !steps.hasEmittedOutside;
+  }
+
+  /** Resolves with true if a claim resumes the run. */
+  private park(waiting: WaitingTasks, end: End, report: Report): Promise<boolean> {
+    const { history, host, kind, steps } = this.flow;
+    const { id, token } = host.run.claimed;
+    return new Promise((resolve) => {
+      let isParked = true;
+      let forget: (() => void) | undefined = undefined;
+      const leave = (isResumed: boolean): void => {
+        if (!isParked) return;
+        isParked = false;
+        host.isEvicted = !isResumed;
+        waiting.remove(id, parked);
+        forget?.();
+        resolve(isResumed);
+      };
+      const parked: Parked = {
+        token,
+        resume: (run) => {
+          const delta = deltaOf(run.claimed);
+          if (delta?.token !== token || !history.raw.isBaseOf(delta) || !this.isIntact(end)) return undefined;
+          waiting.histories.take(id);
+          leave(true);
+          return this.resume(run);
+        },
+        evict: () => {
+          leave(false);
+          return this.run.ended;
+        },
+      };
+      this.current.endParked(report, steps.isIdle ? undefined : steps.idle(), () => leave(false));
+      waiting.park(id, kind, parked);
+      // The handler may hold the permit of a limiter for which other handlers wait.
+      const unwind = (): boolean => {
+        leave(false);
+        return host.isEvicted && this.run.unwind();
+      };
+      forget = this.addLeftover(unwind, 0);
+    });
+  }
+
+  private resume(run: Run): Stint {
+    const { history, host } = this.flow;
+    host.resume(run);
+    history.outbox.reopen();
+    this.stopWatching = Branches.watch();
+    return (this.current = new Stint(this.run));
+  }
+}
