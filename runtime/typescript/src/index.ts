@@ -12,5 +12,6 @@ export type { ScheduleOptions, Schedules } from "./client/schedules.js";
 export { type StreamEvent, withdraws } from "./client/streams.js";
 export type * from "./client/views.js";
 export type { LogFields } from "./http/api.js";
+export { refuseInTask } from "./replay/host/scope.js";
 export { Worker, type WorkerOptions } from "./worker/worker.js";
 export * from "./workflow/index.js";

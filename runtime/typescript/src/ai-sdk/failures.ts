@@ -2,7 +2,7 @@
 
 import { Cancelled, MeshError, OutcomeUnknown, PermanentFailure, RetryAfter, WrongVersion } from "../index.js";
 import { Copy } from "./copies.js";
-import type { Changes } from "./release05/changes.js";
+import type { StoredChanges } from "./observer.js";
 import { APICallError, RetryError } from "./sdk.js";
 
 const PASSING_STATUSES = [408, 409, 429];
@@ -87,7 +87,7 @@ export function textOf(thrown: unknown): string {
 }
 
 /** Returns the failure of a tool's step. A carrier keeps what the copy of an error would lose: its own text, a value that is no error, or the tool's changes. */
-export function toolFailure(thrown: unknown, changes: Changes | undefined): Error {
+export function toolFailure(thrown: unknown, changes: StoredChanges | undefined): Error {
   if (!(thrown instanceof Error)) return Object.assign(new Error(textOf(thrown)), { carried: { value: new Copy(thrown).data, changes } });
   if (thrown instanceof WrongVersion || thrown instanceof RetryAfter) return thrown;
   if (causesOf(thrown).some(isOutcomeUnknown)) return Object.assign(new OutcomeUnknown(thrown.message), { stack: thrown.stack });
@@ -112,8 +112,8 @@ function causesOf(error: unknown): Error[] {
   return chain;
 }
 
-export function changesIn(failure: unknown): Changes | undefined {
-  return (failure as { carried?: { changes?: Changes } }).carried?.changes;
+export function changesIn(failure: unknown): StoredChanges | undefined {
+  return (failure as { carried?: { changes?: StoredChanges } }).carried?.changes;
 }
 
 /** Returns the copy of a tool's error, for which the SDK shows the model the same text as for the original. */

@@ -3,7 +3,8 @@
  *
  * The SDK's loop runs as handler code. model.ts makes a step of each call of the model, tools.ts of each tool,
  * and settings.ts puts both into the settings of a call. calls.ts binds the input and the step of a tool to its place in a stored answer.
- * decisions.ts stores the answers of callbacks, changes.ts finds the changes that a replay would lose, and halts.ts brings errors past the SDK to the handler.
+ * decisions.ts stores the answers of callbacks, and halts.ts brings errors past the SDK to the handler.
+ * The frozen folder release05 finds the changes that a replay would lose, behind the interfaces of observer.ts.
  */
 
 import { PermanentFailure, type Task, type TaskContext } from "../index.js";

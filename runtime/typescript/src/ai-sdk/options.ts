@@ -1,6 +1,7 @@
 import { type Backoff, type Duration, PermanentFailure, type Task, type TaskContext } from "../index.js";
 import type { Calls } from "./calls.js";
 import type { Halt } from "./halts.js";
+import type { CallObserver } from "./observer.js";
 
 export interface AgentOptions {
   /** Begins the names of the agent's steps, as in NAME.model and NAME.tool.weather; "agent" by default. */
@@ -19,6 +20,7 @@ export interface Agent extends AgentOptions {
   readonly name: string;
   readonly calls: Calls;
   readonly halt: Halt;
+  readonly observer: CallObserver;
   /** Of each call of the model. */
   readonly retries: number;
 }

@@ -1,7 +1,7 @@
 /** Makes a tool's result storable. The tool has had its effect by then, so nothing here throws. */
 
 import { Copy } from "./copies.js";
-import type { Changes } from "./release05/changes.js";
+import type { StoredChanges } from "./observer.js";
 
 const FOR_MODEL = "mesh.modelOutput";
 const CHANGES = "mesh.changes";
@@ -27,12 +27,12 @@ export async function pack(output: unknown, hasSchema: boolean, toModelOutput: (
   }
 }
 
-export function withChanges(packed: unknown, changes: Changes | undefined): unknown {
+export function withChanges(packed: unknown, changes: StoredChanges | undefined): unknown {
   return changes ? { packed, [CHANGES]: changes } : packed;
 }
 
-export function unpack(stored: unknown): { output: unknown; modelOutput?: unknown; changes?: Changes } {
+export function unpack(stored: unknown): { output: unknown; modelOutput?: unknown; changes?: StoredChanges } {
   const fields = Object(stored) as Record<string, unknown>;
-  if (CHANGES in fields) return { ...unpack(fields.packed), changes: fields[CHANGES] as Changes };
+  if (CHANGES in fields) return { ...unpack(fields.packed), changes: fields[CHANGES] as StoredChanges };
   return FOR_MODEL in fields ? { output: fields.output, modelOutput: fields[FOR_MODEL] } : { output: stored };
 }

@@ -8,7 +8,7 @@ import type { Halt } from "./halts.js";
 import { Ids } from "./ids.js";
 import { durableModel } from "./model.js";
 import type { Agent, AgentOptions } from "./options.js";
-import { placesIn } from "./release05/changes.js";
+import { MemoryGuesses } from "./release05/index.js";
 import { createDownload, type Download, type File, type Repair, type Settings } from "./sdk.js";
 import { durableTool } from "./tools.js";
 
@@ -21,9 +21,8 @@ export function durableSettings(task: TaskContext, halt: Halt, settings: Setting
   }
   const name = options.name ?? "agent";
   const calls = new Calls(task, name, tools ?? {});
-  const agent: Agent = { ...options, task, name, calls, halt, retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
-  // One run notes all shared objects, so that the next run in this process knows them.
-  placesIn(task, { toolsContext: settings.toolsContext, runtimeContext: settings.runtimeContext });
+  const agent: Agent = { ...options, task, name, calls, halt, observer: new MemoryGuesses(task, halt), retries: Math.max(maxRetries, settings.streamRetries ?? 0) };
+  agent.observer.noteContexts(settings);
   const { next } = Ids.of(task);
   const prepare = async (step: unknown): Promise<Settings | undefined> => {
     const changes = await prepareStep?.(step);

@@ -5,8 +5,6 @@ import { approvalOf, asHandlerCode } from "./decisions.js";
 import { changesIn, isForHandler, toolError, toolFailure } from "./failures.js";
 import { guardOnce, startsOnce } from "./once.js";
 import { type Agent, refusalOf } from "./options.js";
-import { type Changes, checkChanges, lostChange, warnOfHidden, watch } from "./release05/changes.js";
-import { mayBelongToRun, noteUse, readsStore } from "./release05/closures.js";
 import { pack, unpack, withChanges } from "./results.js";
 import type { Tool, ToolCall } from "./sdk.js";
 
@@ -40,12 +38,11 @@ export function taskOf(call: { readonly toolCallId: string }): TaskContext {
 }
 
 export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
-  const { task, calls, halt } = agent;
+  const { task, calls, halt, observer } = agent;
   const { execute, [PLACE]: place } = tool;
   const checked = { ...tool, inputSchema: calls.schemaOf(name), needsApproval: approvalOf(agent, name, tool.needsApproval) };
   if (!execute) return checked;
-  noteUse(task, execute);
-  const what = `the tool '${name}'`;
+  observer.noteFunction(execute);
   /** The stored results of `toModelOutput`, by the id of the call. */
   const modelOutputs = new Map<string, unknown>();
   const run = async (input: unknown, call: ToolCall): Promise<unknown> => {
@@ -54,12 +51,12 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
   };
   const step = async (input: unknown, call: ToolCall, options: ToolStepOptions): Promise<unknown> => {
     const { toolCallId } = call;
-    const roots = { input, context: call.context };
+    const watch = observer.watchTool(name, execute, Boolean(place), input, call.context);
     const hasSchema = options.result !== undefined;
     let hasRun = false;
     const work = async ({ signal }: StepContext): Promise<unknown> => {
       hasRun = true;
-      const changesOf = watch(task, roots);
+      const changesOf = watch.begin();
       const output = await startsOnce.run(options.atMostOnce === true, run, input, { ...call, abortSignal: signal }).catch((thrown: unknown) => {
         throw toolFailure(thrown, changesOf());
       });
@@ -67,23 +64,15 @@ export function durableTool(agent: Agent, name: string, tool: Marked): Tool {
       const packed = await pack(output, hasSchema, tool.toModelOutput && (() => tool.toModelOutput?.({ toolCallId, input, output })));
       if (!hasSchema) return withChanges(packed, changes);
       // The schema leaves no room for the changes in the result.
-      if (changes) task.warn(lostChange(what, changes.places[0]?.path ?? ["input"]));
+      if (changes) watch.noteUnstored(changes);
       return packed;
-    };
-    const checkIfSkipped = (changes: Changes | undefined): void => {
-      if (hasRun) return;
-      checkChanges(agent, what, roots, changes);
-      if (place) return;
-      if (readsStore(execute)) task.warn(skipped(name, "which uses an AsyncLocalStorage, so its changes to the store"));
-      else if (mayBelongToRun(execute)) task.warn(skipped(name, "which seems to be made inside the handler, so its changes to the handler's variables"));
-      else warnOfHidden(task, what, { context: call.context });
     };
     const { output, modelOutput, changes } = unpack(await task.step(calls.stepOf("tool", name, call), work, { ...options, finalFailure: true }).catch((error: unknown) => {
       if (isForHandler(error)) throw error;
-      checkIfSkipped(changesIn(error));
+      if (!hasRun) watch.noteSkipped(changesIn(error));
       throw toolError(error);
     }));
-    checkIfSkipped(changes);
+    if (!hasRun) watch.noteSkipped(changes);
     modelOutputs.set(toolCallId, modelOutput);
     return output;
   };
@@ -109,11 +98,6 @@ function withTask(call: ToolCall, task: Task): ToolCall {
 
 function incompleteInput(name: string): Error {
   return new WrongVersion(`the schema of the tool '${name}' now refuses a stored input, whose objects only that schema can create; accept that input again, and create them in 'execute'`);
-}
-
-function skipped(name: string, changes: string): string {
-  return `a replay skips the tool '${name}', ${changes} are lost;` +
-    " if it makes such changes, wrap it in inHandler and put its effects and other I/O into steps, and otherwise mark it with asStep(tool, {})";
 }
 
 /** Returns a tool's result. That is the last value if the tool yields preliminary ones. */

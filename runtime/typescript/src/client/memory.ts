@@ -2,6 +2,7 @@ import type { Api } from "../http/api.js";
 import { backoffMillis, pause } from "../http/peers.js";
 import { query, route } from "../http/routes.js";
 import { unless } from "../http/transport.js";
+import { matchByResemblance } from "../release05/index.js";
 import { type Data, dataOf, field } from "../values/data.js";
 import { type Duration, timeText } from "../values/durations.js";
 import { decode, encode, type Soon } from "../values/encoding.js";
@@ -125,7 +126,7 @@ export class Memory<T = unknown> {
       origins.addStored(value);
       const next = await change(value);
       const own = { trace: origins.trace(next), data: await this.#encode(key, next), schema: this.#schema };
-      const data = await keepUnknownFields(`a value in '${this.namespace}'`, old?.data ?? "", own, this.#api.rules());
+      const data = await keepUnknownFields(`a value in '${this.namespace}'`, old?.data ?? "", own, matchByResemblance, this.#api.rules());
       if (await this.#put(key, data, { ...options, ifVersion: old?.version ?? 0 }).catch(unless("mismatch"))) return next;
       await pause(backoffMillis(tries) / 10, signal);
     }

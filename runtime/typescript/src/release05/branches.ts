@@ -1,12 +1,13 @@
 /**
  * Follows the promises of a handler, to learn what the history cannot show.
  *
- * The library orders all that its own waits cause (turns.ts). Any other promise may end at another time in each run,
+ * The library orders all that its own waits cause (`Turns`). Any other promise may end at another time in each run,
  * so the code after such a promise surely follows only the calls that it had followed when it began to wait, and
  * those that have led to that promise's end.
  */
 
 import v8 from "node:v8";
+import type { BranchObserver } from "../replay/host/branch-observer.js";
 import { scopes } from "../replay/host/scope.js";
 import { type Place, placeIn } from "./places.js";
 import { joined, nextCall, type Point, START } from "./points.js";
@@ -61,7 +62,7 @@ let stopHooks: (() => void) | undefined;
 const HOOKS = {
   init(promise: object, parent: object | undefined): void {
     const scope = scopes.getStore();
-    if (scope && !scope.step) new Linked(promise, scope.owner.branches.link(parent));
+    if (scope && !scope.step && scope.owner.branches instanceof Branches) new Linked(promise, scope.owner.branches.link(parent));
   },
   before(promise: object): void {
     reacting = Linked.linkOf(promise);
@@ -83,7 +84,7 @@ function startHooks(): (() => void) | undefined {
 }
 
 /** The branches of one run: which calls the present code follows, and which signals went to the loser of a race. */
-export class Branches {
+export class Branches implements BranchObserver {
   /** Whether the runtime reports promises. If not, all calls seem to come from one branch. */
   isWatched = false;
   /** The number of turns that the library has caused. */
@@ -116,7 +117,7 @@ export class Branches {
   private readonly members = new Set<Link>();
 
   /** Turns the hooks on, and returns what turns them off. They cost time, so they are on only while a handler runs. */
-  static watch(): () => void {
+  watch(): () => void {
     if (runs++ === 0) stopHooks = startHooks();
     return () => {
       if (--runs > 0) return;
@@ -140,17 +141,14 @@ export class Branches {
     return this.hasPassedGate && this.sharedPromises > 0;
   }
 
-  /** Notes that the handler starts something for which its run may end. */
   noteStart(): void {
     this.hasPassedGate ||= this.isAfterInstantAwait;
   }
 
-  /** Skips a reaction that the library has just added to a promise. */
   skipWatcher(promise: object): void {
     this.countWatcher(this.ownLink(promise), -1);
   }
 
-  /** Begins a turn that the library has caused. */
   beginTurn(signals: readonly string[] = []): void {
     this.turn++;
     this.isAfterIo = false;
@@ -178,7 +176,6 @@ export class Branches {
     return !this.isWatched || [...this.members].some((it) => it.head?.isDecided);
   }
 
-  /** Skips the promise in which Promise.race has just wrapped a thenable. */
   skipWrapper(): void {
     this.head = this.formerHead;
   }

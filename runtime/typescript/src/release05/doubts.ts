@@ -6,21 +6,10 @@
 
 import { isRecord } from "../values/builtins.js";
 import { contentOf } from "../values/differences.js";
-import { membersOf, type Trace } from "../values/origins.js";
+import { membersOf } from "../values/origins.js";
+import type { Doubt, Next } from "../values/part-matcher.js";
 import { fieldsOf, type Part } from "../values/parts.js";
 import { shapeOf } from "../values/shapes.js";
-
-export interface Doubt {
-  readonly path: readonly string[];
-  readonly isKept: boolean;
-}
-
-/** A value of the next state. */
-export interface Next {
-  readonly value: unknown;
-  readonly trace: Trace | undefined;
-  readonly schema: unknown;
-}
 
 /** An object of the next state that is neither one that was read, nor an unchanged copy. */
 export interface Newcomer extends Next {

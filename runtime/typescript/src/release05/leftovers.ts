@@ -10,11 +10,6 @@ export const LIMITER_ADVICE = "a wait ends a run without freeing its permits, so
 // The fake timers of a user's test must not end a wait.
 const [startInterval, stopInterval, nextLoop] = [setInterval, clearInterval, setImmediate];
 
-/** Rejects the promises of a run that is over, so that its handler gives back what it holds. */
-export class RunEnded extends Error {
-  override name = "RunEnded";
-}
-
 interface EndedRun {
   readonly owner: Leftovers;
   readonly bytes: number;

@@ -10,9 +10,10 @@ import { types } from "node:util";
 import { isObject, isRecord } from "../values/builtins.js";
 import { contentOf } from "../values/differences.js";
 import { isList, rebuilt, type Trace } from "../values/origins.js";
+import type { Doubt, Next } from "../values/part-matcher.js";
 import { fieldsOf, type Part, partsIn, withFields } from "../values/parts.js";
 import { shapeOf } from "../values/shapes.js";
-import { type Doubt, doubtsAbout, isSameKind, type Newcomer, type Next } from "./doubts.js";
+import { doubtsAbout, isSameKind, type Newcomer } from "./doubts.js";
 
 /** Where a value stands. In an unchanged object, every member is at its old place. */
 interface Place {

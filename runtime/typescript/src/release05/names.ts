@@ -1,10 +1,12 @@
 /** Gives each call its entry, and stops a run in which a call may get another call's outcome. See "Calls with one name" in docs/histories.md. */
 
+import type { CallNaming } from "../replay/flow/plugins.js";
 import type { History } from "../replay/history/history.js";
 import { storing } from "../replay/history/unsent-requests.js";
 import type { Warnings } from "../replay/history/warnings.js";
 import type { Host } from "../replay/host/host.js";
 import { checkName } from "../workflow/kinds.js";
+import type { Branches } from "./branches.js";
 import { fingerprintOf } from "./fingerprint.js";
 import { insert, type Place } from "./places.js";
 import { follows, type Point } from "./points.js";
@@ -61,9 +63,8 @@ function ownersOf(word: string): string[] {
   return list ? list.split(",") : [];
 }
 
-export class Names {
+export class Names implements CallNaming {
   private readonly uses = new Map<string, Uses>();
-  private readonly counts = new Map<string, number>();
   private readonly series = new Map<string, Series>();
   private readonly bursts = new Map<string, Burst>();
   private readonly noted = new Map<string, string[]>();
@@ -76,7 +77,7 @@ export class Names {
   /** The name whose calls have shown a sign of a swap since the latest wait. */
   private suspect: string | undefined;
 
-  constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings) {}
+  constructor(private readonly host: Host, private readonly history: History, private readonly warnings: Warnings, private readonly branches: Branches) {}
 
   load(): void {
     const note = this.history.text(NOTE);
@@ -98,7 +99,6 @@ export class Names {
     this.sendNote();
   }
 
-  /** Notes that the handler has asked for a timer or a signal. */
   countWait(): void {
     this.waits++;
     this.suspect = undefined;
@@ -114,7 +114,7 @@ export class Names {
     const fingerprint = args !== undefined && this.usesFingerprints(base, isExact) ? fingerprintOf(args) : "";
     const uses = this.usesOf(base);
     const previous = this.uncertain.has(base) ? undefined : this.series.get(base)?.last;
-    const isInSequence = !isExact && uses.waits !== this.waits && previous !== undefined && follows(this.host.branches.point, previous);
+    const isInSequence = !isExact && uses.waits !== this.waits && previous !== undefined && follows(this.branches.point, previous);
     uses.waits = this.waits;
     if (isInSequence) uses.displaced.clear();
     const number = isInSequence ? uses.lowestFree : this.choose(base, fingerprint);
@@ -152,25 +152,19 @@ export class Names {
     return this.host.isAtLevel3 && (isExact || !this.host.isAs04 || this.noted.has(base));
   }
 
-  /** Returns the entry of a call without a name. */
-  unnamed(prefix: string): string {
-    const entry = this.next(prefix);
+  noteUnnamed(prefix: string, entry: string): void {
     const isTraced = this.isTraced(entry);
     this.follow(prefix, isTraced);
     this.checkOvertaking(prefix, Number(entry.slice(prefix.length)), isTraced);
-    return entry;
   }
 
-  /** Returns the next of the names PREFIX1, PREFIX2 and so on. */
-  next(prefix: string): string {
-    const count = (this.counts.get(prefix) ?? 0) + 1;
-    this.counts.set(prefix, count);
-    return `${prefix}${count}`;
+  noteSignal(signal: string, isReplayed: boolean): void {
+    this.follow(`signal:${signal}`, isReplayed);
   }
 
   /** Adds the call at hand to a series. Fails the task if the replay rests on an order that is not certain. */
-  follow(name: string, isReplayed: boolean): void {
-    const { branches } = this.host;
+  private follow(name: string, isReplayed: boolean): void {
+    const { branches } = this;
     const series = this.series.get(name) ?? { last: branches.point, hasReplayed: false };
     if (!follows(branches.point, series.last) && !this.uncertain.has(name)) {
       this.uncertain.add(name);
@@ -199,8 +193,8 @@ export class Names {
    * That is no proof of a swap, because branches may share their work, as those of a pool do.
    */
   private checkOvertaking(base: string, number: number, isTraced: boolean): void {
-    if (!this.host.isAtLevel3 || !this.host.branches.isWatched || number > MAX_RANKED_USES) return;
-    const { isAfterIo, place, turn } = this.host.branches;
+    if (!this.host.isAtLevel3 || !this.branches.isWatched || number > MAX_RANKED_USES) return;
+    const { isAfterIo, place, turn } = this.branches;
     const [line, known] = [`<${base}`, this.bursts.get(base)];
     const burst = known?.turn === turn ? known : { turn, places: [], hasReplayed: false, wasAfterIo: false };
     this.bursts.set(base, burst);
@@ -289,6 +283,6 @@ export class Names {
   private sendNote(): void {
     if (!this.host.isAtLevel3) return;
     const note = [...this.storedLines, ...Array.from(this.uncertain, (it) => `?${it}`)].join("\n");
-    if (note.length <= MAX_NOTE_BYTES) this.history.outbox.setRider(storing(NOTE, note));
+    if (note.length <= MAX_NOTE_BYTES) this.history.requests.setRider(storing(NOTE, note));
   }
 }

@@ -3,9 +3,10 @@
  *
  * A handler's calls are in calls.ts, the border of the replay in flow.ts, the order of concurrent waits in turns.ts,
  * the names of calls in names.ts, the work of steps in steps.ts, the interceptors in interception.ts,
- * the reports in outbox.ts, and the way from one claim to the next in keeping.ts.
+ * the reports in unsent-requests.ts, and the way from one claim to the next in keeping.ts.
  */
 
+import { Guesses } from "../release05/index.js";
 import { type Data, dataOf, field, needsReference, sizeOf } from "../values/data.js";
 import { encode, soon } from "../values/encoding.js";
 import { messageOf } from "../values/errors.js";
@@ -16,6 +17,7 @@ import type { ContextHandler } from "../workflow/task.js";
 import { Calls } from "./calls/calls.js";
 import { Flow } from "./flow/flow.js";
 import { Door } from "./flow/pending.js";
+import type { Plugins } from "./flow/plugins.js";
 import { nextLoop, Turns } from "./flow/turns.js";
 import { PAYLOAD } from "./history/defaults.js";
 import { freeze } from "./history/failures.js";
@@ -29,14 +31,12 @@ import { type Keepable, Keeping } from "./keeping.js";
 
 const MAX_ERROR = 2000;
 const MAX_FAILURE_BYTES = 8 * 1024;
-/** An estimate of the memory that a run needs for an entry, without its value. */
-const ENTRY_BYTES = 1024;
 const warnedOfLevel1 = new WeakSet<Kind>();
 
 /** Calls a handler once, or resumes its kept run. Turns what it returns or throws into the run's last report. */
 export function execute<P, R>(run: Run, kind: Kind<P, R>, handler: ContextHandler<P, R>): Execution {
   watchRejections();
-  return run.waiting?.resume(run) ?? new HandlerRun(new Host(run), kind, handler as ContextHandler).keeping.stint;
+  return run.waiting?.resume(run) ?? new HandlerRun(run, kind, handler as ContextHandler, new Guesses()).keeping.stint;
 }
 
 class HandlerRun implements Keepable {
@@ -44,6 +44,7 @@ class HandlerRun implements Keepable {
   readonly ended: Promise<void>;
   thrown: unknown;
   failedStep: string | undefined;
+  private readonly host: Host;
   private readonly flow: Flow;
   private readonly turns: Turns;
   private readonly loss = new AbortController();
@@ -54,20 +55,21 @@ class HandlerRun implements Keepable {
   /** Whether the handler had an open wait at the end of the run. */
   private wasAwaited = false;
 
-  constructor(private readonly host: Host, private readonly kind: Kind, private readonly handler: ContextHandler) {
-    this.flow = new Flow(host, kind);
+  constructor(run: Run, private readonly kind: Kind, private readonly handler: ContextHandler, plugins: Plugins) {
+    const host = (this.host = new Host(run, plugins.branches));
+    this.flow = new Flow(host, kind, plugins);
     this.turns = new Turns(this.flow, (end) => this.keeping.wait(end));
     this.keeping = new Keeping(this.flow, this);
     host.onLoss = (reason) => {
       scopes.run({ owner: host }, () => this.loss.abort(reason));
       this.flow.steps.abort(() => reason, true);
-      this.flow.history.outbox.late.sendIfLost();
+      this.flow.history.requests.late.sendIfLost();
     };
     this.ended = this.execute().then((report) => this.keeping.stint.end(report));
   }
 
   get keyState(): Data | undefined {
-    return this.flow.values.nextKeyState ?? this.flow.history.entries.get("key:")?.value;
+    return this.flow.keyState.next ?? this.flow.history.entries.get("key:")?.value;
   }
 
   get hasUnknownStep(): boolean {
@@ -126,7 +128,7 @@ class HandlerRun implements Keepable {
     if (interception?.failure && interception.failure.end === host.end) ({ end: own, thrown: this.thrown } = interception.failure);
     steps.abort(() => new Cancelled("the run has ended without this step"), host.loss !== undefined);
     if (host.end) this.addLastRequests(host.end, host.end === own);
-    const rest = await history.outbox.close(host.end);
+    const rest = await history.requests.close(host.end);
     this.leaveHandler();
     if (host.loss) return undefined;
     const error = host.end?.error?.slice(0, MAX_ERROR).replace(/\p{Surrogate}/gu, "?");
@@ -147,10 +149,7 @@ class HandlerRun implements Keepable {
 
   private leaveHandler(): void {
     this.wasAwaited = this.turns.isAwaited;
-    if (!this.isInHandler && !this.wasAwaited && !this.turns.hasParked) return;
-    const values = [dataOf(this.host.run.claimed, "payload"), ...Array.from(this.flow.history.entries.values(), (it) => it.value)];
-    const bytes = values.reduce((sum, it) => sum + it.length + ENTRY_BYTES, this.host.transferredBytes);
-    this.keeping.addLeftover(this.turns.unwind, bytes);
+    if (this.isInHandler || this.wasAwaited || this.turns.hasParked) this.flow.observer.noteSuspended(this.turns.unwind);
   }
 
   private warnOfLevel1(): void {
@@ -175,9 +174,9 @@ class HandlerRun implements Keepable {
     for (const error of host.unhandled.values()) if (!this.isCancel(error)) throw error;
     host.checkGoesOn();
     flow.checkReplayed("has ended");
-    if (flow.history.has("key:")) await flow.values.finishKeyState(flow.cancels);
+    if (flow.history.has("key:")) await flow.keyState.finish(flow.cancels);
     const stored = needsReference(result) ? await host.upload("the result", result) : result;
-    if (!flow.history.has("cancel:")) turns.warnOfOpenWaits();
+    if (!flow.history.has("cancel:")) flow.observer.noteOpenWaits(turns.openWaits);
     return field("result", stored);
   }
 
@@ -230,10 +229,10 @@ class HandlerRun implements Keepable {
     }
     // Every later attempt would get the child's failure, too, unless the attempt's number leads to another child.
     const hasDeadChild = sources.some((it) => it.entry.startsWith("child:")) && !host.hasAskedForAttempt;
-    if (isRetried && hasDeadChild && host.isAtLevel3 && !host.isAs04) this.flow.history.outbox.add(storing("note:last"));
+    if (isRetried && hasDeadChild && host.isAtLevel3 && !host.isAs04) this.flow.history.requests.add(storing("note:last"));
     // The state of the key may lack an effect, and a permanent failure would pass that key on.
     if (end.permanent && host.isAtLevel3 && host.run.claimed.serialKey && chain.some(isOutcomeUnknown)) {
-      this.flow.history.outbox.add(storing("note:last"));
+      this.flow.history.requests.add(storing("note:last"));
       return { ...end, permanent: false };
     }
     return end;
@@ -265,7 +264,7 @@ class HandlerRun implements Keepable {
     );
     if (!this.host.takesNotes || marks.size > 0 || !since.every((it) => /^failed:[^:]*$/.test(it))) return false;
     for (const name of since) history.entries.delete(name);
-    history.outbox.add(storing("note:undo", step));
+    history.requests.add(storing("note:undo", step));
     history.awaited = [step];
     return (this.hasUndone = true);
   }
@@ -273,41 +272,31 @@ class HandlerRun implements Keepable {
   private addLastRequests(end: End, isOwnEnd: boolean): void {
     const { host } = this;
     const { history, lapsed, steps } = this.flow;
-    const { nextKeyState, isKeyStateEarly } = this.flow.values;
+    const { next: nextKeyState, isEarly } = this.flow.keyState;
     const isError = end.error !== undefined;
     // If the last call has timed out, the mesh decides whether a signal has come after all.
     const isWithdrawn =
-      isOwnEnd && !end.wrongVersion && host.takesNotes && lapsed[0] === history.lastCall && history.outbox.withdraw(history.lastCall);
-    if (!isError && !end.waitFor) this.warnOfSwallowedSignals();
+      isOwnEnd && !end.wrongVersion && host.takesNotes && lapsed[0] === history.lastCall && history.requests.withdraw(history.lastCall);
+    if (!isError && !end.waitFor) this.flow.observer.noteSuccess(this.flow.signalsTaken.keys());
     if (isError) history.noteStack(isOwnEnd ? stackOf(this.thrown) : "");
     history.addTags();
     history.addState();
     if (nextKeyState !== undefined && !isError && !end.waitFor) {
-      history.outbox.add(storing("note:key", nextKeyState));
-      if (host.isAtLevel3 && this.flow.cancels.isSeen) history.outbox.add(storing("note:counts", isKeyStateEarly ? "early" : ""));
+      history.requests.add(storing("note:key", nextKeyState));
+      if (host.isAtLevel3 && this.flow.cancels.isSeen) history.requests.add(storing("note:counts", isEarly ? "early" : ""));
     }
     if (isError && !end.wrongVersion && host.takesNotes) this.addFailureNotes(isOwnEnd);
-    if (isWithdrawn) history.outbox.add(storing("note:", lapsed.join(" ")));
+    if (isWithdrawn) history.requests.add(storing("note:", lapsed.join(" ")));
     else if (isError && (host.hasRunStep || this.hasUndone)) history.note(steps.working);
-  }
-
-  /** Such a signal counts as taken, so no later run or task gets it. */
-  private warnOfSwallowedSignals(): void {
-    for (const signal of this.flow.signalsTaken.keys()) {
-      if (!this.host.branches.hasSwallowed(signal)) continue;
-      this.flow.values.warnings.add(
-        `a branch that had lost a race has taken a signal '${signal}', which may be lost; use the option 'timeout' or task.first in place of the race`,
-      );
-    }
   }
 
   /** Adds the kind's retries, and for a task that may be a child its error. */
   private addFailureNotes(isThrown: boolean): void {
-    const { outbox } = this.flow.history;
+    const { requests } = this.flow.history;
     const { id, serialKey, token } = this.host.run.claimed;
-    outbox.add(storing("note:policy", policyOf(this.kind)));
+    requests.add(storing("note:policy", policyOf(this.kind)));
     if (!isThrown || !(id.includes(":") || serialKey)) return;
     const note = `${token} ${freeze(this.thrown, this.kind, this.host.isAtLevel3).entry}`;
-    if (sizeOf(note) <= MAX_FAILURE_BYTES) outbox.add(storing("note:failure", note));
+    if (sizeOf(note) <= MAX_FAILURE_BYTES) requests.add(storing("note:failure", note));
   }
 }

@@ -1,5 +1,3 @@
-import { Branches } from "../release05/branches.js";
-import { Leftovers } from "../release05/leftovers.js";
 import { policyOf } from "../workflow/policies.js";
 import type { Flow } from "./flow/flow.js";
 import { storing } from "./history/unsent-requests.js";
@@ -28,9 +26,10 @@ export interface Keepable extends Working {
  */
 export class Keeping {
   private current: Stint;
-  private stopWatching: (() => void) | undefined = Branches.watch();
+  private stopWatching: (() => void) | undefined;
 
   constructor(private readonly flow: Flow, private readonly run: Keepable) {
+    this.stopWatching = flow.host.branches.watch();
     this.current = new Stint(run);
   }
 
@@ -59,19 +58,13 @@ export class Keeping {
   private announcePolicy(): void {
     const { history, host, kind } = this.flow;
     const isNews = history.has("note:policy") ? history.text("note:policy") !== policyOf(kind) : kind.timeout !== undefined;
-    if (isNews && host.takesNotes) history.outbox.addAhead(storing("note:policy", policyOf(kind)), POLICY_LINGER_MILLIS);
+    if (isNews && host.takesNotes) history.requests.addAhead(storing("note:policy", policyOf(kind)), POLICY_LINGER_MILLIS);
   }
 
-  /** Turns the hooks of promises off, for a wait or for good. */
+  /** Stops watching the handler's branches, for a wait or for good. */
   rest(): void {
     this.stopWatching?.();
     this.stopWatching = undefined;
-  }
-
-  /** Lets a stall of another run unwind this one, which release 0.4 never did. Returns what takes that back. */
-  addLeftover(unwind: () => boolean, valueBytes: number): (() => void) | undefined {
-    const { host, kind, values } = this.flow;
-    return host.isAs04 ? undefined : Leftovers.of(kind).add(unwind, valueBytes, host.branches.mayHoldPermit, values.warnings.log);
   }
 
   /** Returns the last requests of a run, with `note:cached` if the worker keeps the history. */
@@ -92,11 +85,11 @@ export class Keeping {
     if (!this.isIntact(end)) throw LEFT;
     history.addTags();
     history.addState();
-    const rest = await history.outbox.close(end);
+    const rest = await history.requests.close(end);
     const { waiting } = this;
     if (!waiting || !this.isIntact(end)) throw LEFT;
-    history.outbox.clear();
-    steps.rest();
+    history.requests.clear();
+    this.flow.observer.rest();
     this.rest();
     if (!(await this.park(waiting, end, { ...end, steps: this.withCache(end, rest, true) }))) throw LEFT;
     await history.readOn();
@@ -140,20 +133,19 @@ export class Keeping {
       };
       this.current.endParked(report, steps.isIdle ? undefined : steps.idle(), () => leave(false));
       waiting.park(id, kind, parked);
-      // The handler may hold the permit of a limiter for which other handlers wait.
       const unwind = (): boolean => {
         leave(false);
         return host.isEvicted && this.run.unwind();
       };
-      forget = this.addLeftover(unwind, 0);
+      forget = this.flow.observer.noteParked(unwind);
     });
   }
 
   private resume(run: Run): Stint {
     const { history, host } = this.flow;
     host.resume(run);
-    history.outbox.reopen();
-    this.stopWatching = Branches.watch();
+    history.requests.reopen();
+    this.stopWatching = host.branches.watch();
     return (this.current = new Stint(this.run));
   }
 }

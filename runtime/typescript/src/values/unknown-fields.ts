@@ -1,18 +1,16 @@
 /**
  * Keeps what other code has stored in a state: the fields that this code's schema leaves out, and a foreign library's types.
  *
- * parts.ts finds the unknown fields, origins.ts follows the objects that were read, merger.ts joins the two, and
- * doubts.ts says where that is uncertain.
+ * parts.ts finds the unknown fields, origins.ts follows the objects that were read, and a `PartMatcher` joins the two.
  */
 
-import type { Doubt } from "../release05/doubts.js";
-import { Merger } from "../release05/merger.js";
 import { type Data, textOf } from "./data.js";
 import { type Difference, differences, isSameJson } from "./differences.js";
 import { encode, hasValuesOf04, parse, reportLosses, type Rules, validate } from "./encoding.js";
 import { InvalidValue } from "./errors.js";
 import { placeOf } from "./losses.js";
 import { Origins, type Trace } from "./origins.js";
+import type { Doubt, PartMatcher } from "./part-matcher.js";
 import { fieldsOf, type Part, partOf, partsIn, withFields, withoutFields } from "./parts.js";
 import { bytes, type Schema } from "./schema.js";
 import { shapeOf } from "./shapes.js";
@@ -36,11 +34,11 @@ export interface NextState {
 }
 
 /** Returns the next state with the unknown fields of the stored one. Rejects with InvalidValue or UncertainField. */
-export async function keepUnknownFields(what: string, stored: Data, next: NextState, rules: Rules): Promise<Data> {
+export async function keepUnknownFields(what: string, stored: Data, next: NextState, match: PartMatcher, rules: Rules): Promise<Data> {
   const { data, schema } = next;
   if (schema === bytes || stored.length === 0 || data.length === 0 || hasValuesOf04(rules)) return data;
   const root = schema && (isOtherVariant(stored, next) ? undefined : await divide(stored, schema, rules.keepsTypes));
-  const { merged, unchanged } = root ? await merge(what, root, { ...next, schema }, rules) : { merged: undefined, unchanged: undefined };
+  const { merged, unchanged } = root ? await merge(what, root, { ...next, schema }, match, rules) : { merged: undefined, unchanged: undefined };
   if (hasForeignTypes(textOf(stored))) {
     if (differences(unchanged ?? parse(stored), merged ?? parse(data)).length === 0) return stored;
     reportLosses([`${what} loses the types that another language's library has added; change it in one language only, or remove it first`], rules);
@@ -75,6 +73,7 @@ async function merge(
   what: string,
   root: Part,
   { data, trace, schema }: NextState & { readonly schema: Schema<unknown> },
+  match: PartMatcher,
   rules: Rules,
 ): Promise<{ merged: unknown; unchanged: unknown }> {
   const left = [...new Set(partsIn(root).flatMap((part) => part.unknown.map((it) => it.id)))];
@@ -82,7 +81,7 @@ async function merge(
   const unread = await largestPassing(left, (ids) => readsSame(schema, root.stored, withoutFields(root, ids)));
   let result: { merged: unknown; doubts: Doubt[] } = { merged: undefined, doubts: [] };
   const kept = await largestPassing([...unread], async (ids) => {
-    const trial = new Merger(root, ids).merge(parse(data), trace, schema);
+    const trial = match(root, ids, { value: parse(data), trace, schema });
     const passes = await readsSame(schema, parse(data), trial.merged);
     if (passes) result = trial;
     return passes;

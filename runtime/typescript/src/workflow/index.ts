@@ -1,4 +1,4 @@
-/** The public names of workflows. The engine begins in execution.ts. */
+/** The public names of workflows. The engine begins in replay/execution.ts. */
 
 export type { Duration } from "../values/durations.js";
 export { InvalidValue } from "../values/errors.js";
@@ -9,5 +9,4 @@ export type { TaskHeaders } from "./headers.js";
 export type { Interceptor, RunningTask, RunOutcome, StartChanges, StartingTask } from "./interceptors.js";
 export { type Backoff, kind, type Kind, type KindOptions, signal, type Signal } from "./kinds.js";
 export type { Limit, TaskOptions } from "./options.js";
-export { refuseInTask } from "../replay/host/scope.js";
 export type * from "./task.js";

@@ -1,4 +1,4 @@
-/** The interceptors of a client, and their chain. interception.ts applies them to a run. */
+/** The interceptors of a client, and their chain. replay/flow/interception.ts applies them to a run. */
 
 import { inspect } from "node:util";
 import { InvalidValue } from "../values/errors.js";

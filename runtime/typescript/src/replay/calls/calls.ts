@@ -1,5 +1,4 @@
 import { randomUUID } from "node:crypto";
-import { RunEnded } from "../../release05/leftovers.js";
 import { type Data, field, MAX_VALUE_BYTES } from "../../values/data.js";
 import { type Duration, millis } from "../../values/durations.js";
 import { encode, type Soon } from "../../values/encoding.js";
@@ -15,7 +14,7 @@ import { type Door, Started } from "../flow/pending.js";
 import { nextLoop } from "../flow/turns.js";
 import { AllWait, FirstWait, MAX_AWAITED } from "../flow/waits.js";
 import { NextSignal, signalEntry, Source, Step } from "../history/sources.js";
-import { ignore } from "../host/host.js";
+import { ignore, RunEnded } from "../host/host.js";
 import { scopes } from "../host/scope.js";
 import { planOf } from "./steps.js";
 
@@ -103,7 +102,7 @@ export class Calls implements TaskContext {
   }
 
   #unnamed(prefix: string): string {
-    return this.#door.call(() => this.#flow.names.unnamed(prefix)) ?? prefix;
+    return this.#door.call(() => this.#flow.unnamed(prefix)) ?? prefix;
   }
 
   child<P, R>(name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions = {}): Child<R> {
@@ -191,7 +190,7 @@ export class Calls implements TaskContext {
       const next = create();
       if (next.schema) flow.host.run.noteSchema?.(next.name, next.schema);
       checkOptions(`the wait for '${next.signal}'`, options, ["timeout"]);
-      const call = flow.names.next(`first:${next.signal}:`);
+      const call = flow.nextName(`first:${next.signal}:`);
       const timer = flow.startUnnamedTimer(`timer:${next.signal}:`, millis(options.timeout));
       return door.turns.wait(new FirstWait(flow, call, [next, timer])).then((winner) => {
         if (winner === 1) throw new TimedOut(`the signal '${next.signal}' has not come in time`);
@@ -227,7 +226,7 @@ export class Calls implements TaskContext {
     const [door, flow] = [this.#door, this.#flow];
     return door.promise(() => {
       const sources = Array.from(pending, (it) => door.sourceOf(it));
-      const wait = new AllWait(flow, flow.names.next("all:"), sources, async () => {
+      const wait = new AllWait(flow, flow.nextName("all:"), sources, async () => {
         const results = [];
         for (const source of sources) results.push(await flow.resultOf(source));
         return results as { -readonly [K in keyof T]: Awaited<T[K]> };
@@ -279,7 +278,7 @@ export class Calls implements TaskContext {
 
   async continueAsNew(payload?: unknown): Promise<never> {
     const door = this.#door;
-    const { cancels, history, host, kind, signalsTaken, values } = this.#flow;
+    const { cancels, history, host, keyState, kind, signalsTaken, values } = this.#flow;
     const { data } = await door.promise(() => {
       const encoded = values.write("the new payload", payload, kind.payload, { admitsMisfit: true });
       if (encoded instanceof Promise) encoded.catch(ignore); // the refusal has ended the run
@@ -292,7 +291,7 @@ export class Calls implements TaskContext {
       return door.turns.chore(async () => {
         await new Promise((resolve) => nextLoop(resolve)); // Node reports unhandled rejections before that
         for (const error of host.unhandled.values()) throw error;
-        await values.finishKeyState(cancels);
+        await keyState.finish(cancels);
         const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));
         throw host.leave({ continueAsNew: { ...field("payload", await host.upload("the new payload", data)), taken } });
       });
@@ -321,12 +320,12 @@ export class Calls implements TaskContext {
   keyState<T>(schema?: Schema<T>): Promise<T | undefined> {
     return this.#door.promise(() => {
       checkSchemas("keyState", schema);
-      return this.#door.turns.chore(this.#flow.values.keyState(schema));
+      return this.#door.turns.chore(this.#flow.keyState.reader(schema));
     });
   }
 
   setKeyState<T>(state: T | undefined, schema?: Schema<T>): void {
-    this.#door.call(() => this.#flow.values.setKeyState(state, schema, this.#flow.cancels));
+    this.#door.call(() => this.#flow.keyState.set(state, schema, this.#flow.cancels));
   }
 
   emit(chunk: string | Uint8Array): Promise<void> {

@@ -1,12 +1,12 @@
-import { Names } from "../../release05/names.js";
 import { type Data, field, sizeOf } from "../../values/data.js";
 import { soon, type Soon } from "../../values/encoding.js";
-import { NotCompleted, PermanentFailure, WrongVersion } from "../../workflow/errors.js";
+import { NotCompleted, PermanentFailure, type WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
 import { taskFields, type TaskOptions } from "../../workflow/options.js";
 import { thaw } from "../history/failures.js";
 import { HandlerValues } from "../history/handler-values.js";
 import { History, OLD_WAY } from "../history/history.js";
+import { KeyState } from "../history/key-state.js";
 import { type Failure, NextSignal, Source, Step } from "../history/sources.js";
 import { unsent } from "../history/unsent-requests.js";
 import type { Host } from "../host/host.js";
@@ -14,6 +14,7 @@ import type { StepRequest } from "../host/run.js";
 import { scopes } from "../host/scope.js";
 import { Cancellation } from "./cancellation.js";
 import { Interception } from "./interception.js";
+import type { CallNaming, CallObserver, Plugins } from "./plugins.js";
 import { Steps } from "./steps.js";
 
 export const VOTE = "mesh.vote";
@@ -32,7 +33,9 @@ function clear(collection: Map<string, unknown> | Set<string>): void {
 export class Flow {
   readonly history: History;
   readonly values: HandlerValues;
-  readonly names: Names;
+  readonly keyState: KeyState;
+  readonly names: CallNaming;
+  readonly observer: CallObserver;
   readonly steps: Steps;
   readonly cancels: Cancellation;
   readonly interception: Interception | undefined;
@@ -48,16 +51,33 @@ export class Flow {
   /** The note of the latest wait for signals that has timed out. */
   lapsed: string[] = [];
   private readonly caught = new Map<string, Failure>();
+  private readonly counts = new Map<string, number>();
   private readonly replies = new Set<string>();
   private readonly versions = new Map<string, boolean>();
 
-  constructor(readonly host: Host, readonly kind: Kind) {
+  constructor(readonly host: Host, readonly kind: Kind, plugins: Plugins) {
     this.history = new History(host);
     this.values = new HandlerValues(host, this.history, kind);
-    this.names = new Names(host, this.history, this.values.warnings);
-    this.steps = new Steps(host, this.history, kind, this.values);
+    this.keyState = new KeyState(host, this.history, this.values, plugins.matchParts);
+    this.names = plugins.createNaming(host, this.history, this.values.warnings);
+    this.observer = plugins.createObserver(host, this.history, this.values.warnings, kind);
+    this.steps = new Steps(host, this.history, kind, this.values, this.observer);
     this.cancels = new Cancellation(host, this.history, this.steps);
     this.interception = host.run.interceptors && new Interception(host.run.interceptors, host, this.history);
+  }
+
+  /** Returns the next of the names PREFIX1, PREFIX2 and so on. */
+  nextName(prefix: string): string {
+    const count = (this.counts.get(prefix) ?? 0) + 1;
+    this.counts.set(prefix, count);
+    return `${prefix}${count}`;
+  }
+
+  /** Returns the entry of a call without a name. */
+  unnamed(prefix: string): string {
+    const entry = this.nextName(prefix);
+    this.names.noteUnnamed(prefix, entry);
+    return entry;
   }
 
   startTimer(name: string, timerMillis: number): Source {
@@ -67,7 +87,7 @@ export class Flow {
 
   startUnnamedTimer(prefix: string, timerMillis: number): Source {
     this.names.countWait();
-    const name = this.names.unnamed(prefix);
+    const name = this.unnamed(prefix);
     const isAfterNewSignal = [...this.marks.keys()].some((it) => it.startsWith("taken:"));
     const isLate = this.history.isLateTimer(name, isAfterNewSignal);
     return Object.assign(this.startTimer(name, timerMillis), { isLate });
@@ -192,7 +212,7 @@ export class Flow {
     source.number = (this.signalsTaken.get(source.signal) ?? 0) + 1;
     this.signalsTaken.set(source.signal, source.number);
     const mark = `taken:${source.entry}`;
-    this.names.follow(`signal:${source.signal}`, this.history.has(mark));
+    this.names.noteSignal(source.signal, this.history.has(mark));
     this.history.meetMark(source.signal, mark);
     if (this.history.has(mark)) return;
     // Release 0.2 had no marks, and only first signals.

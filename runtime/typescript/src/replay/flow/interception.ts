@@ -13,7 +13,7 @@ const LONG_WAIT_MILLIS = 100;
 /**
  * Applies the interceptors to one run.
  *
- * No interceptor works in the handler's scope, so its promises are no branches of the handler (branches.ts),
+ * No interceptor works in the handler's scope, so its promises are no branches of the handler,
  * and the handler's calls keep their order. The part `run` wraps the engine and not the handler's promise,
  * which stays pending at a wait.
  */
@@ -95,7 +95,7 @@ export class Interception {
       const fields: Promise<T> = this.interceptors
         .start(id, kind, own, async (changes) => fieldsOf(changes))
         .catch((error: unknown) => {
-          this.history.outbox.withdrawFrom(`start:${entry}`);
+          this.history.requests.withdrawFrom(`start:${entry}`);
           this.fail(error);
           throw LEFT;
         })

@@ -1,4 +1,3 @@
-import { Leftovers, LIMITER_ADVICE, type Rescue } from "../../release05/leftovers.js";
 import { type Data, sizeOf, textOf } from "../../values/data.js";
 import { soon, type Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
@@ -15,6 +14,7 @@ import { stackOf } from "../history/stacks.js";
 import { ADDITIONS, storing, unsent } from "../history/unsent-requests.js";
 import { type Host, LEFT } from "../host/host.js";
 import { scopes } from "../host/scope.js";
+import type { CallObserver } from "./plugins.js";
 
 const MAX_PARALLEL = 32;
 const MAX_CHUNK_BYTES = 64 * 1024;
@@ -84,14 +84,13 @@ export class Steps {
   /** The steps with late results, until those are kept. */
   private readonly ending = new Set<Promise<void>>();
   private readonly halvesOutsideSteps = new Halves();
-  private stopWatching: (() => void) | undefined;
-  private rescue: Rescue | undefined;
 
   constructor(
     private readonly host: Host,
     private readonly history: History,
     private readonly kind: Kind,
     private readonly values: HandlerValues,
+    private readonly observer: CallObserver,
   ) {
     this.checkpoints = new Checkpoints(host, history, values);
   }
@@ -231,7 +230,7 @@ export class Steps {
       this.host.checkGoesOn();
       this.host.hasRunStep = true;
       this.begun.add(step);
-      if (!this.host.isAs04) this.stopWatching ??= Leftovers.watchSteps(() => this.tries.keys(), (it) => (this.rescue = it));
+      this.observer.beginTry(this.tries);
       const ended = this.work(step);
       if (this.mayEndLate(step)) {
         this.ending.add(ended);
@@ -244,10 +243,6 @@ export class Steps {
   /** Returns whether the result of a step still reaches the clean-up after a stop. */
   private mayEndLate({ plan }: Step): boolean {
     return plan.isShielded && this.host.isAtLevel3;
-  }
-
-  private warnOfStall(name: string): void {
-    this.values.warnings.add(`step '${name}' takes long, so the promises of ended runs that may hold a permit are rejected; ${LIMITER_ADVICE}`);
   }
 
   /** Calls the work of a step. Resolves when that has returned, and its outcome is kept. */
@@ -267,7 +262,7 @@ export class Steps {
       clearTimeout(timer);
       step.isOver = true;
       this.tries.delete(step);
-      if (this.rescue?.noteProgress()) this.warnOfStall(name);
+      this.observer.endTry(name);
       return !hasExpired;
     };
     const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
@@ -299,11 +294,11 @@ export class Steps {
   }
 
   private addResult(step: Step, result: Data): void {
-    const { outbox } = this.history;
+    const { requests } = this.history;
     const isTagged = typeof step.fresh === "string" && hasTags(step.fresh);
     if (isTagged) this.history.markAdditions();
-    if (this.mayEndLate(step)) outbox.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
-    outbox.addAhead(storing(step.name, result));
+    if (this.mayEndLate(step)) requests.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
+    requests.addAhead(storing(step.name, result));
     this.finish(step, { result });
   }
 
@@ -325,7 +320,7 @@ export class Steps {
       }
       const whole = typeof chunk === "string" ? halves.join(chunk) : chunk;
       if (sizeOf(whole) > MAX_CHUNK_BYTES) throw host.refuse(`a chunk has ${sizeOf(whole)} bytes, more than ${MAX_CHUNK_BYTES}; split it`);
-      if (whole.length > 0) await this.history.outbox.addChunk(step, whole);
+      if (whole.length > 0) await this.history.requests.addChunk(step, whole);
     } catch {
       await new Promise(setImmediate); // the run is over, and a loop of chunks must not starve its end
     }
@@ -385,15 +380,9 @@ export class Steps {
     }
   }
 
-  /** Stops the search for stalled steps, until another step starts. */
-  rest(): void {
-    this.stopWatching?.();
-    this.stopWatching = undefined;
-  }
-
   /** @param spares whether the steps inside `uncancellable` that start at most once go on */
   abort(reason: () => Error, spares: boolean): void {
-    this.rest();
+    this.observer.rest();
     for (const step of this.tries.keys()) {
       if (!(spares && step.isSpared)) scopes.run({ owner: this.host, step }, () => step.abort(reason()));
     }
@@ -404,12 +393,12 @@ export class Steps {
   }
 
   get isIdle(): boolean {
-    return this.tries.size + this.ending.size === 0 && !this.history.outbox.late.sent;
+    return this.tries.size + this.ending.size === 0 && !this.history.requests.late.sent;
   }
 
   /** Resolves when all work has returned, and its late results are sent. */
   async idle(): Promise<void> {
     await Promise.allSettled([...this.tries.values(), ...this.ending]);
-    await this.history.outbox.late.sent;
+    await this.history.requests.late.sent;
   }
 }

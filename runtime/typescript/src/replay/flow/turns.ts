@@ -1,9 +1,9 @@
-import { Leftovers, LIMITER_ADVICE, RunEnded } from "../../release05/leftovers.js";
 import { dataOf, referenceIn, sizeOf } from "../../values/data.js";
 import type { Soon } from "../../values/encoding.js";
 import { OLD_WAY } from "../history/history.js";
 import { NextSignal, type Source, Step } from "../history/sources.js";
 import { storing } from "../history/unsent-requests.js";
+import { RunEnded } from "../host/host.js";
 import type { End } from "../host/run.js";
 import type { Flow } from "./flow.js";
 import { AllWait, MAX_AWAITED, type Wait } from "./waits.js";
@@ -38,7 +38,7 @@ interface Open extends Settler {
  * In a turn, one wait ends, and the handler runs until all its microtasks are done. The wait with the lowest position
  * has the turn. Where a later run could see other positions, the choice is stored. So every run settles the handler's
  * promises in the same order. When the run is over, no promise is settled any more, so no `finally` sees that;
- * leftovers.ts has the one exception.
+ * `unwind` is the one exception.
  */
 export class Turns {
   private open: Open[] = [];
@@ -145,28 +145,14 @@ export class Turns {
       this.isBetweenTurns = this.isAwaited;
       if (this.isAwaited) await this.giveTurn();
       else if (end) return code;
-      else if (host.isAs04) await host.pause();
-      else await Leftovers.of(this.flow.kind).watch(host.pause(), this.warnOfStall);
+      else await this.flow.observer.watchPause(host.pause());
     }
   }
 
-  /** Warns if the handler has left waits behind, unless they may belong to the loser of a race. */
-  warnOfOpenWaits(): void {
-    const { branches, isAs04 } = this.flow.host;
-    const waits = [...this.abandoned, ...this.open];
-    if (waits.length === 0 || isAs04 || branches.mayHavePendingLoser()) return;
-    const entries = [...new Set(waits.flatMap((it) => it.wait.sources.map((source) => `'${source.entry}'`)))];
-    this.flow.values.warnings.add(
-      `the handler has returned while a branch still waits for ${entries.slice(0, 3).join(", ")}, so the rest of that branch never runs;` +
-        " await each branch, as with Promise.all(items.map(...))",
-    );
+  /** The waits that have not ended, also those that the end of the handler has cut off. */
+  get openWaits(): Wait[] {
+    return [...this.abandoned, ...this.open].map((it) => it.wait);
   }
-
-  private readonly warnOfStall = (isFreed: boolean): void => {
-    if (!isFreed && this.flow.history.isAtEnd) return;
-    const outcome = isFreed ? "the promises of ended runs are rejected" : "its replay does not go on";
-    this.flow.values.warnings.add(`the handler has long waited for a promise that is not its task's, so ${outcome}; ${LIMITER_ADVICE}`);
-  };
 
   private async giveTurn(): Promise<void> {
     const chore = this.chores[0];
@@ -296,7 +282,7 @@ export class Turns {
     for (const step of own) steps.want(step);
     const due = steps.takeDue((it) => !cancels.isPending || it.plan.isShielded || own.includes(it));
     if (steps.running.size === 0) {
-      this.checkNotSwallowed();
+      this.flow.observer.checkWait(this.open.flatMap((it) => (it.wait instanceof AllWait ? this.enter(it).missing() : [])));
       return this.leave({ waitFor: bounded([...new Set([...events, ...[...own, ...steps.paused].map((it) => it.retryTimer())])]) });
     }
     const stand = `${call} ${this.contested}`;
@@ -309,19 +295,6 @@ export class Turns {
     await steps.awaitWork(events.length + steps.paused.size > 0 ? pollMillis : undefined);
   }
 
-  /** Refuses to wait without a time-out for a signal that has come already, but has gone to the loser of a race. */
-  private checkNotSwallowed(): void {
-    const { host } = this.flow;
-    for (const source of this.open.flatMap((it) => (it.wait instanceof AllWait ? this.enter(it).missing() : []))) {
-      if (!(source instanceof NextSignal) || !host.branches.hasSwallowed(source.signal)) continue;
-      const why =
-        `the handler waits for the signal '${source.signal}', but a branch that had lost a race has taken the last one;` +
-        " use the option 'timeout' or task.first in place of the race";
-      if (!host.isAs04) throw host.refuse(why);
-      this.flow.values.warnings.add(why);
-    }
-  }
-
   /** Notes where the handler stands. The very first steps do not wait for that, which saves a commit. */
   private note(): void {
     const { history, host, steps } = this.flow;
@@ -330,7 +303,7 @@ export class Turns {
       if (!host.hasRunStep && !host.isBegunStored) history.store("begun:");
       history.note(steps.running);
     } else {
-      history.outbox.addStart([storing("begun:"), ...(host.takesNotes ? [history.noteOf(steps.running)] : [])]);
+      history.requests.addStart([storing("begun:"), ...(host.takesNotes ? [history.noteOf(steps.running)] : [])]);
     }
   }
 }

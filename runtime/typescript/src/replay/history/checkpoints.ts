@@ -57,7 +57,7 @@ export class Checkpoints {
     this.byStep = open;
     if (!host.takesNotes) return this.values.warnings.add(`peers of 0.3 store no checkpoints, so step '${step}' may begin afresh`);
     if (hasTags(json)) history.markAdditions();
-    await history.outbox.sendAhead(storing(NOTE, note));
+    await history.requests.sendAhead(storing(NOTE, note));
     host.checkTakesWork();
   }
 

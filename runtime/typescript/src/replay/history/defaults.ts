@@ -92,8 +92,8 @@ export class Defaults {
     this.remember(of, data);
     const isNote = of === PAYLOAD && !history.has(NOTE) && sizeOf(data) <= MAX_NOTE_BYTES;
     if (!isNote) return void this.unstored.push(data);
-    history.outbox.add(storing(NOTE, data));
-    await history.outbox.flush();
+    history.requests.add(storing(NOTE, data));
+    await history.requests.flush();
   }
 
   private remember(of: string, data: Data): void {

@@ -4,7 +4,7 @@ import { type Delta, deltaOf, type HistoryCache, RawHistory } from "../host/hist
 import type { Host } from "../host/host.js";
 import type { HistoryPage, WireEntry } from "../host/run.js";
 import { STACK_NOTE } from "./stacks.js";
-import { ADDITIONS, BY_HANDLER, Outbox, showsSteps, storing, type Unsent, unsent } from "./unsent-requests.js";
+import { ADDITIONS, BY_HANDLER, UnsentRequests, showsSteps, storing, type Unsent, unsent } from "./unsent-requests.js";
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
 export const TIMER = /^(sleep|timer|retry):/;
@@ -17,7 +17,7 @@ export interface Entry {
 
 /** A run's copy of its task's history, and how far the run has replayed it. See "The replay" in docs/histories.md. */
 export class History {
-  readonly outbox: Outbox;
+  readonly requests: UnsentRequests;
   readonly entries = new Map<string, Entry>();
   /** The steps that an earlier run was in, and that this run has yet to meet. */
   readonly openSteps = new Set<string>();
@@ -46,7 +46,7 @@ export class History {
   private hasSentStack = false;
 
   constructor(private readonly host: Host) {
-    this.outbox = new Outbox(host);
+    this.requests = new UnsentRequests(host);
   }
 
   has(name: string): boolean {
@@ -209,14 +209,14 @@ export class History {
 
   /** Keeps workers of release 0.4 from going on with this task. A result that has tags must follow at once. */
   markAdditions(): void {
-    if (!this.hasAdditions) this.outbox.addAhead(storing(ADDITIONS, "true"));
+    if (!this.hasAdditions) this.requests.addAhead(storing(ADDITIONS, "true"));
     this.hasAdditions = true;
   }
 
   /** Shows a stack with the task. An empty one removes the last. */
   noteStack(stack: string): void {
     if (!this.host.isAtLevel3 || !(stack || this.hasSentStack || this.text(STACK_NOTE))) return;
-    this.outbox.setRider(storing(STACK_NOTE, stack));
+    this.requests.setRider(storing(STACK_NOTE, stack));
     this.hasSentStack = true;
   }
 
@@ -227,7 +227,7 @@ export class History {
   }
 
   add(request: Unsent, value: Data = ""): void {
-    this.outbox.add(request);
+    this.requests.add(request);
     this.append(request.entry, value);
     if (OF_A_CALL.test(request.entry)) {
       this.lastCall = request.entry;
@@ -240,23 +240,23 @@ export class History {
   }
 
   note(working: Iterable<{ readonly entry: string }>): void {
-    if (this.host.takesNotes) this.outbox.add(this.noteOf(working));
+    if (this.host.takesNotes) this.requests.add(this.noteOf(working));
   }
 
   flush(): Promise<void> | undefined {
     this.addState();
-    return this.outbox.flush();
+    return this.requests.flush();
   }
 
   /** Marks a step or a child that begins inside `uncancellable`, for later repairs. */
   markUncancellable(call: string): void {
-    if (this.host.isAtLevel3) this.outbox.add(storing("note:uncancellable", call));
+    if (this.host.isAtLevel3) this.requests.add(storing("note:uncancellable", call));
   }
 
   /** Adds the latest value of each tag, but none that a replay has only passed through. */
   addTags(): void {
     if (this.tags.size === 0 || !this.isReplayed) return;
-    for (const name of [...this.tags.keys()].sort()) this.outbox.add(storing(`note:tag:${name}`, this.tags.get(name)));
+    for (const name of [...this.tags.keys()].sort()) this.requests.add(storing(`note:tag:${name}`, this.tags.get(name)));
     this.tags.clear();
   }
 

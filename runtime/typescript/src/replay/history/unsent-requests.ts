@@ -66,7 +66,7 @@ async function bodiesOf(requests: Unsent[]): Promise<StepRequest[]> {
  *
  * Requests wait for the next flush, and keep their order. Results and chunks overtake them, and leave by themselves.
  */
-export class Outbox {
+export class UnsentRequests {
   readonly late: LateResults;
   private ahead: Unsent[] = [];
   private others: Unsent[] = [];

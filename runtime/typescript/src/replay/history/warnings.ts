@@ -28,6 +28,6 @@ export class Warnings {
     if (!this.host.isAtLevel3 || lines.includes(line) || lines.includes(OVERFLOW)) return;
     lines.push(sizeOf([...lines, line, OVERFLOW].join("\n")) <= MAX_NOTE_BYTES ? line : OVERFLOW);
     const note = lines.join("\n");
-    if (sizeOf(note) <= MAX_NOTE_BYTES) this.history.outbox.setRider(storing(NOTE, note));
+    if (sizeOf(note) <= MAX_NOTE_BYTES) this.history.requests.setRider(storing(NOTE, note));
   };
 }

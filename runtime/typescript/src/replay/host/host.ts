@@ -1,15 +1,19 @@
-import { Branches } from "../../release05/branches.js";
-import { RunEnded } from "../../release05/leftovers.js";
 import { bytesOf, type Data, MAX_VALUE_BYTES, needsReference, referenceIn, referenceTo, sizeOf } from "../../values/data.js";
 import type { Soon } from "../../values/encoding.js";
 import { messageOf } from "../../values/errors.js";
 import { Cancelled, MeshError, withCauses } from "../../workflow/errors.js";
 import type { TaskHeaders } from "../../workflow/headers.js";
+import type { BranchObserver } from "./branch-observer.js";
 import type { End, Run } from "./run.js";
 import { type Owner, type Scope, scopes } from "./scope.js";
 
 /** Unwinds the engine when the run is over. A handler never gets it: its promise stays pending instead. */
 export const LEFT = new Error("the run is over");
+
+/** Rejects the promises of a run that is over, so that its handler gives back what it holds. */
+export class RunEnded extends Error {
+  override name = "RunEnded";
+}
 
 export function ignore(): void {}
 
@@ -20,7 +24,6 @@ export class Host implements Owner {
   readonly isAtLevel3: boolean;
   readonly isAs04: boolean;
   readonly headers: TaskHeaders;
-  readonly branches = new Branches();
   readonly unhandled = new Map<object, unknown>();
   end: End | undefined;
   /** Why the run is lost. */
@@ -41,7 +44,7 @@ export class Host implements Owner {
   /** Ends the engine's `pause`. */
   wake: () => void = ignore;
 
-  constructor(public run: Run) {
+  constructor(public run: Run, readonly branches: BranchObserver) {
     this.takesNotes = run.claimed.notes === true;
     this.isAtLevel3 = (run.claimed.level ?? 0) >= 3;
     this.isAs04 = run.isAs04 === true;

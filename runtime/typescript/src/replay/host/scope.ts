@@ -1,13 +1,13 @@
 /** Tells which run, step and `uncancellable` block the present code belongs to. */
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Branches } from "../../release05/branches.js";
 import { PermanentFailure } from "../../workflow/errors.js";
 import type { StepContext } from "../../workflow/task.js";
+import type { BranchObserver } from "./branch-observer.js";
 
 /** The run that owns a scope. */
 export interface Owner {
-  readonly branches: Branches;
+  readonly branches: BranchObserver;
   readonly unhandled: Map<object, unknown>;
   noteRejection(promise: object, reason: unknown, step?: string): void;
   /** Fails the task for good. */
