@@ -76,10 +76,10 @@ export class Keeping {
 
   /** Ends the stint with a wait, and resolves when a claim has resumed the run. Throws LEFT if the run is not kept, or is evicted. */
   async wait(end: End): Promise<void> {
-    const { history, host, kind, steps, values } = this.flow;
+    const { chunks, history, host, kind, observer, values } = this.flow;
     host.leave(end);
     if (!kind.keepAlive || !this.waiting) throw LEFT;
-    if (steps.hasEmittedOutside) {
+    if (chunks.hasEmittedOutside) {
       values.warnings.add(`the handler emits a chunk outside its steps, so 'keepAlive' of kind '${kind.name}' cannot keep its runs; emit inside steps`);
     }
     if (!this.isIntact(end)) throw LEFT;
@@ -89,7 +89,7 @@ export class Keeping {
     const { waiting } = this;
     if (!waiting || !this.isIntact(end)) throw LEFT;
     history.requests.clear();
-    this.flow.observer.rest();
+    observer.rest();
     this.rest();
     if (!(await this.park(waiting, end, { ...end, steps: this.withCache(end, rest, true) }))) throw LEFT;
     await history.readOn();
@@ -98,8 +98,8 @@ export class Keeping {
 
   /** Returns whether the handler can go on from a wait as a replay would. */
   private isIntact(end: End): boolean {
-    const { host, steps } = this.flow;
-    return host.end === end && !host.loss && !host.hasDroppedCall && !steps.hasEmittedOutside;
+    const { chunks, host } = this.flow;
+    return host.end === end && !host.loss && !host.hasDroppedCall && !chunks.hasEmittedOutside;
   }
 
   /** Resolves with true if a claim resumes the run. */
@@ -131,7 +131,7 @@ export class Keeping {
           return this.run.ended;
         },
       };
-      this.current.endParked(report, steps.isIdle ? undefined : steps.idle(), () => leave(false));
+      this.current.endParked(report, steps.tries.isIdle ? undefined : steps.tries.idle(), () => leave(false));
       waiting.park(id, kind, parked);
       const unwind = (): boolean => {
         leave(false);

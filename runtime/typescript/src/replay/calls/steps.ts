@@ -1,15 +1,53 @@
+/** The calls that start a step, or give one up. */
+
 import { AsyncResource } from "node:async_hooks";
 import { millis } from "../../values/durations.js";
 import { InvalidValue } from "../../values/errors.js";
-import { checkBackoff, checkOptions, checkRange, checkSchemas } from "../../workflow/kinds.js";
-import type { StepOptions } from "../../workflow/task.js";
+import type { Schema } from "../../values/schema.js";
+import { checkBackoff, checkName, checkOptions, checkRange, checkSchemas } from "../../workflow/kinds.js";
+import type { Pending, ResumableStep, StepOptions } from "../../workflow/task.js";
 import type { Flow } from "../flow/flow.js";
-import type { StepPlan } from "../history/sources.js";
+import { type Door, Started } from "../flow/pending.js";
+import { Step, type StepPlan } from "../history/sources.js";
 
 const MAX_NODE_TIMER_MILLIS = 2 ** 31 - 1;
 
+/** Reads the result of `now`, which is plain JSON at every feature level. */
+const INSTANT: Schema<Date> = {
+  "~standard": { version: 1, vendor: "mesh-coordinator", validate: (it) => ({ value: new Date(it as string) }) },
+};
+
+/** Starts a step that no interceptor sees. */
+export function startStep<T>(door: Door, name: string, work: (step: ResumableStep) => unknown, options: StepOptions<T> = {}): Pending<T> {
+  return door.start(() => {
+    const { cancels, names, steps } = door.flow;
+    const plan = planOf(door.flow, `step '${checkName(name)}'`, work, options);
+    cancels.checkMayStart();
+    const step = new Step(names.named("", name, options.args), options.result, plan);
+    steps.add(step);
+    return step;
+  });
+}
+
+/** Starts a step of the library, whose name is a prefix and a number. */
+export function startUnnamedStep<T>(door: Door, prefix: string, work: () => T, options?: StepOptions<T>): Pending<T> {
+  return startStep(door, door.call(() => door.flow.unnamed(prefix)) ?? prefix, work, options);
+}
+
+export function now(door: Door): Pending<Date> {
+  return startUnnamedStep(door, "mesh.now.", () => door.flow.host.run.now?.() ?? new Date(), { result: INSTANT });
+}
+
+export function giveUp(door: Door, step: Pending<unknown>): void {
+  door.call(() => {
+    const source = step instanceof Started && step.door === door && door.sourceOf(step);
+    if (!(source instanceof Step)) throw new InvalidValue("the handler gives up something that is no step of this run; pass the result of task.step");
+    door.flow.steps.giveUp(source);
+  });
+}
+
 /** Checks the options of a step, and fills in those of its kind. Throws InvalidValue. */
-export function planOf({ cancels, host, kind }: Flow, what: string, work: StepPlan["work"], options: StepOptions<unknown>): StepPlan {
+function planOf({ cancels, host, kind }: Flow, what: string, work: StepPlan["work"], options: StepOptions<unknown>): StepPlan {
   if (typeof work !== "function") throw new InvalidValue(`${what} has no function; pass () => work(), not its promise`);
   checkOptions(what, options, ["retries", "backoff", "timeout", "result", "args", "finalFailure", "atMostOnce", "onTaskCall"]);
   checkSchemas(what, options.result);

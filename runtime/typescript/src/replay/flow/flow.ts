@@ -1,25 +1,17 @@
-import { type Data, field, sizeOf } from "../../values/data.js";
 import { soon, type Soon } from "../../values/encoding.js";
-import { NotCompleted, PermanentFailure, type WrongVersion } from "../../workflow/errors.js";
+import { NotCompleted, type WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
-import { taskFields, type TaskOptions } from "../../workflow/options.js";
 import { thaw } from "../history/failures.js";
 import { HandlerValues } from "../history/handler-values.js";
-import { History, OLD_WAY } from "../history/history.js";
+import { History } from "../history/history.js";
 import { KeyState } from "../history/key-state.js";
-import { type Failure, NextSignal, Source, Step } from "../history/sources.js";
-import { unsent } from "../history/unsent-requests.js";
+import { type Failure, NextSignal, type Source, Step } from "../history/sources.js";
 import type { Host } from "../host/host.js";
-import type { StepRequest } from "../host/run.js";
-import { scopes } from "../host/scope.js";
 import { Cancellation } from "./cancellation.js";
+import { Chunks } from "./chunks.js";
 import { Interception } from "./interception.js";
 import type { CallNaming, CallObserver, Plugins } from "./plugins.js";
 import { Steps } from "./steps.js";
-
-export const VOTE = "mesh.vote";
-/** The built-in kind that waits for another task, and ends as that task does. */
-export const WINNER = "mesh.winner";
 
 /** Spares the new table that `clear` allocates even for an empty collection. */
 function clear(collection: Map<string, unknown> | Set<string>): void {
@@ -36,6 +28,7 @@ export class Flow {
   readonly keyState: KeyState;
   readonly names: CallNaming;
   readonly observer: CallObserver;
+  readonly chunks: Chunks;
   readonly steps: Steps;
   readonly cancels: Cancellation;
   readonly interception: Interception | undefined;
@@ -46,14 +39,16 @@ export class Flow {
   readonly stored = new Map<string, Error>();
   /** The source of each failure that the handler has got. */
   readonly failedSources = new Map<unknown, Source>();
+  /** The entries of the replies that this run has given. */
+  readonly replies = new Set<string>();
+  /** The answers of `version` in this run, by their entries. */
+  readonly versions = new Map<string, boolean>();
   /** Thrown by the latest wait. */
   mismatch: WrongVersion | undefined;
   /** The note of the latest wait for signals that has timed out. */
   lapsed: string[] = [];
   private readonly caught = new Map<string, Failure>();
   private readonly counts = new Map<string, number>();
-  private readonly replies = new Set<string>();
-  private readonly versions = new Map<string, boolean>();
 
   constructor(readonly host: Host, readonly kind: Kind, plugins: Plugins) {
     this.history = new History(host);
@@ -61,7 +56,8 @@ export class Flow {
     this.keyState = new KeyState(host, this.history, this.values, plugins.matchParts);
     this.names = plugins.createNaming(host, this.history, this.values.warnings);
     this.observer = plugins.createObserver(host, this.history, this.values.warnings, kind);
-    this.steps = new Steps(host, this.history, kind, this.values, this.observer);
+    this.chunks = new Chunks(host, this.history);
+    this.steps = new Steps(host, this.history, kind, this.values, this.chunks, this.observer);
     this.cancels = new Cancellation(host, this.history, this.steps);
     this.interception = host.run.interceptors && new Interception(host.run.interceptors, host, this.history);
   }
@@ -80,19 +76,6 @@ export class Flow {
     return entry;
   }
 
-  startTimer(name: string, timerMillis: number): Source {
-    if (this.isNew(name)) this.history.add(unsent(`start:${name}`, { name, timerMillis }));
-    return new Source(name);
-  }
-
-  startUnnamedTimer(prefix: string, timerMillis: number): Source {
-    this.names.countWait();
-    const name = this.unnamed(prefix);
-    const isAfterNewSignal = [...this.marks.keys()].some((it) => it.startsWith("taken:"));
-    const isLate = this.history.isLateTimer(name, isAfterNewSignal);
-    return Object.assign(this.startTimer(name, timerMillis), { isLate });
-  }
-
   /** Stops the run if a timer without a name has taken the place of one that the code has lost. */
   checkPlace(timer: Source): void {
     if (!timer.isLate || !this.history.isAtEnd) return;
@@ -102,46 +85,8 @@ export class Flow {
     );
   }
 
-  startChild(name: string, kind: string, options: TaskOptions, payload: () => Soon<Data>, isDetached: boolean): void {
-    const fields = taskFields(options);
-    if (!this.isNew(name)) {
-      const [id, check] = this.history.text(`start:${name}`).split(" ");
-      if (check === kind) return;
-      throw this.host.wrongVersion(
-        `the handler asks for a task of kind '${kind}' as '${name}', but an earlier run has started` +
-          ` task '${id}' there, with the kind '${check}'; ${OLD_WAY}`,
-      );
-    }
-    if (Object.keys(fields["tags"] ?? {}).length > 0) this.host.requireNotes(`'${name}' has tags`);
-    this.checkHeaders(name, fields);
-    const detached = isDetached || this.cancels.isShielded;
-    const request = (it: Data, all = fields): StepRequest => ({ name, task: { ...all, kind, ...field("payload", it) }, check: kind, detached });
-    const data = this.host.upload(`the payload of '${name}'`, payload());
-    const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
-    if (this.cancels.isShielded) this.history.markUncancellable(name);
-    const interception = kind === VOTE || kind === WINNER ? undefined : this.interception;
-    const changed = interception?.child(name, kind, options, (it) => this.checkHeaders(name, { ...fields, tracestate: undefined, ...taskFields(it) }));
-    if (!changed) return this.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
-    // The request keeps its place while the interceptors work.
-    this.history.add(scopes.run(undefined, () => unsent(`start:${name}`, Promise.all([data, changed]).then((it) => request(...it)), size)));
-  }
-
-  /** Returns the fields of a child, unless the mesh would drop its headers. */
-  private checkHeaders(name: string, fields: Record<string, unknown>): Record<string, unknown> {
-    if (this.host.isAtLevel3 || !("taskHeaders" in fields)) return fields;
-    throw new PermanentFailure(`'${name}' has headers, for which all peers need release 0.5; finish the upgrade, and retry this task`);
-  }
-
-  async childId(name: string): Promise<string> {
-    if (!this.history.text(`start:${name}`)) {
-      await this.history.flush();
-      await this.history.refresh();
-    }
-    return this.history.text(`start:${name}`).replace(/ .*/, "");
-  }
-
   /** Returns whether no earlier run has started a timer or a child, so that this run must. */
-  private isNew(entry: string): boolean {
+  isNew(entry: string): boolean {
     const start = `start:${entry}`;
     this.cancels.checkMayStart();
     this.cancels.replay(start);
@@ -150,36 +95,6 @@ export class Flow {
     if (this.history.has(start) || this.history.has(entry)) return false;
     this.beginNew(start);
     return true;
-  }
-
-  version(mark: string): boolean {
-    const { history } = this;
-    if (!this.versions.has(mark)) {
-      this.cancels.replay(mark);
-      history.meetCall(mark);
-      if (!history.has(mark) && history.isAtEnd) {
-        this.beginNew(mark);
-        history.store(mark);
-      }
-      this.versions.set(mark, history.has(mark));
-    }
-    return this.versions.get(mark) === true;
-  }
-
-  /** Returns whether a reply is new, so that the caller has to store it. */
-  beginReply(signal: string): boolean {
-    const entry = `reply:${signal}`;
-    this.host.requireNotes(`the handler replies to '${signal}'`);
-    if (this.replies.has(entry)) throw this.host.refuse(`the handler replies to '${signal}' twice; reply once to each request`);
-    this.cancels.replay(entry);
-    this.history.meet(entry);
-    const isNew = !this.history.has(entry);
-    if (isNew) {
-      this.beginNew(entry);
-      this.history.addState(); // the caller may read it right after the reply
-    }
-    this.replies.add(entry);
-    return isNew;
   }
 
   beginNew(call: string): void {

@@ -1,75 +1,25 @@
-import { type Data, sizeOf, textOf } from "../../values/data.js";
-import { soon, type Soon } from "../../values/encoding.js";
+import { textOf } from "../../values/data.js";
 import { messageOf } from "../../values/errors.js";
-import { hasTags } from "../../values/tags.js";
 import { describe, PermanentFailure, RetryAfter, TimedOut, WrongVersion } from "../../workflow/errors.js";
 import type { Kind } from "../../workflow/kinds.js";
-import type { Checkpoint, ResumableStep, StepContext } from "../../workflow/task.js";
-import { Checkpoints } from "../history/checkpoints.js";
 import { freeze, thaw, unknownOutcome } from "../history/failures.js";
 import type { HandlerValues } from "../history/handler-values.js";
 import type { Entry, History } from "../history/history.js";
 import type { Failure, Step } from "../history/sources.js";
 import { stackOf } from "../history/stacks.js";
-import { ADDITIONS, storing, unsent } from "../history/unsent-requests.js";
-import { type Host, LEFT } from "../host/host.js";
-import { scopes } from "../host/scope.js";
+import { unsent } from "../history/unsent-requests.js";
+import type { Host } from "../host/host.js";
+import type { Chunks } from "./chunks.js";
 import type { CallObserver } from "./plugins.js";
+import { type Outcome, Tries, type TryListener } from "./tries.js";
 
 const MAX_PARALLEL = 32;
-const MAX_CHUNK_BYTES = 64 * 1024;
 
-type Outcome = { readonly result: Data } | { readonly error: unknown };
-
-/** Holds back the first half of a surrogate pair until the next text of its source, because UTF-8 has no form for it. */
-class Halves {
-  private half = "";
-
-  join(text: string): string {
-    const all = this.half + text;
-    this.half = /[\uD800-\uDBFF]/.test(all.slice(-1)) ? all.slice(-1) : "";
-    return all.slice(0, all.length - this.half.length);
-  }
-}
-
-/** One call of a step's work. */
-class Try implements ResumableStep {
-  private readonly controller = new AbortController();
-  isOver = false;
-  private readonly halves = new Halves();
-
-  /** @param isSpared whether the work goes on when the mesh stops the run */
-  constructor(readonly name: string, readonly isSpared: boolean, private readonly steps: Steps) {}
-
-  get signal(): AbortSignal {
-    return this.controller.signal;
-  }
-
-  get checkpoint(): Checkpoint {
-    return this.steps.checkpoints.of(this.name, this.isSpared, () => {
-      if (this.isOver) throw this.whyOver("save");
-    });
-  }
-
-  readonly emit = (chunk: Data): Promise<void> =>
-    this.isOver ? this.steps.rejection(this, this.whyOver("emit")) : this.steps.emit(this.name, chunk, this.halves);
-
-  private whyOver(action: string): Error {
-    return (this.signal.reason as Error | undefined) ?? new Error(`step '${this.name}' has ended; ${action} before its work returns`);
-  }
-
-  abort(reason: Error): void {
-    this.isOver = true;
-    this.controller.abort(reason);
-  }
-}
-
-/** Runs and retries the steps of one run. */
-export class Steps {
+/** Queues and retries the steps of one run, and keeps their failures. `Tries` calls their work. */
+export class Steps implements TryListener {
   /** Without the steps whose results the handler has got, so that a long run does not keep their functions. */
   readonly all = new Set<Step>();
-  hasEmittedOutside = false;
-  readonly checkpoints: Checkpoints;
+  readonly tries: Tries;
   readonly running = new Set<Step>();
   /** Until the timer of a retry is over. */
   readonly paused = new Set<Step>();
@@ -77,22 +27,18 @@ export class Steps {
   /** The steps whose failure is in no entry. */
   private readonly failed: Step[] = [];
   private readonly done: [Step, Outcome][] = [];
-  /** The work that has not returned, also after a time-out. */
-  private readonly tries = new Map<Try, Promise<unknown>>();
   /** The steps that have begun, until their outcomes are recorded. */
   private readonly begun = new Set<Step>();
-  /** The steps with late results, until those are kept. */
-  private readonly ending = new Set<Promise<void>>();
-  private readonly halvesOutsideSteps = new Halves();
 
   constructor(
     private readonly host: Host,
     private readonly history: History,
     private readonly kind: Kind,
     private readonly values: HandlerValues,
-    private readonly observer: CallObserver,
+    chunks: Chunks,
+    observer: CallObserver,
   ) {
-    this.checkpoints = new Checkpoints(host, history, values);
+    this.tries = new Tries(host, history, values, chunks, observer, this);
   }
 
   add(step: Step): void {
@@ -230,105 +176,18 @@ export class Steps {
       this.host.checkGoesOn();
       this.host.hasRunStep = true;
       this.begun.add(step);
-      this.observer.beginTry(this.tries);
-      const ended = this.work(step);
-      if (this.mayEndLate(step)) {
-        this.ending.add(ended);
-        void ended.then(() => this.ending.delete(ended));
-      }
+      const ended = this.tries.begin(step);
       if (this.host.run.isSerial) await ended;
     }
   }
 
-  /** Returns whether the result of a step still reaches the clean-up after a stop. */
-  private mayEndLate({ plan }: Step): boolean {
-    return plan.isShielded && this.host.isAtLevel3;
+  drop(step: Step): void {
+    this.running.delete(step);
   }
 
-  /** Calls the work of a step. Resolves when that has returned, and its outcome is kept. */
-  private work(source: Step): Promise<void> {
-    const { name, plan: { work, timeoutMillis, context, isAtMostOnce, onTaskCall } } = source;
-    const { run } = this.host;
-    const step = new Try(name, isAtMostOnce && this.mayEndLate(source), this);
-    let hasExpired = false;
-    const expire = (): void => {
-      const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
-      hasExpired = true;
-      this.finish(source, { error });
-      step.abort(error);
-    };
-    const timer = timeoutMillis === undefined ? undefined : setTimeout(expire, timeoutMillis);
-    const leavesInTime = (): boolean => {
-      clearTimeout(timer);
-      step.isOver = true;
-      this.tries.delete(step);
-      this.observer.endTry(name);
-      return !hasExpired;
-    };
-    const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
-    const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step, onTaskCall }, call);
-    const working = context ? context.runInAsyncScope(inScope) : inScope();
-    this.tries.set(step, working);
-    return working.then(
-      (result) => (leavesInTime() ? this.keep(source, result) : undefined),
-      (error: unknown) => (leavesInTime() ? this.finish(source, { error }) : undefined),
-    );
-  }
-
-  /** Stores a result. A trouble here is no failure of the work, so the handler must not catch it. */
-  private keep(step: Step, value: unknown): Soon<void> {
-    if (!this.host.takesWork && !(this.mayEndLate(step) && this.host.loss)) return;
-    const what = `step '${step.name}' has run, but its result`;
-    const refuse = (error: unknown): void => {
-      this.running.delete(step);
-      if (error !== LEFT) this.host.refuse(messageOf(error));
-      this.host.wake();
-    };
-    try {
-      const data = this.values.write(what, value, step.schema, { keepsUndeclared: true });
-      const stored = soon(data, (it) => this.host.upload(what, (step.fresh = it)));
-      return stored instanceof Promise ? stored.then((it) => this.addResult(step, it)).catch(refuse) : this.addResult(step, stored);
-    } catch (error) {
-      refuse(error);
-    }
-  }
-
-  private addResult(step: Step, result: Data): void {
-    const { requests } = this.history;
-    const isTagged = typeof step.fresh === "string" && hasTags(step.fresh);
-    if (isTagged) this.history.markAdditions();
-    if (this.mayEndLate(step)) requests.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
-    requests.addAhead(storing(step.name, result));
-    this.finish(step, { result });
-  }
-
-  private finish(step: Step, outcome: Outcome): void {
+  finish(step: Step, outcome: Outcome): void {
     this.done.push([step, outcome]);
     this.host.wake();
-  }
-
-  /** Adds a chunk of a step, or with an empty name of the handler. Never rejects. */
-  async emit(step: string, chunk: unknown, halves = this.halvesOutsideSteps): Promise<void> {
-    const { host } = this;
-    this.hasEmittedOutside ||= step === "";
-    try {
-      if (step) host.checkTakesWork();
-      else host.checkGoesOn();
-      host.requireNotes("the handler emits a chunk");
-      if (typeof chunk !== "string" && !(chunk instanceof Uint8Array)) {
-        throw host.refuse(`a chunk has the type ${typeof chunk}; emit text or bytes`);
-      }
-      const whole = typeof chunk === "string" ? halves.join(chunk) : chunk;
-      if (sizeOf(whole) > MAX_CHUNK_BYTES) throw host.refuse(`a chunk has ${sizeOf(whole)} bytes, more than ${MAX_CHUNK_BYTES}; split it`);
-      if (whole.length > 0) await this.history.requests.addChunk(step, whole);
-    } catch {
-      await new Promise(setImmediate); // the run is over, and a loop of chunks must not starve its end
-    }
-  }
-
-  /** Returns a rejection that belongs to a step, whichever callback drops it. */
-  rejection(step: StepContext, reason: Error): Promise<never> {
-    return scopes.run({ owner: this.host, step }, () => Promise.reject(reason));
   }
 
   /** Records the ends of steps. With `pollMillis`, waits only so long, and reads events first. */
@@ -378,27 +237,5 @@ export class Steps {
       if (step.plan.isAtMostOnce) this.storeUnseen(step, step.failure.frozen);
       else this.failed.push(step);
     }
-  }
-
-  /** @param spares whether the steps inside `uncancellable` that start at most once go on */
-  abort(reason: () => Error, spares: boolean): void {
-    this.observer.rest();
-    for (const step of this.tries.keys()) {
-      if (!(spares && step.isSpared)) scopes.run({ owner: this.host, step }, () => step.abort(reason()));
-    }
-  }
-
-  get hasSparedWork(): boolean {
-    return [...this.tries.keys()].some((it) => it.isSpared && !it.isOver);
-  }
-
-  get isIdle(): boolean {
-    return this.tries.size + this.ending.size === 0 && !this.history.requests.late.sent;
-  }
-
-  /** Resolves when all work has returned, and its late results are sent. */
-  async idle(): Promise<void> {
-    await Promise.allSettled([...this.tries.values(), ...this.ending]);
-    await this.history.requests.late.sent;
   }
 }

@@ -4,7 +4,7 @@ import { type Delta, deltaOf, type HistoryCache, RawHistory } from "../host/hist
 import type { Host } from "../host/host.js";
 import type { HistoryPage, WireEntry } from "../host/run.js";
 import { STACK_NOTE } from "./stacks.js";
-import { ADDITIONS, BY_HANDLER, UnsentRequests, showsSteps, storing, type Unsent, unsent } from "./unsent-requests.js";
+import { ADDITIONS, BY_HANDLER, showsSteps, storing, unsent, type Unsent, UnsentRequests } from "./unsent-requests.js";
 
 export const OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task";
 export const TIMER = /^(sleep|timer|retry):/;

@@ -1,0 +1,115 @@
+/** The calls for other tasks: children, votes, winners and predecessors. */
+
+import { type Data, field, sizeOf } from "../../values/data.js";
+import { millis } from "../../values/durations.js";
+import type { Soon } from "../../values/encoding.js";
+import { InvalidValue } from "../../values/errors.js";
+import type { Schema } from "../../values/schema.js";
+import { PermanentFailure } from "../../workflow/errors.js";
+import { checkOptions, checkRange, type Kind, kindOf } from "../../workflow/kinds.js";
+import { taskFields, type TaskOptions } from "../../workflow/options.js";
+import { checkPolicy } from "../../workflow/policies.js";
+import type { Child, ChildOptions, Pending, Vote } from "../../workflow/task.js";
+import type { Flow } from "../flow/flow.js";
+import type { Door } from "../flow/pending.js";
+import { OLD_WAY } from "../history/history.js";
+import { Source } from "../history/sources.js";
+import { unsent } from "../history/unsent-requests.js";
+import type { StepRequest } from "../host/run.js";
+import { scopes } from "../host/scope.js";
+
+export const VOTE = "mesh.vote";
+/** The built-in kind that waits for another task, and ends as that task does. */
+export const WINNER = "mesh.winner";
+
+export function startChild<P, R>(door: Door, name: string, kind: Kind<P, R> | string, payload: P, options: ChildOptions): Child<R> {
+  const child = door.start<R>(() => {
+    const its = kindOf(kind);
+    const { detached = false, ...fields } = options;
+    const { host, names, values } = door.flow;
+    const entry = names.named("child:", name, [its.name, payload], values.rules.isStrict);
+    checkPolicy(kind, (it) => host.run.warn(it));
+    const rules = { admitsMisfit: true, isStrict: values.rules.isStrict || its.strict === true };
+    const data = (): Soon<Data> => values.write(`the payload of child '${name}'`, payload, its.payload, rules);
+    requestChild(door.flow, entry, its.name, fields, data, detached);
+    return new Source(entry, its.result);
+  });
+  const id = (): Promise<string> => door.promise(() => door.turns.chore(() => childId(door.flow, door.sourceOf(child).entry)));
+  return Object.assign(child, { id });
+}
+
+function requestChild(flow: Flow, name: string, kind: string, options: TaskOptions, payload: () => Soon<Data>, isDetached: boolean): void {
+  const fields = taskFields(options);
+  if (!flow.isNew(name)) {
+    const [id, check] = flow.history.text(`start:${name}`).split(" ");
+    if (check === kind) return;
+    throw flow.host.wrongVersion(
+      `the handler asks for a task of kind '${kind}' as '${name}', but an earlier run has started` +
+        ` task '${id}' there, with the kind '${check}'; ${OLD_WAY}`,
+    );
+  }
+  if (Object.keys(fields["tags"] ?? {}).length > 0) flow.host.requireNotes(`'${name}' has tags`);
+  checkHeaders(flow, name, fields);
+  const detached = isDetached || flow.cancels.isShielded;
+  const request = (it: Data, all = fields): StepRequest => ({ name, task: { ...all, kind, ...field("payload", it) }, check: kind, detached });
+  const data = flow.host.upload(`the payload of '${name}'`, payload());
+  const size = sizeOf(JSON.stringify(fields)) + (data instanceof Promise ? 0 : sizeOf(data));
+  if (flow.cancels.isShielded) flow.history.markUncancellable(name);
+  const interception = kind === VOTE || kind === WINNER ? undefined : flow.interception;
+  const changed = interception?.child(name, kind, options, (it) => checkHeaders(flow, name, { ...fields, tracestate: undefined, ...taskFields(it) }));
+  if (!changed) return flow.history.add(unsent(`start:${name}`, data instanceof Promise ? data.then(request) : request(data), size));
+  // The request keeps its place while the interceptors work.
+  flow.history.add(scopes.run(undefined, () => unsent(`start:${name}`, Promise.all([data, changed]).then((it) => request(...it)), size)));
+}
+
+/** Returns the fields of a child, unless the mesh would drop its headers. */
+function checkHeaders(flow: Flow, name: string, fields: Record<string, unknown>): Record<string, unknown> {
+  if (flow.host.isAtLevel3 || !("taskHeaders" in fields)) return fields;
+  throw new PermanentFailure(`'${name}' has headers, for which all peers need release 0.5; finish the upgrade, and retry this task`);
+}
+
+async function childId(flow: Flow, name: string): Promise<string> {
+  if (!flow.history.text(`start:${name}`)) {
+    await flow.history.flush();
+    await flow.history.refresh();
+  }
+  return flow.history.text(`start:${name}`).replace(/ .*/, "");
+}
+
+/** Checks a vote, and returns the payload of its child. */
+export function votePayload(door: Door, name: string, vote: Vote): object | undefined {
+  return door.call(() => {
+    const what = `vote '${name}'`;
+    door.flow.host.requireNotes(`the handler asks for the ${what}`);
+    checkOptions(what, vote, ["question", "voters", "needed", "within"]);
+    const { question, voters, needed, within } = vote;
+    if (typeof voters !== "object" || new Set(voters).size !== voters.length) {
+      throw new InvalidValue(`${what} has the voters '${String(voters)}'; give an array that names each voter once`);
+    }
+    checkRange(`the needed approvals of ${what}`, needed, 1, voters.length);
+    return { question, voters, needed, withinMillis: checkRange(`the time of ${what} in ms`, millis(within), 1, Infinity) };
+  });
+}
+
+/** Checks the id of a winner, and returns the kind of the child that waits for that task. */
+export function followerKind<P, R>(door: Door, kind: Kind<P, R> | string, id: string): Kind<unknown, R> | undefined {
+  return door.call((): Kind<unknown, R> => {
+    if (typeof id !== "string" || !id) throw new InvalidValue(`the winner '${String(id)}' is no id of a task; pass the error's supersededBy`);
+    if (!door.flow.host.isAtLevel3) {
+      throw new InvalidValue(`the handler waits for the winner '${id}', for which all peers need release 0.5; finish the upgrade, and retry this task`);
+    }
+    return { ...kindOf<unknown, R>(WINNER), result: kindOf(kind).result };
+  });
+}
+
+export function resultOf<T>(door: Door, id: string, schema?: Schema<T>): Pending<T> {
+  return door.start(() => {
+    const { history } = door.flow;
+    const entry = `after:${id}`;
+    if (!history.has(entry) && !history.has(`ended:${entry}`)) {
+      throw new InvalidValue(`the handler asks for the result of task '${id}', which its task has not waited for; name it in 'after'`);
+    }
+    history.meet(entry);
+    return new Source(entry, schema);
+  });
+}

@@ -1,0 +1,60 @@
+/** The calls that steer the course of a task: past a cancel, past a deploy, or into a fresh start. */
+
+import { field } from "../../values/data.js";
+import { InvalidValue } from "../../values/errors.js";
+import { checkName } from "../../workflow/kinds.js";
+import type { Flow } from "../flow/flow.js";
+import type { Door } from "../flow/pending.js";
+import { nextLoop } from "../flow/turns.js";
+import { signalEntry } from "../history/sources.js";
+import { ignore } from "../host/host.js";
+import { scopes } from "../host/scope.js";
+
+export function uncancellable<T>(door: Door, block: () => T | PromiseLike<T>): Promise<T> {
+  return door.promise(() => {
+    const { history, host, mismatch } = door.flow;
+    // Other code may succeed, so nothing is compensated.
+    if (mismatch && history.isReplayed) throw host.wrongVersion(mismatch.message);
+    if (typeof block !== "function") throw new InvalidValue("uncancellable has no function; pass () => task.step(...)");
+    return scopes.run({ owner: host, isShielded: true }, async () => await block());
+  });
+}
+
+export function version(door: Door, name: string): boolean {
+  return door.call(() => decideVersion(door.flow, `version:${checkName(name)}`)) ?? false;
+}
+
+function decideVersion(flow: Flow, mark: string): boolean {
+  const { history } = flow;
+  if (!flow.versions.has(mark)) {
+    flow.cancels.replay(mark);
+    history.meetCall(mark);
+    if (!history.has(mark) && history.isAtEnd) {
+      flow.beginNew(mark);
+      history.store(mark);
+    }
+    flow.versions.set(mark, history.has(mark));
+  }
+  return flow.versions.get(mark) === true;
+}
+
+export async function continueAsNew(door: Door, payload?: unknown): Promise<never> {
+  const { cancels, history, host, keyState, kind, signalsTaken, values } = door.flow;
+  const { data } = await door.promise(() => {
+    const encoded = values.write("the new payload", payload, kind.payload, { admitsMisfit: true });
+    if (encoded instanceof Promise) encoded.catch(ignore); // the refusal has ended the run
+    cancels.replay("continueAsNew:");
+    return door.turns.awaitStarted(cancels.isShielded).then(() => ({ data: encoded }));
+  });
+  return door.promise(() => {
+    door.flow.beginNew("continueAsNew:");
+    if (history.has("cancel:")) throw cancels.cancel();
+    return door.turns.chore(async () => {
+      await new Promise((resolve) => nextLoop(resolve)); // Node reports unhandled rejections before that
+      for (const error of host.unhandled.values()) throw error;
+      await keyState.finish(cancels);
+      const taken = [...signalsTaken].map(([name, number]) => signalEntry(name, number));
+      throw host.leave({ continueAsNew: { ...field("payload", await host.upload("the new payload", data)), taken } });
+    });
+  });
+}

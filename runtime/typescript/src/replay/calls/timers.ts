@@ -1,0 +1,33 @@
+/** The calls that start a timer. */
+
+import { type Duration, millis } from "../../values/durations.js";
+import type { Pending } from "../../workflow/task.js";
+import type { Flow } from "../flow/flow.js";
+import type { Door } from "../flow/pending.js";
+import { Source } from "../history/sources.js";
+import { unsent } from "../history/unsent-requests.js";
+
+export function sleep(door: Door, span: Duration): Pending<void> {
+  return door.start(() => startUnnamedTimer(door.flow, "sleep:", millis(span)));
+}
+
+export function timer(door: Door, name: string, span: Duration): Pending<void> {
+  return door.start(() => {
+    const { names } = door.flow;
+    names.countWait();
+    return startTimer(door.flow, names.named("timer:", name), millis(span));
+  });
+}
+
+export function startUnnamedTimer(flow: Flow, prefix: string, timerMillis: number): Source {
+  flow.names.countWait();
+  const name = flow.unnamed(prefix);
+  const isAfterNewSignal = [...flow.marks.keys()].some((it) => it.startsWith("taken:"));
+  const isLate = flow.history.isLateTimer(name, isAfterNewSignal);
+  return Object.assign(startTimer(flow, name, timerMillis), { isLate });
+}
+
+function startTimer(flow: Flow, name: string, timerMillis: number): Source {
+  if (flow.isNew(name)) flow.history.add(unsent(`start:${name}`, { name, timerMillis }));
+  return new Source(name);
+}

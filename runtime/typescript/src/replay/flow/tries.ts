@@ -1,0 +1,175 @@
+import type { Data } from "../../values/data.js";
+import { soon, type Soon } from "../../values/encoding.js";
+import { messageOf } from "../../values/errors.js";
+import { hasTags } from "../../values/tags.js";
+import { TimedOut } from "../../workflow/errors.js";
+import type { Checkpoint, ResumableStep, StepContext } from "../../workflow/task.js";
+import { Checkpoints } from "../history/checkpoints.js";
+import type { HandlerValues } from "../history/handler-values.js";
+import type { History } from "../history/history.js";
+import type { Step } from "../history/sources.js";
+import { ADDITIONS, storing } from "../history/unsent-requests.js";
+import { type Host, LEFT } from "../host/host.js";
+import { scopes } from "../host/scope.js";
+import { type Chunks, Halves } from "./chunks.js";
+import type { CallObserver } from "./plugins.js";
+
+export type Outcome = { readonly result: Data } | { readonly error: unknown };
+
+/** Learns how the try of a step ends. */
+export interface TryListener {
+  finish(step: Step, outcome: Outcome): void;
+  /** Forgets a step whose result cannot be stored, which ends the run. */
+  drop(step: Step): void;
+}
+
+/** One call of a step's work. */
+class Try implements ResumableStep {
+  private readonly controller = new AbortController();
+  isOver = false;
+  private readonly halves = new Halves();
+
+  /** @param isSpared whether the work goes on when the mesh stops the run */
+  constructor(readonly name: string, readonly isSpared: boolean, private readonly tries: Tries) {}
+
+  get signal(): AbortSignal {
+    return this.controller.signal;
+  }
+
+  get checkpoint(): Checkpoint {
+    return this.tries.checkpoints.of(this.name, this.isSpared, () => {
+      if (this.isOver) throw this.whyOver("save");
+    });
+  }
+
+  readonly emit = (chunk: Data): Promise<void> =>
+    this.isOver ? this.tries.rejection(this, this.whyOver("emit")) : this.tries.chunks.emit(this.name, chunk, this.halves);
+
+  private whyOver(action: string): Error {
+    return (this.signal.reason as Error | undefined) ?? new Error(`step '${this.name}' has ended; ${action} before its work returns`);
+  }
+
+  abort(reason: Error): void {
+    this.isOver = true;
+    this.controller.abort(reason);
+  }
+}
+
+/** Calls the work of steps, stores their results, and aborts them. `Steps` decides when a step gets a try. */
+export class Tries {
+  readonly checkpoints: Checkpoints;
+  /** The work that has not returned, also after a time-out. */
+  private readonly working = new Map<Try, Promise<unknown>>();
+  /** The steps with late results, until those are kept. */
+  private readonly ending = new Set<Promise<void>>();
+
+  constructor(
+    private readonly host: Host,
+    private readonly history: History,
+    private readonly values: HandlerValues,
+    readonly chunks: Chunks,
+    private readonly observer: CallObserver,
+    private readonly listener: TryListener,
+  ) {
+    this.checkpoints = new Checkpoints(host, history, values);
+  }
+
+  /** Begins a try. Resolves when its work has returned, and its outcome is kept. */
+  begin(step: Step): Promise<void> {
+    this.observer.beginTry(this.working);
+    const ended = this.work(step);
+    if (this.mayEndLate(step)) {
+      this.ending.add(ended);
+      void ended.then(() => this.ending.delete(ended));
+    }
+    return ended;
+  }
+
+  /** Returns whether the result of a step still reaches the clean-up after a stop. */
+  private mayEndLate({ plan }: Step): boolean {
+    return plan.isShielded && this.host.isAtLevel3;
+  }
+
+  private work(source: Step): Promise<void> {
+    const { name, plan: { work, timeoutMillis, context, isAtMostOnce, onTaskCall } } = source;
+    const { run } = this.host;
+    const step = new Try(name, isAtMostOnce && this.mayEndLate(source), this);
+    let hasExpired = false;
+    const expire = (): void => {
+      const error = new TimedOut(`step '${name}' has taken more than ${timeoutMillis} ms`);
+      hasExpired = true;
+      this.listener.finish(source, { error });
+      step.abort(error);
+    };
+    const timer = timeoutMillis === undefined ? undefined : setTimeout(expire, timeoutMillis);
+    const leavesInTime = (): boolean => {
+      clearTimeout(timer);
+      step.isOver = true;
+      this.working.delete(step);
+      this.observer.endTry(name);
+      return !hasExpired;
+    };
+    const call = (): Promise<unknown> => new Promise((resolve) => resolve(run.work ? run.work(name, () => work(step)) : work(step)));
+    const inScope = (): Promise<unknown> => scopes.run({ owner: this.host, step, onTaskCall }, call);
+    const working = context ? context.runInAsyncScope(inScope) : inScope();
+    this.working.set(step, working);
+    return working.then(
+      (result) => (leavesInTime() ? this.keep(source, result) : undefined),
+      (error: unknown) => (leavesInTime() ? this.listener.finish(source, { error }) : undefined),
+    );
+  }
+
+  /** Stores a result. A trouble here is no failure of the work, so the handler must not catch it. */
+  private keep(step: Step, value: unknown): Soon<void> {
+    if (!this.host.takesWork && !(this.mayEndLate(step) && this.host.loss)) return;
+    const what = `step '${step.name}' has run, but its result`;
+    const refuse = (error: unknown): void => {
+      this.listener.drop(step);
+      if (error !== LEFT) this.host.refuse(messageOf(error));
+      this.host.wake();
+    };
+    try {
+      const data = this.values.write(what, value, step.schema, { keepsUndeclared: true });
+      const stored = soon(data, (it) => this.host.upload(what, (step.fresh = it)));
+      return stored instanceof Promise ? stored.then((it) => this.addResult(step, it)).catch(refuse) : this.addResult(step, stored);
+    } catch (error) {
+      refuse(error);
+    }
+  }
+
+  private addResult(step: Step, result: Data): void {
+    const { requests } = this.history;
+    const isTagged = typeof step.fresh === "string" && hasTags(step.fresh);
+    if (isTagged) this.history.markAdditions();
+    if (this.mayEndLate(step)) requests.late.add(step.name, result, isTagged ? ADDITIONS : undefined);
+    requests.addAhead(storing(step.name, result));
+    this.listener.finish(step, { result });
+  }
+
+  /** Returns a rejection that belongs to a step, whichever callback drops it. */
+  rejection(step: StepContext, reason: Error): Promise<never> {
+    return scopes.run({ owner: this.host, step }, () => Promise.reject(reason));
+  }
+
+  /** @param spares whether the steps inside `uncancellable` that start at most once go on */
+  abort(reason: () => Error, spares: boolean): void {
+    this.observer.rest();
+    for (const step of this.working.keys()) {
+      if (!(spares && step.isSpared)) scopes.run({ owner: this.host, step }, () => step.abort(reason()));
+    }
+  }
+
+  get hasSparedWork(): boolean {
+    return [...this.working.keys()].some((it) => it.isSpared && !it.isOver);
+  }
+
+  get isIdle(): boolean {
+    return this.working.size + this.ending.size === 0 && !this.history.requests.late.sent;
+  }
+
+  /** Resolves when all work has returned, and its late results are sent. */
+  async idle(): Promise<void> {
+    await Promise.allSettled([...this.working.values(), ...this.ending]);
+    await this.history.requests.late.sent;
+  }
+}
