@@ -1,7 +1,7 @@
 /** The adapter as users get it: its recipe, its entry of the package, and a cancel at a real peer. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import { promisify } from "node:util";
@@ -32,13 +32,6 @@ test("a cancel aborts the request to the provider", atPeer, async (t) => {
   await until(() => isClosed);
   await assert.rejects(task.result(), /cancelled/);
   assert.equal(requests.length, 1);
-});
-
-test("the core does not load the SDK, and the adapter uses only the core's public names", () => {
-  for (const file of readdirSync(new URL("src", ROOT), { recursive: true, encoding: "utf8" }).filter((it) => it.endsWith(".ts"))) {
-    const forbidden = file.startsWith("ai-sdk") ? /from "\.\.\/(?!index\.js)/ : /from "(ai"|.*ai-sdk)/;
-    assert.doesNotMatch(readFileSync(new URL(`src/${file}`, ROOT), "utf8"), forbidden, file);
-  }
 });
 
 test("CommonJS gets the same names", () => {

@@ -1,0 +1,43 @@
+/** Holds the order of the folders that the README shows. Imports of types count, too. */
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { posix, sep } from "node:path";
+import { test } from "node:test";
+
+const SOURCES = new URL("../../src/", import.meta.url);
+/** From the bottom up. All other folders stand above these. */
+const ROOMS = ["values", "workflow", "replay/host", "replay/history", "replay/flow", "release05", "replay/calls", "replay"];
+
+const files = readdirSync(SOURCES, { recursive: true, encoding: "utf8" }).filter((it) => it.endsWith(".ts")).map((it) => it.replaceAll(sep, "/"));
+const imports = files.flatMap((file) => {
+  const found = readFileSync(new URL(file, SOURCES), "utf8").matchAll(/(?:from |import[ (])["'](\.[^"']*)\.js["']/g);
+  return Array.from(found, (it) => ({ file, target: posix.join(posix.dirname(file), `${it[1]}.ts`) }));
+});
+
+function importsWhere(matches: (file: string, target: string) => boolean): string[] {
+  return imports.filter((it) => matches(it.file, it.target)).map((it) => `${it.file} -> ${it.target}`).sort();
+}
+
+function floorOf(file: string): number {
+  const floor = ROOMS.findIndex((it) => file.startsWith(`${it}/`));
+  return floor < 0 ? ROOMS.length : floor;
+}
+
+test("a room uses only the rooms before it", () => {
+  assert.equal(new Set(files.map(floorOf)).size, ROOMS.length + 1, "a room has no files; correct ROOMS");
+  assert.deepEqual(importsWhere((file, target) => floorOf(target) > floorOf(file)), []);
+});
+
+test("only three files plug in the guesses of release 0.5", () => {
+  assert.deepEqual(importsWhere((file, target) => target.includes("release05/") && posix.dirname(file) !== posix.dirname(target)), [
+    "ai-sdk/settings.ts -> ai-sdk/release05/index.ts",
+    "client/memory.ts -> release05/index.ts",
+    "replay/execution.ts -> release05/index.ts",
+  ]);
+});
+
+test("the core does not load the SDK, and the adapter uses only the core's public names", () => {
+  const isAdapter = (file: string): boolean => file.startsWith("ai-sdk/");
+  assert.deepEqual(importsWhere((file, target) => isAdapter(file) !== isAdapter(target) && target !== "index.ts"), []);
+  assert.deepEqual(files.filter((it) => readFileSync(new URL(it, SOURCES), "utf8").includes('from "ai"')), ["ai-sdk/sdk.ts"]);
+});
