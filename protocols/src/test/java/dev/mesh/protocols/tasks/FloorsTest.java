@@ -105,7 +105,11 @@ class FloorsTest {
     assertEquals(
         List.of(),
         writers.stream()
-            .filter(it -> it.getOwner().getPackageName().matches(".*\\.(desk|heads)"))
+            .filter(
+                it ->
+                    it.getOwner()
+                        .getPackageName()
+                        .matches(".*\\.(desk|calls|dispatch|books|heads)"))
             .map(JavaCodeUnit::getFullName)
             .sorted()
             .toList());

@@ -27,8 +27,8 @@ import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.reputation.Reputation;
 import dev.mesh.protocols.reputation.ReputationEvent;
 import dev.mesh.protocols.reputation.ReputationRecorder;
-import dev.mesh.protocols.tasks.desk.Desk;
-import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.dispatch.EndedRuns;
+import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.RunningHandler;
@@ -299,7 +299,7 @@ final class TaskService {
     return ReplicatedLogExtension.get(system).log().query(group, 0, query);
   }
 
-  private void record(PeerId worker, Desk.RunCounts runs) {
+  private void record(PeerId worker, EndedRuns runs) {
     if (runs.successes() > 0) {
       recorder.record(worker, ReputationEvent.TASK_DONE, runs.successes());
     }

@@ -17,6 +17,7 @@ import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.TaskCodec;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -243,9 +244,9 @@ public final class TaskMachine implements StateMachine {
   private CompletionStage<Answer> answer(Call call) {
     Function<TaskRow, TaskView> view = task -> TaskView.of(task.record());
     Lookup lookup;
-    if (call instanceof Call.ListTasks list) {
+    if (call instanceof ListCall.ListTasks list) {
       lookup = TaskLists.list(state, list, view);
-    } else if (call instanceof Call.FindTasks find) {
+    } else if (call instanceof ListCall.FindTasks find) {
       lookup = TaskLists.list(state, find, view);
     } else if (call instanceof Call.Get get) {
       lookup = Lookup.find(state, get, get.id(), view);

@@ -24,13 +24,15 @@ import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Requirement.Way;
+import dev.mesh.protocols.tasks.books.DeskSettings;
 import dev.mesh.protocols.tasks.desk.Desk;
-import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ListCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.TaskCodec;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Moment;
@@ -111,7 +113,8 @@ class TaskMachineTest {
 
   private static List<String> list(TaskMachine machine, Optional<Phase> phase) {
     Call call =
-        new Call.ListTasks(0, new Call.Filter(phase, 10, Optional.empty(), Optional.of("all")));
+        new ListCall.ListTasks(
+            0, new ListCall.Filter(phase, 10, Optional.empty(), Optional.of("all")));
     return assertInstanceOf(Answer.Listed.class, ask(machine, call)).tasks().stream()
         .map(task -> task.record().id())
         .toList();
@@ -188,7 +191,7 @@ class TaskMachineTest {
       submit(machine, "open");
       submit(machine, "ended");
       cancel(machine, "ended");
-      apply(machine, new Call.SetPaused(++calls, "work", true));
+      apply(machine, new OperatorCall.SetPaused(++calls, "work", true));
       machine.requestSnapshot(false);
       stored = machine.storedIndex();
       submit(machine, "later");
@@ -263,12 +266,12 @@ class TaskMachineTest {
       assertEquals(5, machine.storedIndex());
     }
     try (Store store = Store.open(folder, StoreFixtures.settings())) {
-      Call.ByTime newest = new Call.ByTime(Optional.of("work"), 0, Long.MAX_VALUE, true, 0);
-      Call.Filter filter =
-          new Call.Filter(
+      ListCall.ByTime newest = new ListCall.ByTime(Optional.of("work"), 0, Long.MAX_VALUE, true, 0);
+      ListCall.Filter filter =
+          new ListCall.Filter(
               Optional.empty(), 2, Optional.empty(), Optional.empty(), Optional.of(newest));
 
-      Answer.Listed list = (Answer.Listed) ask(open(store), new Call.ListTasks(0, filter));
+      Answer.Listed list = (Answer.Listed) ask(open(store), new ListCall.ListTasks(0, filter));
 
       assertEquals(
           List.of("t5-1999", "t5-1998"),

@@ -5,7 +5,9 @@ import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -138,18 +140,18 @@ public final class LedgerCalls {
       return bytesOf(it.submit());
     } else if (call instanceof Call.SubmitAfterCall it) {
       return bytesOf(it.submit());
-    } else if (call instanceof Call.FinishBriefly it) {
+    } else if (call instanceof WorkerCall.FinishBriefly it) {
       return bytesOf(it.finish());
-    } else if (call instanceof Call.Signal signal) {
+    } else if (call instanceof ContentCall.Signal signal) {
       return signal.value().length();
-    } else if (call instanceof Call.SignalOrStart it) {
+    } else if (call instanceof ContentCall.SignalOrStart it) {
       return it.content().length() + bytesOf(it.signal());
-    } else if (call instanceof Call.PutPiece it) {
+    } else if (call instanceof ContentCall.PutPiece it) {
       return it.piece().data().length();
     } else if (call instanceof Call.Deliver deliver) {
       return deliver.letters().letters().stream().mapToInt(Letter::bytes).sum();
     }
-    return call instanceof Call.Finish finish ? finish.result().bytes() : 0;
+    return call instanceof WorkerCall.Finish finish ? finish.result().bytes() : 0;
   }
 
   /**
@@ -272,15 +274,15 @@ public final class LedgerCalls {
     if (emptyClaims.containsKey(number) && !answer.tasks().isEmpty()) {
       forget(number);
       List<String> ids = answer.tasks().stream().map(AwardedTask::id).toList();
-      add(new Call.Withdraw(number, emptyClaims.get(number), ids));
+      add(new WorkerCall.Withdraw(number, emptyClaims.get(number), ids));
       return true;
     } else if (open != null
-        && open.call instanceof Call.Withdraw it
+        && open.call instanceof WorkerCall.Withdraw it
         && it.worker().incarnation() == number) {
       forget(number);
       return true;
     } else if (open != null
-        && open.call instanceof Call.Claim it
+        && open.call instanceof WorkerCall.Claim it
         && it.repeated()
         && answer.tasks().isEmpty()) {
       emptyClaims.put(number, it.worker());

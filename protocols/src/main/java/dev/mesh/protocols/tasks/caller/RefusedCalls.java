@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.caller;
 
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.Collection;
 import java.util.HashMap;
@@ -35,7 +36,7 @@ final class RefusedCalls {
     String kind =
         call instanceof Call.Submit submit
             ? shareOf(submit.content())
-            : call instanceof Call.SignalOrStart it ? shareOf(it.content()) : "";
+            : call instanceof ContentCall.SignalOrStart it ? shareOf(it.content()) : "";
     byKind.computeIfAbsent(kind, any -> new TreeMap<>()).put(call.number(), call);
   }
 

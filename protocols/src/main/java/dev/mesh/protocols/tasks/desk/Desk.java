@@ -5,14 +5,23 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.MeshSeal;
-import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.HashPlacement;
-import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.books.AnswerQueue;
+import dev.mesh.protocols.tasks.books.Books;
+import dev.mesh.protocols.tasks.books.DeskSettings;
+import dev.mesh.protocols.tasks.books.Drafts;
+import dev.mesh.protocols.tasks.books.Forgetting;
+import dev.mesh.protocols.tasks.books.TaskListener;
 import dev.mesh.protocols.tasks.caller.LedgerCalls;
-import dev.mesh.protocols.tasks.desk.Drafts.Draft;
+import dev.mesh.protocols.tasks.calls.CallHandler;
+import dev.mesh.protocols.tasks.dispatch.Awards;
+import dev.mesh.protocols.tasks.dispatch.Dispatch;
+import dev.mesh.protocols.tasks.dispatch.EndedRuns;
+import dev.mesh.protocols.tasks.dispatch.WorkerAccount;
+import dev.mesh.protocols.tasks.dispatch.WorkerAccounts;
+import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.heads.Queues;
-import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskFaultException;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
@@ -23,17 +32,12 @@ import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.spec.LedgerId;
-import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Moment;
-import dev.mesh.protocols.tasks.spec.Stamp;
-import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
-import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /**
  * Schedules the tasks of a ledger at the peer that leads it: accepts calls, awards tasks to
@@ -46,26 +50,16 @@ import java.util.function.Supplier;
  * runs the follow-up action of each change, such as an answer to the caller or an order to a
  * worker.
  *
- * <p>Where to find each rule:
+ * <p>The rules lie on the three floors below, and the first class of each has its map:
  *
  * <ul>
  *   <li>what a call does: {@link CallHandler};
- *   <li>whether a new task is accepted: {@link Submissions}; keys: {@link KeyCalls}, {@link
- *       KeyBatches};
- *   <li>which tasks are next: {@link Queues};
- *   <li>which worker gets a task: {@link WaitingTasks}, or {@link Claims} for programs outside the
- *       mesh;
- *   <li>which worker has cached a history: {@link WorkerCaches}, {@link Reservations};
- *   <li>whether a failed task is retried: {@link Results}; when a run has taken too long: {@link
- *       AttemptTimeouts};
- *   <li>what happens to a dead peer's tasks: {@link Awards};
- *   <li>deadlines, and tasks behind a failed one: {@link Chores};
- *   <li>large values: {@link Uploads}; streams and replies: {@link Readers}; repairs: {@link
- *       OperatorCalls};
- *   <li>how long ended tasks are kept: {@link Forgetting};
- *   <li>the size and the work of an entry: {@link Drafts}; a rule that throws: {@link Endings};
- *   <li>which awards and results are accepted: {@link LedgerState}.
+ *   <li>which worker gets a task, and what follows its run: {@link Dispatch};
+ *   <li>entries, space and retention: {@link Books}.
  * </ul>
+ *
+ * <p>{@link Queues} knows which tasks are next, and {@link LedgerState} decides which awards and
+ * results count.
  */
 public final class Desk {
   /**
@@ -73,9 +67,6 @@ public final class Desk {
    * or stops.
    */
   private static final long CHECK_INTERVAL_MILLIS = 1_000;
-
-  /** The time after which letters without an answer are sent again. */
-  public static final long MAIL_TIMEOUT_MILLIS = 2_000;
 
   /**
    * Work for the host of a desk.
@@ -89,11 +80,8 @@ public final class Desk {
   public record Output(
       Map<PeerId, List<Answer>> answers,
       Map<PeerId, Orders> orders,
-      List<Read> reads,
+      List<AnswerQueue.Read> reads,
       Map<Integer, Letter.Batch> mail) {}
-
-  /** An answer that the host makes on a thread that may block, and then sends to the caller. */
-  public record Read(PeerId caller, Supplier<Answer> answer) {}
 
   /**
    * The sessions of programs outside the mesh.
@@ -105,48 +93,16 @@ public final class Desk {
    */
   public record Sessions(Set<String> inUse, Set<String> unused) {}
 
-  /** The number of successful and failed runs at a worker. */
-  public record RunCounts(int successes, int failures) {
-    RunCounts plus(RunCounts more) {
-      return new RunCounts(successes + more.successes, failures + more.failures);
-    }
-  }
-
-  /** The parts of a desk that calls use. */
-  record Parts(
-      Queues queues,
-      TaskQueue queue,
-      Awards awards,
-      Results results,
-      Chores chores,
-      DiskShares shares,
-      Replies replies) {}
-
   private final LedgerState state;
-  private final LedgerId ledger;
+  private final Books books;
   private final LedgerClock clock;
-  private final Queues queues;
-  private final TaskQueue queue;
-  private final Awards awards;
-  private final Results results;
-  private final AttemptTimeouts timeouts;
-  private final Chores chores;
-  private final DiskShares shares;
-  private final Replies replies;
-  private final CallHandler calls;
-  private final Forgetting forgetting;
-  private final KindReport kinds;
-  private final MailSender mailSender;
-  private final WorkerAccounts workers = new WorkerAccounts();
   private final Drafts drafts;
-  private final Endings endings;
-  private final KeyBatches batches;
-  private final Uploads uploads;
-  private final Readers readers;
-  private HashPlacement ring;
+  private final Dispatch dispatch;
+  private final WorkerAccounts workers;
+  private final Forgetting forgetting;
+  private final CallHandler calls;
   private WorkerLiveness latestPresent = WorkerLiveness.NONE;
   private long checkAt;
-  private MeshSeal.Stage sealStage = MeshSeal.Stage.OPEN;
 
   /**
    * Creates the desk of a replica that has become the leader. The desk follows the state until
@@ -163,29 +119,13 @@ public final class Desk {
       RandomSource random,
       Moment now) {
     this.state = state;
-    this.ledger = ledger;
-    this.ring = ring;
-    drafts = new Drafts(state);
-    endings = new Endings(this, state);
-    batches = new KeyBatches(this, state);
-    clock = new LedgerClock(state.stamp(), now);
-    queues = new Queues(state, clock);
-    long maxHeldBytes = settings.maxHeldBytes() / ledger.count();
-    queue = new TaskQueue(this, state, maxHeldBytes, queues.of(Line.Purpose.WORKER), ring);
-    shares = new DiskShares(state.kinds(), settings, ledger.count());
-    results = new Results(this, state, settings, new ChildRoom(state, shares, queues), random);
-    timeouts = new AttemptTimeouts(this, state, results);
-    awards = new Awards(this, state, queue, settings.lostAfterMillis());
-    chores = new Chores(this, state, awards, queues);
-    replies = new Replies(state, queue, awards);
-    uploads = new Uploads(this, state, shares, replies);
-    readers = new Readers(this, state, replies);
-    calls =
-        new CallHandler(
-            this, state, new Parts(queues, queue, awards, results, chores, shares, replies));
-    forgetting = new Forgetting(this, state, settings, shares, ledger.count());
-    kinds = new KindReport(state, queues, shares, forgetting, awards);
-    mailSender = new MailSender(this, state, chores);
+    books = Books.open(state, ledger, settings, new Listener(), now);
+    clock = books.clock();
+    drafts = books.drafts();
+    dispatch = Dispatch.open(books, ring, random);
+    workers = dispatch.workers();
+    forgetting = new Forgetting(books);
+    calls = new CallHandler(books, dispatch, forgetting);
   }
 
   /** Ends the desk of a replica that no longer leads. */
@@ -199,31 +139,11 @@ public final class Desk {
    */
   public boolean isIdle() {
     return state.kinds().openTasks() == 0
-        && queues.lines() == 0
+        && books.queues().lines() == 0
         && drafts.isEmpty()
         && !state.hasWorkLeft()
-        && chores.isIdle()
-        && calls.isIdle()
-        && mailSender.isIdle()
-        && uploads.isIdle();
-  }
-
-  LedgerId ledger() {
-    return ledger;
-  }
-
-  /** Returns the steady time, for waits. */
-  long now() {
-    return clock.steady();
-  }
-
-  /** Returns the wall time, for points in time. */
-  long wall() {
-    return clock.wall();
-  }
-
-  Stamp stamp() {
-    return clock.stamp();
+        && dispatch.chores().isIdle()
+        && calls.isIdle();
   }
 
   // ---- a final backup
@@ -234,25 +154,13 @@ public final class Desk {
    * chores wait, so that its drafts do not grow.
    */
   public void updateSeal(MeshSeal.Stage stage) {
-    if (stage != sealStage) {
-      sealStage = stage;
-      updateWaiting();
+    if (books.pauses().updateSeal(stage)) {
+      dispatch.queue().updateWorkers();
     }
   }
 
   public boolean isMeshSealed() {
-    return sealStage == MeshSeal.Stage.SEALED;
-  }
-
-  /** Returns whether the tasks of a kind must not get a worker now. */
-  boolean isPaused(String kind) {
-    return sealStage != MeshSeal.Stage.OPEN || state.isPaused(kind);
-  }
-
-  String whyPaused(String kind) {
-    return state.isPaused(kind)
-        ? "kind '%s' is paused until it is resumed".formatted(kind)
-        : "the mesh starts no tasks because of a final backup; see 'mesh status'";
+    return books.pauses().isMeshSealed();
   }
 
   // ---- time
@@ -266,15 +174,13 @@ public final class Desk {
    */
   public Optional<Sessions> tick(WorkerLiveness present, Moment time) {
     clock.advance(time);
-    long now = now();
-    queue.tick(now);
+    long now = clock.steady();
+    dispatch.queue().tick(now);
     calls.tick(now);
-    readers.tick(now);
     if (isMeshSealed()) {
       return Optional.empty();
     }
-    timeouts.tick(now);
-    chores.tick();
+    dispatch.stopOverdue(now);
     if (drafts.isEmpty() && state.isStalled()) {
       drafts.next();
     }
@@ -283,19 +189,19 @@ public final class Desk {
       latestPresent = present;
       checkAt = now + (changed ? Awards.STOPPED_AFTER_MILLIS : CHECK_INTERVAL_MILLIS);
       if (workers.updatePresent(present)) {
-        updateWaiting();
+        dispatch.queue().updateWorkers();
       }
-      queues.dropEmpty();
+      books.queues().dropEmpty();
       workers.present().forEach(WorkerAccount::checkSilence);
-      Set<String> inUse = awards.check(present, now);
-      return Optional.of(new Sessions(inUse, calls.takeUnusedSessions(inUse)));
+      Set<String> inUse = dispatch.awards().check(present, now);
+      return Optional.of(new Sessions(inUse, dispatch.claims().takeUnusedSessions(inUse)));
     }
     return Optional.empty();
   }
 
   /** Takes back the tasks that programs outside the mesh held under these sessions. */
   public void sessionsEnded(Set<String> ended) {
-    awards.loseSessions(ended);
+    dispatch.awards().loseSessions(ended);
   }
 
   /**
@@ -315,7 +221,7 @@ public final class Desk {
    */
   public void updateFreeDisk(long bytes) {
     long ended = state.attachments().space().allKept() - state.blockedHeads().total().attachments();
-    shares.updateFreeDisk(bytes + ended * ledger.count());
+    books.shares().updateFreeDisk(bytes + ended * books.ledger().count());
   }
 
   /**
@@ -333,51 +239,20 @@ public final class Desk {
 
   // ---- entries
 
-  /** Returns the entry for a change that touches little. */
-  Draft draft() {
-    return drafts.latest(LedgerBounds.TOUCH_BYTES);
-  }
-
-  Drafts drafts() {
-    return drafts;
-  }
-
-  WorkerCaches caches() {
-    return queue.caches();
-  }
-
-  Uploads uploads() {
-    return uploads;
-  }
-
-  Readers readers() {
-    return readers;
-  }
-
-  KeyBatches batches() {
-    return batches;
-  }
-
-  Endings endings() {
-    return endings;
-  }
-
   /** Returns the next entry for the log, if there is one. The host proposes it at once. */
   public Optional<Bytes> takeEntry() {
     if (isMeshSealed()) {
       return Optional.empty();
     }
-    chores.run();
-    calls.claims().assignAheadOfPeers();
-    queue.assign();
-    calls.assignClaimed();
-    uploads.run();
+    dispatch.chores().run();
+    dispatch.assign(clock.steady());
+    calls.uploads().run();
     // The next leader must learn of a jump of the clock, even if nothing else happens.
     if (drafts.isEmpty() && (state.hasWorkLeft() || clock.hasJumpedSince(state.stamp()))) {
       drafts.next();
     }
-    chores.boundResults(shares.withReserve());
-    return drafts.take(clock.stamp(), ledger);
+    dispatch.chores().boundResults(books.shares().withReserve());
+    return drafts.take(clock.stamp(), books.ledger());
   }
 
   /** Puts back the entry that was taken last, because the log has no room for it now. */
@@ -399,26 +274,29 @@ public final class Desk {
    * @param verdicts the result of {@link LedgerState#apply}
    */
   public void committed(Bytes verdicts) {
-    drafts.committed(verdicts, fault -> endings.reportFault("", fault));
-    readers.committed();
+    drafts.committed(verdicts, fault -> books.endings().reportFault("", fault));
+    calls.readers().committed();
   }
 
   /** Returns the answers, orders and other work that have accumulated since the last call. */
   public Output takeOutput() {
     return new Output(
-        replies.takeAnswers(), workers.takeOrders(), replies.takeReads(), mailSender.take());
+        books.answers().takeAnswers(),
+        workers.takeOrders(),
+        books.answers().takeReads(),
+        calls.mail().take());
   }
 
   /** Returns the rules that have thrown since the last call, for the log. */
   public List<TaskFaultException> takeFaults() {
-    return endings.takeFaults();
+    return books.endings().takeFaults();
   }
 
   /**
    * Returns the runs that have ended at each peer since the last call, for the peer's reputation.
    */
-  public Map<PeerId, RunCounts> takeRuns() {
-    return results.takeRuns();
+  public Map<PeerId, EndedRuns> takeRuns() {
+    return dispatch.results().takeRuns();
   }
 
   // ---- calls
@@ -431,79 +309,24 @@ public final class Desk {
     }
     try {
       if (LedgerCalls.bytesOf(call) == 0 || !drafts.isCongested()) {
-        receive(caller, call);
+        calls.receive(caller, call);
       }
     } catch (RuntimeException e) {
-      replies.refuse(caller, call, Reason.INVALID, endings.reportFault("", e));
-    }
-  }
-
-  void receive(PeerId caller, Call call) {
-    if (call instanceof Call.GetCounts it) {
-      replies.answer(caller, kinds.answer(it, clock.stamp()));
-    } else if (call instanceof Call.GetActivity it) {
-      replies.answer(caller, kinds.answer(it, workers.present(), calls.claims(), clock.stamp()));
-    } else if (call instanceof Call.Deliver it) {
-      mailSender.receive(it, answer -> replies.answer(caller, answer));
-    } else {
-      calls.receive(caller, call);
+      books.answers().refuse(caller, call, Reason.INVALID, books.endings().reportFault("", e));
     }
   }
 
   /** Processes the answer of another ledger to letters from this one. */
   public void delivered(int otherLedger, Answer.Delivered answer) {
-    mailSender.delivered(otherLedger, answer.lastLetter());
+    calls.mail().delivered(otherLedger, answer.lastLetter());
   }
 
   // ---- workers
 
-  Optional<WorkerAccount> worker(WorkerId id) {
-    return workers.find(id);
-  }
-
-  Optional<WorkerAccount> presentWorker(PeerId peer) {
-    return workers.present().stream().filter(worker -> worker.peer().equals(peer)).findFirst();
-  }
-
-  boolean hasWorkerFor(Requirement requirement) {
-    return !Candidate.among(workers.present(), requirement).isEmpty();
-  }
-
-  /** Returns whether a peer offers to run such tasks, or a program has recently asked for some. */
-  boolean hasAnyWorkerFor(Bytes requirement) {
-    Requirement wanted = Requirement.fromBytes(requirement);
-    return !isPaused(wanted.kind())
-        && (hasWorkerFor(wanted) || calls.claims().isWanted(wanted.kind(), now()));
-  }
-
-  int peers() {
-    return ring.peers();
-  }
-
-  /** Returns whether a peer of the mesh is away, or has not made its bid to this leader yet. */
-  boolean missesPeer() {
-    return workers.present().size() < ring.peers();
-  }
-
-  /** Writes what follows the end of a head: the ends of its batch, and the next award. */
-  void headCompleted(TaskRow head, WorkerReport.Result report) {
-    batches.write(head, report).ifPresent(it -> queue.awardNext(it, head.bytes(), calls.claims()));
-  }
-
-  /** Notes the start of a held task's run, by the wall clock. */
-  void started(String id, long startedAt) {
-    timeouts.started(id, startedAt);
-  }
-
   /** Updates the hash ring that places tasks. */
   public void updateRing(HashPlacement newRing) {
-    ring = newRing;
-    updateWaiting();
-  }
-
-  /** Matches the waiting tasks with workers again, because other workers may take them now. */
-  void updateWaiting() {
-    queue.updateWorkers(workers.present(), ring);
+    workers.updateRing(newRing);
+    dispatch.queue().updateWorkers();
   }
 
   /**
@@ -514,39 +337,49 @@ public final class Desk {
   public void receive(WorkerReport report, double reputation, Moment time) {
     clock.advance(time);
     if (workers.register(report)) {
-      awards.loseBefore(report.worker());
-      updateWaiting();
+      dispatch.awards().loseBefore(report.worker());
+      dispatch.queue().updateWorkers();
     }
     workers.find(report.worker()).ifPresent(worker -> receive(worker, report, reputation));
   }
 
   private void receive(WorkerAccount worker, WorkerReport report, double reputation) {
     if (worker.update(report, reputation)) {
-      updateWaiting();
+      dispatch.queue().updateWorkers();
     }
     if (isMeshSealed()) {
       return;
     }
     if (!drafts.isCongested()) {
-      report.results().forEach(result -> results.receive(worker, result));
+      report.results().forEach(result -> dispatch.results().receive(worker, result));
     }
-    report.running().forEach(running -> awards.onRunning(worker, running, now()));
+    report
+        .running()
+        .forEach(running -> dispatch.awards().onRunning(worker, running, clock.steady()));
     for (WorkerReport.Returned it : report.returned()) {
-      awards.giveBack(
-          it.id(),
-          it.token(),
-          false,
-          it.why(),
-          () -> results.runEnded(it.id(), it.token(), () -> {}));
+      dispatch
+          .awards()
+          .giveBack(
+              it.id(),
+              it.token(),
+              false,
+              it.why(),
+              () -> dispatch.results().runEnded(it.id(), it.token(), () -> {}));
     }
   }
 
-  /** Tells all that wait for a task, or keep something for it, of its committed end. */
-  void ended(TaskRecord task, End end, boolean hasSteps) {
-    awards.ended(task);
-    calls.ended(task, end, hasSteps);
-    queue.ended(task);
-    readers.changed(task.id());
-    uploads.taskEnded();
+  /** Tells all that wait for a task, or keep something for it, of its committed changes. */
+  private final class Listener implements TaskListener {
+    @Override
+    public void ended(TaskRecord task, End end, boolean hasSteps) {
+      dispatch.awards().ended(task);
+      dispatch.queue().ended(task);
+      calls.ended(task, end, hasSteps);
+    }
+
+    @Override
+    public void changed(String id) {
+      calls.readers().changed(id);
+    }
   }
 }

@@ -2,8 +2,8 @@ package dev.mesh.protocols.tasks.ended;
 
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
-import dev.mesh.protocols.tasks.messages.Call.Filter;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ListCall.Filter;
 import dev.mesh.protocols.tasks.messages.ListKey;
 import java.util.ArrayList;
 import java.util.Comparator;

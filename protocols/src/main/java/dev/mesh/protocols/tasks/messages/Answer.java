@@ -61,7 +61,7 @@ public sealed interface Answer {
   }
 
   /**
-   * The tasks that match a {@link Call.ListTasks}, in the order of its filter.
+   * The tasks that match a {@link ListCall.ListTasks}, in the order of its filter.
    *
    * @param cutAfter the place at which the list was cut, to fit into a message or to bound the work
    *     for it. To get the rest, ask for the tasks that follow this place
@@ -88,13 +88,13 @@ public sealed interface Answer {
     }
 
     /** Returns the list of a search that has not looked beyond {@code end}. */
-    public Listed endingAt(ListKey end, Call.Filter filter) {
+    public Listed endingAt(ListKey end, ListCall.Filter filter) {
       Listed cut = merge(List.of(this, new Listed(call, List.of(), Optional.of(end))), filter);
       return new Listed(call, cut.tasks, cut.cutAfter);
     }
 
     /** Merges the answers of several ledgers. The list ends where the first cut answer ends. */
-    public static Listed merge(List<Listed> parts, Call.Filter filter) {
+    public static Listed merge(List<Listed> parts, ListCall.Filter filter) {
       Comparator<ListKey> order = filter.order();
       Optional<ListKey> cut = parts.stream().flatMap(it -> it.cutAfter.stream()).min(order);
       List<TaskView> first =
@@ -173,7 +173,7 @@ public sealed interface Answer {
     }
   }
 
-  /** The activity of the kinds of a {@link Call.GetActivity}, in the order of the call. */
+  /** The activity of the kinds of a {@link ListCall.GetActivity}, in the order of the call. */
   @Code(31)
   record Activity(long call, List<KindActivity> kinds) implements Answer {}
 
@@ -186,8 +186,8 @@ public sealed interface Answer {
   record Paused(long call, List<String> kinds) implements Answer {}
 
   /**
-   * The tasks that a program outside the mesh receives for its {@link Call.Claim}; empty if none
-   * came in time.
+   * The tasks that a program outside the mesh receives for its {@link WorkerCall.Claim}; empty if
+   * none came in time.
    */
   @Code(7)
   record Claimed(long call, List<AwardedTask> tasks) implements Answer {}
@@ -223,7 +223,7 @@ public sealed interface Answer {
       implements Answer {}
 
   /**
-   * The keys that match a {@link Call.ListKeys}.
+   * The keys that match a {@link KeyCall.ListKeys}.
    *
    * @param cutAfter the place after which more keys may follow
    * @param isCounting see {@link KeySpace}

@@ -71,7 +71,7 @@ public record Orders(
    * @param at when the task was awarded, by the ledger's clock
    * @param entries the task's history, or its beginning; see also {@link
    *     dev.mesh.protocols.tasks.history.CachedPart} and {@link #batch}
-   * @param isCut whether the history has more entries, see {@link Call.ReadSteps}
+   * @param isCut whether the history has more entries, see {@link WorkerCall.ReadSteps}
    */
   public record AwardedTask(
       String id,

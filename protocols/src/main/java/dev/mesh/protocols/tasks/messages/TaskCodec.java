@@ -35,7 +35,7 @@ import java.util.function.BiConsumer;
  * exceptions.
  */
 public final class TaskCodec {
-  private static final Form<Call.Filter> FILTER = new Forms().of(Call.Filter.class);
+  private static final Form<ListCall.Filter> FILTER = new Forms().of(ListCall.Filter.class);
   private static final Form<Result> RESULT = new Forms().of(Result.class);
   private static final Form<Orders> ORDERS =
       new Forms().with(StepId.class, TaskCodec::write, TaskCodec::readStepId).of(Orders.class);
@@ -46,13 +46,13 @@ public final class TaskCodec {
       answers(TaskCodec::writeWithoutCode);
 
   /**
-   * The prefix of a capability among the kinds of a {@link Call.ListReady}. The prefix alone says
-   * that the call has capabilities, even if none follows. No kind begins with it, so a leader of an
-   * earlier release answers as if the call had none.
+   * The prefix of a capability among the kinds of a {@link WorkerCall.ListReady}. The prefix alone
+   * says that the call has capabilities, even if none follows. No kind begins with it, so a leader
+   * of an earlier release answers as if the call had none.
    */
   private static final String OFFERS = "+";
 
-  /** The prefix of the name in a brief {@link Call.Signal}. No signal begins with it. */
+  /** The prefix of the name in a brief {@link ContentCall.Signal}. No signal begins with it. */
   private static final String BRIEF = "+";
 
   /** The flags for the optional parts of a worker's report. */
@@ -81,9 +81,9 @@ public final class TaskCodec {
     Forms forms =
         new Forms()
             .with(Call.SubmitAfterCall.class, TaskCodec::write, TaskCodec::readSubmitAfterCall)
-            .with(Call.Signal.class, TaskCodec::write, TaskCodec::readSignal)
-            .with(Call.ListReady.class, TaskCodec::write, TaskCodec::readListReady)
-            .with(Call.FindTasks.class, TaskCodec::write, TaskCodec::readFindTasks);
+            .with(ContentCall.Signal.class, TaskCodec::write, TaskCodec::readSignal)
+            .with(WorkerCall.ListReady.class, TaskCodec::write, TaskCodec::readListReady)
+            .with(ListCall.FindTasks.class, TaskCodec::write, TaskCodec::readFindTasks);
     return new Family<>(Call.class, forms, code -> unknown("call", code));
   }
 
@@ -100,30 +100,31 @@ public final class TaskCodec {
     return new Call.SubmitAfterCall(new Call.SubmitAfter(submit, in.text()), previousCall);
   }
 
-  private static void write(Call.Signal call, BinaryWriter out) {
+  private static void write(ContentCall.Signal call, BinaryWriter out) {
     out.i64(call.number()).text(call.id()).text((call.isBrief() ? BRIEF : "") + call.name());
     out.optional(call.signalId(), (it, to) -> to.text(it)).bytes(call.value());
   }
 
-  private static Call.Signal readSignal(BinaryReader in) {
+  private static ContentCall.Signal readSignal(BinaryReader in) {
     long number = in.i64();
     String id = in.text();
     String name = in.text();
     boolean isBrief = name.startsWith(BRIEF);
     String own = isBrief ? name.substring(BRIEF.length()) : name;
-    return new Call.Signal(number, id, own, in.optional(BinaryReader::text), in.bytes(), isBrief);
+    return new ContentCall.Signal(
+        number, id, own, in.optional(BinaryReader::text), in.bytes(), isBrief);
   }
 
-  private static void write(Call.FindTasks call, BinaryWriter out) {
+  private static void write(ListCall.FindTasks call, BinaryWriter out) {
     FILTER.write(call.filter(), out.i64(call.number()));
     out.append(Tags.of(call.tags()).toBytes()).flag(call.withState());
   }
 
-  private static Call.FindTasks readFindTasks(BinaryReader in) {
-    return new Call.FindTasks(in.i64(), FILTER.read(in), Tags.readFrom(in).all(), in.flag());
+  private static ListCall.FindTasks readFindTasks(BinaryReader in) {
+    return new ListCall.FindTasks(in.i64(), FILTER.read(in), Tags.readFrom(in).all(), in.flag());
   }
 
-  private static void write(Call.ListReady call, BinaryWriter out) {
+  private static void write(WorkerCall.ListReady call, BinaryWriter out) {
     List<String> names = new ArrayList<>(call.kinds());
     if (call.capabilities().isPresent()) {
       names.add(OFFERS);
@@ -132,7 +133,7 @@ public final class TaskCodec {
     out.i64(call.number()).texts(names).optionalText(call.session()).i32(call.limit());
   }
 
-  private static Call.ListReady readListReady(BinaryReader in) {
+  private static WorkerCall.ListReady readListReady(BinaryReader in) {
     long number = in.i64();
     List<String> names = in.texts();
     Set<String> kinds = new LinkedHashSet<>();
@@ -146,7 +147,7 @@ public final class TaskCodec {
     }
     Optional<Set<String>> capabilities =
         names.contains(OFFERS) ? Optional.of(offered) : Optional.empty();
-    return new Call.ListReady(number, kinds, capabilities, in.optionalText(), in.i32());
+    return new WorkerCall.ListReady(number, kinds, capabilities, in.optionalText(), in.i32());
   }
 
   // ---- answers

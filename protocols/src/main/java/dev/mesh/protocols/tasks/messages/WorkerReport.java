@@ -215,7 +215,8 @@ public record WorkerReport(
     WRONG_VERSION;
 
     /**
-     * Returns whether the answer to a {@link Call.Finish} with this outcome is the task's state.
+     * Returns whether the answer to a {@link WorkerCall.Finish} with this outcome is the task's
+     * state.
      */
     public boolean isAnsweredWithTask() {
       return this != STEP && this != SUSPENDED && this != CONTINUED;

@@ -3,7 +3,7 @@ package dev.mesh.protocols.tasks.state;
 import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.protocols.tasks.queues.KeyQueue;
 import dev.mesh.protocols.tasks.queues.KeyRows;
 import dev.mesh.protocols.tasks.queues.KeyStates;
@@ -30,7 +30,7 @@ public final class KeyLists {
     this.state = state;
   }
 
-  public Answer.Keys list(Call.ListKeys call, Stamp now) {
+  public Answer.Keys list(KeyCall.ListKeys call, Stamp now) {
     List<KeyPlace> found = new ArrayList<>();
     Optional<KeyPlace> cut = Optional.empty();
     if (call.isBySize()) {
@@ -47,7 +47,7 @@ public final class KeyLists {
   }
 
   /** Finds the first keys that have a state or a head: more than the limit, if there are more. */
-  private void findByName(Call.ListKeys call, List<KeyPlace> found) {
+  private void findByName(KeyCall.ListKeys call, List<KeyPlace> found) {
     SortedSet<String> names = new TreeSet<>();
     for (Table table : List.of(Table.KEY_SIZES, Table.KEYS)) {
       Key all = table.key().endingIn(call.prefix());
@@ -61,7 +61,7 @@ public final class KeyLists {
   }
 
   /** Finds the keys with the largest states. Returns where the search has given up, if it has. */
-  private Optional<KeyPlace> findBySize(Call.ListKeys call, List<KeyPlace> found) {
+  private Optional<KeyPlace> findBySize(KeyCall.ListKeys call, List<KeyPlace> found) {
     Key table = Table.KEYS_BY_SIZE.key();
     Key from = call.after().map(it -> KeyStates.rowOf(it).next()).orElse(table);
     int most = MAX_SEARCHED_LOTS * state.bounds.lot();
@@ -94,7 +94,7 @@ public final class KeyLists {
         row.idleUntil() == 0 ? 0 : row.idleUntil() + now.offset());
   }
 
-  public Answer.Queue list(Call.ListQueue call) {
+  public Answer.Queue list(KeyCall.ListQueue call) {
     List<String> ids = new ArrayList<>();
     state.keyRows.head(call.key()).filter(any -> call.from() == 0).ifPresent(ids::add);
     Key queue = KeyRows.queueOf(call.key());

@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import java.util.List;
@@ -58,8 +59,8 @@ public record Lookup(Supplier<Answer> answer, boolean readsDisk) {
   /** Returns whether a call needs no history of an open task, which may be long. */
   private static boolean isBrief(LedgerState state, Call call) {
     return call instanceof Call.Glance
-        || (call instanceof Call.Signal signal && signal.isBrief())
-        || (call instanceof Call.GetReply && state.has(Behaviour.BRIEF_ANSWERS));
+        || (call instanceof ContentCall.Signal signal && signal.isBrief())
+        || (call instanceof ContentCall.GetReply && state.has(Behaviour.BRIEF_ANSWERS));
   }
 
   /** Lets callers wait for the clean-up of any stopped task, see {@link Cleanups#absentCleanup}. */

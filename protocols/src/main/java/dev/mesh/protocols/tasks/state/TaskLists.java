@@ -6,9 +6,9 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
-import dev.mesh.protocols.tasks.messages.Call;
-import dev.mesh.protocols.tasks.messages.Call.Filter;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ListCall;
+import dev.mesh.protocols.tasks.messages.ListCall.Filter;
 import dev.mesh.protocols.tasks.messages.ListKey;
 import dev.mesh.protocols.tasks.rows.Key;
 import dev.mesh.protocols.tasks.rows.Row;
@@ -69,14 +69,14 @@ public final class TaskLists {
 
   /** Answers a call for a list. */
   public static Lookup list(
-      LedgerState state, Call.ListTasks call, Function<TaskRow, TaskView> viewOfOpen) {
+      LedgerState state, ListCall.ListTasks call, Function<TaskRow, TaskView> viewOfOpen) {
     return list(
-        state, new Call.FindTasks(call.number(), call.filter(), Map.of(), false), viewOfOpen);
+        state, new ListCall.FindTasks(call.number(), call.filter(), Map.of(), false), viewOfOpen);
   }
 
   /** Answers a call for a list by tags, or with the published states. */
   public static Lookup list(
-      LedgerState state, Call.FindTasks call, Function<TaskRow, TaskView> viewOfOpen) {
+      LedgerState state, ListCall.FindTasks call, Function<TaskRow, TaskView> viewOfOpen) {
     Function<TaskRow, TaskView> view =
         task -> task.record().isOpen() ? viewOfOpen.apply(task) : TaskView.of(task.record());
     Filter filter = call.filter();

@@ -3,7 +3,7 @@ package dev.mesh.protocols.tasks.values;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
-import dev.mesh.protocols.tasks.messages.Call.Filter;
+import dev.mesh.protocols.tasks.messages.ListCall.Filter;
 import dev.mesh.protocols.tasks.messages.ListKey;
 import dev.mesh.protocols.tasks.rows.BufferedRows;
 import dev.mesh.protocols.tasks.rows.Key;

@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.spec.Predecessors;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
@@ -157,7 +158,7 @@ class LedgerCallsTest {
     assertTrue(calls.answered(new Answer.Claimed(1, List.of()), 0));
 
     assertFalse(calls.answered(claimed(), 0));
-    assertEquals(List.of(new Call.Withdraw(1, worker, List.of("a"))), calls.take(0));
+    assertEquals(List.of(new WorkerCall.Withdraw(1, worker, List.of("a"))), calls.take(0));
     assertFalse(calls.answered(new Answer.Claimed(1, List.of()), 0));
     assertTrue(calls.isIdle());
   }
@@ -190,8 +191,8 @@ class LedgerCallsTest {
 
   private WorkerId repeatedClaim() {
     WorkerId worker = new WorkerId(new PeerId("program"), 1, Optional.of("session"));
-    Call.Wanted wanted = new Call.Wanted(Set.of("a"), Set.of(), Optional.empty(), 1);
-    calls.add(new Call.Claim(1, worker, wanted, 0, false, false));
+    WorkerCall.Wanted wanted = new WorkerCall.Wanted(Set.of("a"), Set.of(), Optional.empty(), 1);
+    calls.add(new WorkerCall.Claim(1, worker, wanted, 0, false, false));
     take(0);
     calls.leaderChanged(0);
     take(0);

@@ -13,8 +13,10 @@ import dev.mesh.protocols.tasks.activity.KindWorker;
 import dev.mesh.protocols.tasks.activity.Minute;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.TaskCodec;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -30,7 +32,7 @@ class ActivityTest {
 
   /** Asks for the activity, and passes the answer through its binary form. */
   private static KindActivity activity(DeskFixture desk) {
-    desk.call(new Call.GetActivity(desk.nextCall(), List.of("work")));
+    desk.call(new ListCall.GetActivity(desk.nextCall(), List.of("work")));
     BinaryWriter out = new BinaryWriter(256);
     TaskCodec.write(desk.answers.get(0), 2, out);
     return ((Answer.Activity) TaskCodec.readAnswer(new BinaryReader(out.done()))).kinds().get(0);
@@ -39,8 +41,8 @@ class ActivityTest {
   private static void claim(DeskFixture desk, String program, long waitMillis) {
     long number = desk.nextCall();
     WorkerId worker = new WorkerId(new PeerId(program), number, Optional.of("session"));
-    Call.Wanted wanted = new Call.Wanted(Set.of("work"), Set.of(), Optional.empty(), 1);
-    desk.call(new Call.Claim(number, worker, wanted, waitMillis, false, false));
+    WorkerCall.Wanted wanted = new WorkerCall.Wanted(Set.of("work"), Set.of(), Optional.empty(), 1);
+    desk.call(new WorkerCall.Claim(number, worker, wanted, waitMillis, false, false));
   }
 
   private static void run(DeskFixture desk, String id, long millis, Outcome outcome) {
@@ -49,7 +51,8 @@ class ActivityTest {
     AwardedTask award = desk.claimed().get(0);
     desk.pass(millis);
     desk.call(
-        new Call.Finish(desk.nextCall(), new Result(id, award.token(), 0, outcome, Bytes.EMPTY)));
+        new WorkerCall.Finish(
+            desk.nextCall(), new Result(id, award.token(), 0, outcome, Bytes.EMPTY)));
   }
 
   private static Minute current(KindActivity activity) {

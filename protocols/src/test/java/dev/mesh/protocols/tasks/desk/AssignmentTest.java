@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -22,7 +24,7 @@ class AssignmentTest {
   private final DeskFixture desk = new DeskFixture();
 
   private Answer assign(String id, WorkerId worker) {
-    desk.call(new Call.Assign(desk.nextCall(), id, worker.peer()));
+    desk.call(new WorkerCall.Assign(desk.nextCall(), id, worker.peer()));
     return desk.answers.get(0);
   }
 
@@ -76,7 +78,7 @@ class AssignmentTest {
   @Test
   void doesNotOverruleAPause() {
     desk.offer(A, 1);
-    desk.call(new Call.SetPaused(desk.nextCall(), "work", true));
+    desk.call(new OperatorCall.SetPaused(desk.nextCall(), "work", true));
     desk.submit("t");
 
     assertRefused(assign("t", A), "kind 'work' is paused");

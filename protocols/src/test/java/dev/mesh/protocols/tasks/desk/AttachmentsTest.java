@@ -18,7 +18,10 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -44,7 +47,7 @@ class AttachmentsTest {
   }
 
   private Answer put(LargeValue.Piece piece) {
-    return program.call(new Call.PutPiece(desk.nextCall(), "t", "work", piece));
+    return program.call(new ContentCall.PutPiece(desk.nextCall(), "t", "work", piece));
   }
 
   private Answer submitLarge() {
@@ -55,23 +58,26 @@ class AttachmentsTest {
 
   private Answer repair(String id, Action action, String entry, long check) {
     return program.call(
-        new Call.RepairTask(desk.nextCall(), id, new Repair(action, entry, "", "ada", check)));
+        new OperatorCall.RepairTask(
+            desk.nextCall(), id, new Repair(action, entry, "", "ada", check)));
   }
 
   private RepairPlan plan(String id, Action action, String entry) {
     return ((Answer.Planned)
             program.call(
-                new Call.PlanRepair(desk.nextCall(), id, new Repair(action, entry, "", "ada", 0))))
+                new OperatorCall.PlanRepair(
+                    desk.nextCall(), id, new Repair(action, entry, "", "ada", 0))))
         .plan();
   }
 
-  private Call.Signal request(String id) {
-    return new Call.Signal(desk.nextCall(), "t", "ask", Optional.of(id), Bytes.EMPTY);
+  private ContentCall.Signal request(String id) {
+    return new ContentCall.Signal(desk.nextCall(), "t", "ask", Optional.of(id), Bytes.EMPTY);
   }
 
   private Answer retain(String kind, long millis) {
     return program.call(
-        new Call.SetRetention(desk.nextCall(), new KindRetention(kind, Source.OPERATOR, millis)));
+        new OperatorCall.SetRetention(
+            desk.nextCall(), new KindRetention(kind, Source.OPERATOR, millis)));
   }
 
   @Test
@@ -90,9 +96,9 @@ class AttachmentsTest {
   void anUploadWaitsTenMinutesForItsTask() {
     put(VALUE.piece(CONTENT, 0));
     desk.pass(599_999);
-    assertEquals(new Answer.Value(0, CONTENT), program.call(new Call.GetPiece(0, VALUE, 0)));
+    assertEquals(new Answer.Value(0, CONTENT), program.call(new ContentCall.GetPiece(0, VALUE, 0)));
     desk.pass(1);
-    assertRefused(Reason.GONE, program.call(new Call.GetPiece(0, VALUE, 0)));
+    assertRefused(Reason.GONE, program.call(new ContentCall.GetPiece(0, VALUE, 0)));
   }
 
   @Test
@@ -197,10 +203,10 @@ class AttachmentsTest {
     desk.submit("early", spec().kind("mesh.vote").build(), "");
     assertEquals(Optional.empty(), program.tryClaim("early"));
     long number = desk.nextCall();
-    Call.Wanted wanted =
-        new Call.Wanted(Set.of("mesh.vote", "work"), Set.of(), Optional.empty(), 5);
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(Set.of("mesh.vote", "work"), Set.of(), Optional.empty(), 5);
     desk.call(
-        new Call.Claim(
+        new WorkerCall.Claim(
             number,
             new WorkerId(new PeerId("program"), number, Optional.of("s")),
             wanted,

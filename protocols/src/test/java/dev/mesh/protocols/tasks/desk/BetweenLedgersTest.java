@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.protocols.tasks.calls.MailSender;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.Limit;
@@ -87,7 +89,7 @@ class BetweenLedgersTest {
     List<String> successors = submit(second, 7, spec().after(before));
     pair.losesLetters = false;
 
-    pair.pass(Desk.MAIL_TIMEOUT_MILLIS - 1);
+    pair.pass(MailSender.TIMEOUT_MILLIS - 1);
     assertEquals(1, pair.sent.size());
     pair.pass(1);
 
@@ -136,7 +138,7 @@ class BetweenLedgersTest {
     pair.pass(1);
     assertEquals(3, first.state.mail().unconfirmed(1, 0, Integer.MAX_VALUE).letters().size());
     pair.losesLetters = false;
-    pair.pass(Desk.MAIL_TIMEOUT_MILLIS);
+    pair.pass(MailSender.TIMEOUT_MILLIS);
 
     assertEquals(successors, pair.held());
     assertTrue(first.isIdle());
@@ -153,7 +155,7 @@ class BetweenLedgersTest {
 
     second.submit("a-low-id", spec().after(before));
     second.submit("z-high-id", spec().after(before));
-    pair.pass(Desk.MAIL_TIMEOUT_MILLIS);
+    pair.pass(MailSender.TIMEOUT_MILLIS);
 
     assertEquals(14, pair.held().size());
   }
@@ -286,14 +288,14 @@ class BetweenLedgersTest {
   void aPausedKindTakesNoPermit() {
     offerBoth();
     second.offer(100, "work", "paused");
-    first.call(new Call.SetPaused(1, "paused", true));
+    first.call(new OperatorCall.SetPaused(1, "paused", true));
     Limit one = first.limit(1, 0);
     String paused = second.submit("paused", spec().kind("paused").limit(one));
     String other = second.submit("other", spec().limit(one));
     second.end(other, Outcome.SUCCESS, "");
     assertEquals(List.of(), pair.held());
 
-    first.call(new Call.SetPaused(2, "paused", false));
+    first.call(new OperatorCall.SetPaused(2, "paused", false));
 
     assertEquals(List.of(paused), pair.held());
   }

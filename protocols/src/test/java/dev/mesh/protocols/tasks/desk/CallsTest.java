@@ -14,8 +14,11 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ListCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.TaskContent;
@@ -36,10 +39,11 @@ class CallsTest {
     return ((Answer.Found) desk.answers.get(0)).task().phase();
   }
 
-  private Call.Claim claim(long number, int max, long waitMillis, boolean isRepeated) {
+  private WorkerCall.Claim claim(long number, int max, long waitMillis, boolean isRepeated) {
     WorkerId worker = new WorkerId(new PeerId("script"), number, Optional.of("s" + number));
-    Call.Wanted wanted = new Call.Wanted(Set.of("work"), Set.of(), Optional.empty(), max);
-    return new Call.Claim(number, worker, wanted, waitMillis, false, isRepeated);
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(Set.of("work"), Set.of(), Optional.empty(), max);
+    return new WorkerCall.Claim(number, worker, wanted, waitMillis, false, isRepeated);
   }
 
   @Test
@@ -90,7 +94,7 @@ class CallsTest {
     desk.call(claim(2, 1, 1_000, false));
     desk.call(claim(2, 1, 1_000, true));
     desk.call(claim(3, 1, 1_000, false));
-    desk.call(new Call.Withdraw(4, claim(3, 1, 0, false).worker(), List.of()));
+    desk.call(new WorkerCall.Withdraw(4, claim(3, 1, 0, false).worker(), List.of()));
 
     desk.entriesPerTurn = 0;
     desk.pass(1_000);
@@ -135,19 +139,20 @@ class CallsTest {
   }
 
   private List<String> ready(Optional<Set<String>> capabilities) {
-    desk.call(new Call.ListReady(desk.nextCall(), Set.of(), capabilities, Optional.empty(), 10));
+    desk.call(
+        new WorkerCall.ListReady(desk.nextCall(), Set.of(), capabilities, Optional.empty(), 10));
     return ((Answer.Ready) desk.answers.get(0)).ready().stream().map(Answer.Preview::id).toList();
   }
 
   @Test
   void countsSayHowLongTheOldestTaskHasWaited() {
     desk.submit("t");
-    desk.call(new Call.SetPaused(desk.nextCall(), "mail", true));
+    desk.call(new OperatorCall.SetPaused(desk.nextCall(), "mail", true));
     desk.pass(700);
 
     assertEquals(700, desk.counts("work").oldestWaitMillis());
     assertFalse(((Answer.Counted) desk.answers.get(0)).isCut());
-    desk.call(new Call.GetPaused(7));
+    desk.call(new OperatorCall.GetPaused(7));
     assertEquals(List.of(new Answer.Paused(7, List.of("mail"))), desk.answers);
   }
 
@@ -214,12 +219,12 @@ class CallsTest {
     desk.submit("limited", "work", one);
     desk.submit("later", spec().notBefore(desk.now + 1).build(), "");
     desk.submit("paused", spec().kind("mail").build(), "");
-    desk.call(new Call.SetPaused(desk.nextCall(), "mail", true));
+    desk.call(new OperatorCall.SetPaused(desk.nextCall(), "mail", true));
 
     for (String id : List.of("holder", "limited", "later", "paused")) {
       WorkerId worker = new WorkerId(new PeerId("script"), desk.nextCall(), Optional.of(id));
-      Call.Wanted wanted = new Call.Wanted(Set.of(), Set.of(), Optional.of(id), 1);
-      desk.call(new Call.Claim(worker.incarnation(), worker, wanted, 0, false, false));
+      WorkerCall.Wanted wanted = new WorkerCall.Wanted(Set.of(), Set.of(), Optional.of(id), 1);
+      desk.call(new WorkerCall.Claim(worker.incarnation(), worker, wanted, 0, false, false));
       assertEquals(id.equals("holder") ? 1 : 0, desk.claimed().size(), id);
     }
   }
@@ -255,8 +260,9 @@ class CallsTest {
     desk.submit("open");
     desk.restart();
 
-    Call.Filter all = new Call.Filter(Optional.empty(), 10, Optional.empty(), Optional.empty());
-    desk.call(new Call.ListTasks(desk.nextCall(), all));
+    ListCall.Filter all =
+        new ListCall.Filter(Optional.empty(), 10, Optional.empty(), Optional.empty());
+    desk.call(new ListCall.ListTasks(desk.nextCall(), all));
 
     List<Answer.TaskView> tasks = ((Answer.Listed) desk.answers.get(0)).tasks();
     assertEquals(List.of("ended", "open"), tasks.stream().map(it -> it.record().id()).toList());

@@ -14,10 +14,11 @@ import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
 import dev.mesh.protocols.tasks.messages.Call;
-import dev.mesh.protocols.tasks.messages.Call.Claim;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
-import dev.mesh.protocols.tasks.messages.Call.Wanted;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall.Claim;
+import dev.mesh.protocols.tasks.messages.WorkerCall.Wanted;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.Limit;
@@ -61,7 +62,7 @@ class ClaimsTest {
 
   private void finish(AwardedTask award, Outcome outcome) {
     Result result = new Result(award.id(), award.token(), desk.now, outcome, Bytes.utf8("out"));
-    desk.call(new Call.Finish(desk.nextCall(), result));
+    desk.call(new WorkerCall.Finish(desk.nextCall(), result));
   }
 
   @Test
@@ -82,7 +83,7 @@ class ClaimsTest {
     desk.submit("t1");
     desk.call(claim(Optional.empty(), 1, 0));
     Result result = new Result("t1", claimed().get(0).token(), 0, Outcome.SUCCESS, Bytes.EMPTY);
-    Call call = new Call.FinishBriefly(new Call.Finish(desk.nextCall(), result));
+    Call call = new WorkerCall.FinishBriefly(new WorkerCall.Finish(desk.nextCall(), result));
 
     desk.call(call);
     assertEquals(List.of(new Answer.Taken(call.number())), desk.answers);
@@ -153,7 +154,7 @@ class ClaimsTest {
     Claim claim = claim(Optional.empty(), 1, 10_000);
     desk.call(claim);
     long number = desk.nextCall();
-    desk.call(new Call.Withdraw(number, claim.worker(), List.of()));
+    desk.call(new WorkerCall.Withdraw(number, claim.worker(), List.of()));
     assertEquals(
         List.of(
             new Answer.Claimed(claim.number(), List.of()), new Answer.Claimed(number, List.of())),
@@ -169,7 +170,7 @@ class ClaimsTest {
     Claim claim = claim(Optional.empty(), 1, 0);
     desk.call(claim);
     desk.call(claim(Optional.empty(), 1, 0));
-    desk.call(new Call.Withdraw(desk.nextCall(), claim.worker(), List.of("mine", "other")));
+    desk.call(new WorkerCall.Withdraw(desk.nextCall(), claim.worker(), List.of("mine", "other")));
     assertEquals(Phase.QUEUED, desk.view("mine").phase());
     assertEquals(0, desk.view("mine").record().tries().losses());
     assertEquals(Phase.RUNNING, desk.view("other").phase());
@@ -221,7 +222,8 @@ class ClaimsTest {
     desk.call(claim(Optional.empty(), 1, 0));
     AwardedTask first = claimed().get(0);
     desk.pass(4_000);
-    desk.call(new Call.Progress(desk.nextCall(), "t", first.token(), Optional.of("half way")));
+    desk.call(
+        new WorkerCall.Progress(desk.nextCall(), "t", first.token(), Optional.of("half way")));
     assertEquals(Optional.of("half way"), found().progress());
     desk.pass(4_000);
     assertEquals(Phase.RUNNING, desk.view("t").phase());

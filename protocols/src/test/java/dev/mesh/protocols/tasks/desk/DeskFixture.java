@@ -5,14 +5,18 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.books.DeskSettings;
+import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.Orders;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
@@ -197,7 +201,7 @@ final class DeskFixture {
   }
 
   Answer.KindCounts counts(String kind) {
-    call(new Call.GetCounts(++calls, ""));
+    call(new ListCall.GetCounts(++calls, ""));
     return ((Answer.Counted) answers.get(0))
         .kinds().stream().filter(it -> it.kind().equals(kind)).findAny().orElseThrow();
   }
@@ -236,7 +240,7 @@ final class DeskFixture {
   History history(AwardedTask run) {
     List<HistoryEntry> all = new ArrayList<>(run.entries());
     for (boolean isCut = run.isCut(); isCut; ) {
-      call(new Call.ReadSteps(++calls, run.id(), run.token(), all.size()));
+      call(new WorkerCall.ReadSteps(++calls, run.id(), run.token(), all.size()));
       Answer.History page = (Answer.History) answers.get(0);
       all.addAll(page.entries());
       isCut = page.isCut();

@@ -20,6 +20,7 @@ import dev.mesh.protocols.tasks.messages.Answer.Refused;
 import dev.mesh.protocols.tasks.messages.Answer.Taken;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
@@ -116,21 +117,21 @@ class DeskTest {
   @Test
   void keepsTheTasksOfAPausedKindWaitingEvenAfterAChangeOfLeader() {
     desk.offer(A, 1);
-    desk.call(new Call.SetPaused(desk.nextCall(), "work", true));
+    desk.call(new OperatorCall.SetPaused(desk.nextCall(), "work", true));
     desk.submit("t");
     desk.changeLeader();
     desk.offer(A, 1);
     assertEquals(Optional.of("kind 'work' is paused until it is resumed"), found("t").why());
-    desk.call(new Call.SetPaused(desk.nextCall(), "work", false));
+    desk.call(new OperatorCall.SetPaused(desk.nextCall(), "work", false));
     assertEquals("t", desk.award(A).id());
   }
 
   @Test
   void refusesToPauseTooManyKinds() {
     for (int i = 0; i < LedgerBounds.DEFAULT.pausedKinds(); i++) {
-      desk.call(new Call.SetPaused(desk.nextCall(), "kind-" + i, true));
+      desk.call(new OperatorCall.SetPaused(desk.nextCall(), "kind-" + i, true));
     }
-    desk.call(new Call.SetPaused(desk.nextCall(), "work", true));
+    desk.call(new OperatorCall.SetPaused(desk.nextCall(), "work", true));
     assertEquals(Reason.INVALID, refusal());
   }
 

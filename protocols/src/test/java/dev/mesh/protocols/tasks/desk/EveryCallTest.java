@@ -16,6 +16,7 @@ import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.Orders;
 import dev.mesh.protocols.tasks.messages.TaskCodec;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
@@ -94,7 +95,7 @@ class EveryCallTest {
 
   @Test
   void aSignalStaysBrief() {
-    Call call = (Call) filledRecord(Call.Signal.class);
+    Call call = (Call) filledRecord(ContentCall.Signal.class);
     assertEquals(
         call,
         BinaryReader.readWhole(bytes(out -> TaskCodec.write(call, out)), TaskCodec::readCall));
@@ -239,9 +240,9 @@ class EveryCallTest {
       RepairPlan it = (RepairPlan) filledRecord(plain);
       return new RepairPlan(
           it.task(), it.again(), it.cancels(), it.unlisted(), it.stopsRun(), it.check(), List.of());
-    } else if (plain == Call.Signal.class) { // and so does a brief answer
-      Call.Signal it = (Call.Signal) filledRecord(plain);
-      return new Call.Signal(it.number(), it.id(), it.name(), it.signalId(), it.value());
+    } else if (plain == ContentCall.Signal.class) { // and so does a brief answer
+      ContentCall.Signal it = (ContentCall.Signal) filledRecord(plain);
+      return new ContentCall.Signal(it.number(), it.id(), it.name(), it.signalId(), it.value());
     } else if (plain == Letter.class) {
       return filled(Letter.Watch.class);
     } else if (plain == StepCommand.class) {

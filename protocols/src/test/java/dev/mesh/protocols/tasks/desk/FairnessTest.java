@@ -10,8 +10,8 @@ import dev.mesh.protocols.tasks.desk.ReferenceScheduler.Cap;
 import dev.mesh.protocols.tasks.desk.ReferenceScheduler.Job;
 import dev.mesh.protocols.tasks.desk.ReferenceScheduler.Party;
 import dev.mesh.protocols.tasks.desk.ReferenceScheduler.Phase;
-import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.Queueing;
@@ -163,8 +163,9 @@ class FairnessTest {
     private void startNext() {
       long number = desk.nextCall();
       WorkerId worker = new WorkerId(new PeerId("program"), number, Optional.of("s"));
-      Call.Wanted wanted = new Call.Wanted(Set.of("work"), Set.of(), Optional.empty(), 1);
-      desk.call(new Call.Claim(number, worker, wanted, 0, false, false));
+      WorkerCall.Wanted wanted =
+          new WorkerCall.Wanted(Set.of("work"), Set.of(), Optional.empty(), 1);
+      desk.call(new WorkerCall.Claim(number, worker, wanted, 0, false, false));
       if (desk.claimed().isEmpty()) {
         assertEquals(
             List.of(), reference.startable(desk.now), "a worker is idle beside these tasks");

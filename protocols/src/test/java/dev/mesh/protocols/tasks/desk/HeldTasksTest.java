@@ -10,16 +10,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.dispatch.Awards;
+import dev.mesh.protocols.tasks.dispatch.WorkerAccount;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
@@ -54,14 +56,15 @@ class HeldTasksTest {
   private List<AwardedTask> claim(String session, int max) {
     long number = desk.nextCall();
     WorkerId worker = new WorkerId(new PeerId("script"), number, Optional.of(session));
-    Call.Wanted wanted = new Call.Wanted(Set.of("work"), Set.of(), Optional.empty(), max);
-    desk.call(new Call.Claim(number, worker, wanted, 0, true, false));
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(Set.of("work"), Set.of(), Optional.empty(), max);
+    desk.call(new WorkerCall.Claim(number, worker, wanted, 0, true, false));
     return desk.claimed();
   }
 
   private Answer finish(AwardedTask run, Outcome outcome, StepCommand... commands) {
     Result result = new Result(run.id(), run.token(), 0, outcome, Bytes.EMPTY, List.of(commands));
-    desk.call(new Call.Finish(desk.nextCall(), result));
+    desk.call(new WorkerCall.Finish(desk.nextCall(), result));
     return desk.answers.get(0);
   }
 
@@ -173,16 +176,16 @@ class HeldTasksTest {
     StepCommand step = new StepCommand.Store("step", Bytes.EMPTY);
 
     assertInstanceOf(Answer.Refused.class, finish(old, Outcome.STEP, step));
-    desk.call(new Call.ReadSteps(desk.nextCall(), "t", old.token(), 0));
+    desk.call(new WorkerCall.ReadSteps(desk.nextCall(), "t", old.token(), 0));
     assertInstanceOf(Answer.Refused.class, desk.answers.get(0));
-    desk.call(new Call.Progress(desk.nextCall(), "t", old.token(), Optional.of("old")));
+    desk.call(new WorkerCall.Progress(desk.nextCall(), "t", old.token(), Optional.of("old")));
     assertEquals(Optional.empty(), desk.view("t").progress());
     assertInstanceOf(Answer.Found.class, finish(old, Outcome.SUCCESS));
     assertEquals(History.NONE, task().history());
 
     assertInstanceOf(Answer.Taken.class, finish(run, Outcome.STEP, step));
-    desk.call(new Call.Progress(desk.nextCall(), "t", run.token(), Optional.of("new")));
-    desk.call(new Call.Progress(desk.nextCall(), "t", run.token(), Optional.empty()));
+    desk.call(new WorkerCall.Progress(desk.nextCall(), "t", run.token(), Optional.of("new")));
+    desk.call(new WorkerCall.Progress(desk.nextCall(), "t", run.token(), Optional.empty()));
     assertEquals(Optional.of("new"), desk.view("t").progress());
     assertTrue(task().history().has("step"));
   }
@@ -211,7 +214,7 @@ class HeldTasksTest {
     desk.store(run, List.of(new StepCommand.StartTimer("timer:t", 100, "")));
     desk.pass(100);
 
-    desk.call(new Call.ReadSteps(desk.nextCall(), "t", run.token(), 1));
+    desk.call(new WorkerCall.ReadSteps(desk.nextCall(), "t", run.token(), 1));
 
     Answer.History page = (Answer.History) desk.answers.get(0);
     assertEquals(List.of("timer:t"), page.entries().stream().map(HistoryEntry::name).toList());
@@ -235,15 +238,15 @@ class HeldTasksTest {
     desk.submit("high", spec().priority(1).build(), "p".repeat(401));
     desk.submit("mail", spec().kind("mail").build(), "");
 
-    desk.call(new Call.ListReady(1, Set.of("work"), Optional.empty(), Optional.of("my"), 10));
+    desk.call(new WorkerCall.ListReady(1, Set.of("work"), Optional.empty(), Optional.of("my"), 10));
     Answer.Ready ready = (Answer.Ready) desk.answers.get(0);
     assertEquals(List.of("high", "low"), ready.ready().stream().map(Answer.Preview::id).toList());
     assertEquals(400, ready.ready().get(0).payload().length());
     assertEquals(List.of("mine"), ready.held().stream().map(Answer.Preview::id).toList());
 
-    desk.call(new Call.ListReady(2, Set.of(), Optional.of(Set.of()), Optional.empty(), 10));
+    desk.call(new WorkerCall.ListReady(2, Set.of(), Optional.of(Set.of()), Optional.empty(), 10));
     assertEquals(3, ((Answer.Ready) desk.answers.get(0)).ready().size());
-    desk.call(new Call.ListHeld(3, Set.of("my"), 10));
+    desk.call(new WorkerCall.ListHeld(3, Set.of("my"), 10));
     List<Answer.TaskView> held = ((Answer.Listed) desk.answers.get(0)).tasks();
     assertEquals(List.of("mine"), held.stream().map(it -> it.record().id()).toList());
   }

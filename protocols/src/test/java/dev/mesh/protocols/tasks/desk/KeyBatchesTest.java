@@ -10,6 +10,8 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.BatchedTask;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.Limit;
@@ -183,7 +185,8 @@ class KeyBatchesTest {
   void aSignalThatTheRunHasMissedDropsItsResult() {
     submit("a", "b");
     AwardedTask head = head();
-    desk.receive(new Call.Signal(desk.nextCall(), "k~b", "go", Optional.empty(), Bytes.EMPTY));
+    desk.receive(
+        new ContentCall.Signal(desk.nextCall(), "k~b", "go", Optional.empty(), Bytes.EMPTY));
     report(head);
     assertEquals(List.of("a", "k~b"), List.of(state(), desk.award(A).id()));
   }
@@ -192,7 +195,7 @@ class KeyBatchesTest {
   void aPauseDropsTheBatch() {
     submit("a", "b");
     AwardedTask head = head();
-    desk.call(new Call.SetPaused(desk.nextCall(), "work", true));
+    desk.call(new OperatorCall.SetPaused(desk.nextCall(), "work", true));
     report(head);
     assertEquals("a", state());
   }

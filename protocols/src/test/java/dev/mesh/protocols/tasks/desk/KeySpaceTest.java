@@ -12,6 +12,8 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.protocols.tasks.spec.TaskContent;
@@ -58,7 +60,7 @@ class KeySpaceTest {
   private String upload(int number) {
     Bytes content = Bytes.utf8("%05d".formatted(number).repeat(50_000));
     LargeValue value = LargeValue.of(content);
-    call(it -> new Call.PutPiece(it, "t", "work", value.piece(content, 0)));
+    call(it -> new ContentCall.PutPiece(it, "t", "work", value.piece(content, 0)));
     return value.reference().asUtf8();
   }
 
@@ -70,11 +72,11 @@ class KeySpaceTest {
   }
 
   private Answer.KeySpace space() {
-    return (Answer.KeySpace) call(Call.GetKeySpace::new);
+    return (Answer.KeySpace) call(KeyCall.GetKeySpace::new);
   }
 
   private Answer.Keys list(String prefix, boolean isBySize, Optional<KeyPlace> after, int limit) {
-    return (Answer.Keys) call(it -> new Call.ListKeys(it, prefix, isBySize, after, limit));
+    return (Answer.Keys) call(it -> new KeyCall.ListKeys(it, prefix, isBySize, after, limit));
   }
 
   private long versionOf(String key) {
@@ -82,7 +84,7 @@ class KeySpaceTest {
   }
 
   private Answer delete(String key, long version) {
-    return call(it -> new Call.DeleteKeyState(it, key, version));
+    return call(it -> new KeyCall.DeleteKeyState(it, key, version));
   }
 
   private static void assertConflict(String words, Answer answer) {
@@ -215,8 +217,8 @@ class KeySpaceTest {
     Stream.of("k~c", "k~b", "k~a").forEach(it -> submit(it, ""));
     desk.pass(10);
 
-    Answer.Queue first = (Answer.Queue) call(it -> new Call.ListQueue(it, "k", 0, 2));
-    Answer.Queue last = (Answer.Queue) call(it -> new Call.ListQueue(it, "k", first.next(), 2));
+    Answer.Queue first = (Answer.Queue) call(it -> new KeyCall.ListQueue(it, "k", 0, 2));
+    Answer.Queue last = (Answer.Queue) call(it -> new KeyCall.ListQueue(it, "k", first.next(), 2));
 
     assertEquals(List.of("k~c", "k~b", "k~a"), first.tasks());
     assertEquals(new Answer.Queue(last.call(), List.of("k~late"), 0), last);

@@ -14,6 +14,8 @@ import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.KeyCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -85,7 +87,7 @@ class KeysTest {
         "its key 'k' is blocked by the failed task 'k~1'; retry or skip that task",
         desk.view("k~2").why().orElseThrow());
     desk.offer(A, 4);
-    desk.call(new Call.Skip(desk.nextCall(), "k~1"));
+    desk.call(new KeyCall.Skip(desk.nextCall(), "k~1"));
     assertEquals("k~2", desk.award(A).id());
     desk.retry("k~1");
     assertEquals(Answer.Reason.CONFLICT, ((Answer.Refused) desk.answers.get(0)).reason());
@@ -193,7 +195,7 @@ class KeysTest {
   @EnumSource(Compat.class)
   void onlyAChildOf04GivesUpItsWaitForAKeyAfterAMinute(Compat compat) {
     desk.level = Build.LEVEL_4;
-    desk.call(new Call.SetCompat(desk.nextCall(), "work", compat));
+    desk.call(new OperatorCall.SetCompat(desk.nextCall(), "work", compat));
     desk.offer(A, 1);
     desk.submit("k~busy", DeskFixture.spec().kind("other").key("k").build(), "");
     desk.submit("p~parent", DeskFixture.spec().key("p").build(), "");

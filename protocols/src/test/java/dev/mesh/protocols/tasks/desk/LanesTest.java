@@ -10,6 +10,7 @@ import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.TaskContent;
@@ -43,8 +44,9 @@ class LanesTest {
   private List<AwardedTask> claim(int max) {
     long number = desk.nextCall();
     WorkerId worker = new WorkerId(A.peer(), number, Optional.of("s"));
-    Call.Wanted wanted = new Call.Wanted(Set.of("work", "other"), Set.of(), Optional.empty(), max);
-    desk.call(new Call.Claim(number, worker, wanted, 0, false, false));
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(Set.of("work", "other"), Set.of(), Optional.empty(), max);
+    desk.call(new WorkerCall.Claim(number, worker, wanted, 0, false, false));
     return desk.claimed();
   }
 

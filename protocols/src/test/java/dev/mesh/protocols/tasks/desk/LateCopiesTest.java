@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.caller.CallQueues;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.ArrayList;
@@ -51,9 +52,9 @@ class LateCopiesTest {
 
   @Test
   void aPauseDoesNotUndoALaterResumeAfterARestart() {
-    Call copy = answerRepeated(new Call.SetPaused(desk.nextCall(), "work", true));
+    Call copy = answerRepeated(new OperatorCall.SetPaused(desk.nextCall(), "work", true));
     assertEquals(List.of(new Answer.Paused(copy.number(), List.of("work"))), finished);
-    desk.call(new Call.SetPaused(desk.nextCall(), "work", false));
+    desk.call(new OperatorCall.SetPaused(desk.nextCall(), "work", false));
     desk.restart();
     desk.call(copy);
     assertEquals(List.of(), desk.state.paused());
@@ -109,13 +110,13 @@ class LateCopiesTest {
   void dropsACopyWhileItsSealIsUncommitted() {
     long number = desk.nextCall();
     desk.receive(new Call.Seal(number));
-    desk.call(new Call.SetPaused(number, "work", true));
+    desk.call(new OperatorCall.SetPaused(number, "work", true));
     assertEquals(List.of(), desk.state.paused());
   }
 
   @Test
   void repeatsALostSealBeforeItAnswers() {
-    caller.add(0, new Call.SetPaused(desk.nextCall(), "work", true));
+    caller.add(0, new OperatorCall.SetPaused(desk.nextCall(), "work", true));
     caller.take(0, 0);
     caller.leaderChanged(0, 0);
     deliver(caller.take(0, 0));
@@ -129,7 +130,7 @@ class LateCopiesTest {
 
   @Test
   void aCallThatWasSentOnceNeedsNoSeal() {
-    caller.add(0, new Call.SetPaused(desk.nextCall(), "work", true));
+    caller.add(0, new OperatorCall.SetPaused(desk.nextCall(), "work", true));
     deliver(caller.take(0, 0));
     assertEquals(1, finished.size());
     assertTrue(caller.isIdle());

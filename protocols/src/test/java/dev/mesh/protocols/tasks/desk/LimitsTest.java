@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer.Found;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -112,7 +113,7 @@ class LimitsTest {
 
   @Test
   void aTaskThatNoPeerCanRunTakesNoPermit() {
-    desk.call(new Call.SetPaused(desk.nextCall(), "work", true));
+    desk.call(new OperatorCall.SetPaused(desk.nextCall(), "work", true));
     desk.submit("paused", 0, 0, ONE_AT_A_TIME);
     desk.offer(A, 5, "other");
     desk.submit("other", "other", ONE_AT_A_TIME);

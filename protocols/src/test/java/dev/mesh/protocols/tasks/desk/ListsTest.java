@@ -15,8 +15,9 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
 import dev.mesh.protocols.tasks.messages.Call;
-import dev.mesh.protocols.tasks.messages.Call.Filter;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ListCall;
+import dev.mesh.protocols.tasks.messages.ListCall.Filter;
 import dev.mesh.protocols.tasks.messages.ListKey;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -94,8 +95,8 @@ class ListsTest {
   }
 
   private static Filter filter(SeededRandom draws, long began) {
-    Call.ByTime byTime =
-        new Call.ByTime(
+    ListCall.ByTime byTime =
+        new ListCall.ByTime(
             Optional.of(draws.pick(KINDS)).filter(any -> draws.chance(50)),
             draws.chance(50) ? began + draws.below(100) : 0,
             draws.chance(50) ? began + draws.below(200) : Long.MAX_VALUE,
@@ -115,7 +116,7 @@ class ListsTest {
   private static List<String> readAll(DeskFixture desk, Filter first) {
     List<String> ids = new ArrayList<>();
     for (Filter filter = first; ; ) {
-      desk.call(new Call.ListTasks(desk.nextCall(), filter));
+      desk.call(new ListCall.ListTasks(desk.nextCall(), filter));
       Answer.Listed answer = assertInstanceOf(Answer.Listed.class, desk.answers.get(0));
       List<TaskView> page = answer.tasks();
       page.forEach(task -> ids.add(task.record().id()));
@@ -137,7 +138,8 @@ class ListsTest {
     desk.restart();
 
     for (boolean newestFirst : List.of(false, true)) {
-      Call.ByTime byTime = new Call.ByTime(Optional.empty(), 0, Long.MAX_VALUE, newestFirst, 0);
+      ListCall.ByTime byTime =
+          new ListCall.ByTime(Optional.empty(), 0, Long.MAX_VALUE, newestFirst, 0);
       Filter jobs =
           new Filter(
               Optional.empty(),
@@ -149,7 +151,7 @@ class ListsTest {
       assertEquals(wanted, readAll(desk, jobs));
 
       ListKey beforeTheGap = ListKey.of(desk.view(wanted.get(599)).record());
-      desk.call(new Call.ListTasks(desk.nextCall(), jobs.following(beforeTheGap, 400)));
+      desk.call(new ListCall.ListTasks(desk.nextCall(), jobs.following(beforeTheGap, 400)));
       Answer.Listed cut = assertInstanceOf(Answer.Listed.class, desk.answers.get(0));
       assertEquals(List.of(), cut.tasks());
       assertTrue(cut.cutAfter().orElseThrow().id().startsWith("other"));
@@ -184,7 +186,7 @@ class ListsTest {
     long before = desk.disk.reads;
 
     desk.call(
-        new Call.ListTasks(
+        new ListCall.ListTasks(
             0, new Filter(Optional.empty(), 5, Optional.of("order-1100"), Optional.empty())));
 
     assertEquals("order-1101", ((Answer.Listed) desk.answers.get(0)).tasks().get(0).record().id());

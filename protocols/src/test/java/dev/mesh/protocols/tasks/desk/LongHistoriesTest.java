@@ -15,8 +15,9 @@ import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -63,8 +64,8 @@ class LongHistoriesTest {
     long number = desk.nextCall();
     WorkerId worker = new WorkerId(new PeerId("program"), number, Optional.of(session));
     String kind = desk.view("t").record().content().readKind();
-    Call.Wanted wanted = new Call.Wanted(Set.of(kind), Set.of(), Optional.empty(), 1);
-    desk.call(new Call.Claim(number, worker, wanted, 0, false, false));
+    WorkerCall.Wanted wanted = new WorkerCall.Wanted(Set.of(kind), Set.of(), Optional.empty(), 1);
+    desk.call(new WorkerCall.Claim(number, worker, wanted, 0, false, false));
     return desk.claimed().stream().findFirst();
   }
 
@@ -247,7 +248,8 @@ class LongHistoriesTest {
     program.await(program.start("t"), nextSignal(), steps());
     Answer answer =
         program.call(
-            new Call.Signal(desk.nextCall(), "t", "go", Optional.of("a"), Bytes.EMPTY, true));
+            new ContentCall.Signal(
+                desk.nextCall(), "t", "go", Optional.of("a"), Bytes.EMPTY, true));
     assertEquals(List.of(), ((Answer.Found) answer).task().record().history().entries());
     assertEquals(List.of("signal:go="), program.entries("t", "signal:"));
   }

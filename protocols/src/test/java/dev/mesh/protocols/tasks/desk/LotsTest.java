@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.books.DeskSettings;
+import dev.mesh.protocols.tasks.books.DiskShares;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
@@ -16,8 +18,11 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,7 +79,7 @@ class LotsTest {
     List<Long> changes = new ArrayList<>();
     for (int entries = 0; entries < 20; entries++) {
       long before = count(counter);
-      desk.call(new Call.GetPaused(desk.nextCall()));
+      desk.call(new OperatorCall.GetPaused(desk.nextCall()));
       changes.add(Math.abs(count(counter) - before));
     }
     return changes.stream().filter(it -> it > 0).toList();
@@ -171,7 +176,8 @@ class LotsTest {
     desk.submit("t", spec().build(), "p".repeat(payloadBytes));
     desk.entriesPerTurn = 0;
     for (int i = 0; i < 10; i++) {
-      desk.call(new Call.Signal(desk.nextCall(), "t", "s" + i, Optional.empty(), Bytes.EMPTY));
+      desk.call(
+          new ContentCall.Signal(desk.nextCall(), "t", "s" + i, Optional.empty(), Bytes.EMPTY));
     }
     desk.entriesPerTurn = 1;
 
@@ -323,9 +329,9 @@ class LotsTest {
     Bytes value = Bytes.wrap(new byte[6_000]);
 
     for (String name : List.of("a", "b")) {
-      tight.receive(new Call.Signal(tight.nextCall(), "t", name, Optional.empty(), value));
+      tight.receive(new ContentCall.Signal(tight.nextCall(), "t", name, Optional.empty(), value));
     }
-    tight.call(new Call.Signal(tight.nextCall(), "t", "go", Optional.empty(), value));
+    tight.call(new ContentCall.Signal(tight.nextCall(), "t", "go", Optional.empty(), value));
 
     assertEquals(Reason.FULL, ((Answer.Refused) tight.answers.get(0)).reason());
     History history = tight.view("t").record().history();
@@ -341,7 +347,8 @@ class LotsTest {
   void aSignalBeyondTheBoundOfTheHistoryIsRefused() {
     desk.submit("t");
     for (int i = 0; i <= SMALL.historyEntries() / 2; i++) {
-      desk.call(new Call.Signal(desk.nextCall(), "t", "s", Optional.of("" + i), Bytes.EMPTY));
+      desk.call(
+          new ContentCall.Signal(desk.nextCall(), "t", "s", Optional.of("" + i), Bytes.EMPTY));
     }
 
     assertTrue(((Answer.Refused) desk.answers.get(0)).message().contains("can have 50 signals"));
@@ -354,7 +361,7 @@ class LotsTest {
     desk.store(run, List.of(new StepCommand.Store("s", Bytes.wrap(new byte[256 * 1024]))));
 
     for (int from = 0; from < 2; from++) {
-      desk.call(new Call.ReadSteps(desk.nextCall(), "t", run.token(), from));
+      desk.call(new WorkerCall.ReadSteps(desk.nextCall(), "t", run.token(), from));
       assertEquals(1 - from, ((Answer.History) desk.answers.get(0)).entries().size());
     }
   }

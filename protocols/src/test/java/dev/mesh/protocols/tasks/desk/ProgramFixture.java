@@ -10,7 +10,9 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -35,8 +37,8 @@ final class ProgramFixture {
   Optional<AwardedTask> tryClaim(String id) {
     long number = desk.nextCall();
     WorkerId worker = new WorkerId(new PeerId("program"), number, Optional.of("s" + number));
-    Call.Wanted wanted = new Call.Wanted(Set.of(), Set.of(), Optional.of(id), 1);
-    desk.call(new Call.Claim(number, worker, wanted, 0, false, false));
+    WorkerCall.Wanted wanted = new WorkerCall.Wanted(Set.of(), Set.of(), Optional.of(id), 1);
+    desk.call(new WorkerCall.Claim(number, worker, wanted, 0, false, false));
     return desk.claimed().stream().findFirst();
   }
 
@@ -51,7 +53,7 @@ final class ProgramFixture {
 
   Answer report(AwardedTask run, Outcome outcome, Bytes output, StepCommand... commands) {
     Result result = new Result(run.id(), run.token(), 0, outcome, output, List.of(commands));
-    return call(new Call.Finish(desk.nextCall(), result));
+    return call(new WorkerCall.Finish(desk.nextCall(), result));
   }
 
   Answer report(AwardedTask run, Outcome outcome, StepCommand... commands) {
@@ -67,7 +69,7 @@ final class ProgramFixture {
   }
 
   void giveBack(AwardedTask run) {
-    desk.call(new Call.GiveBack(desk.nextCall(), run.id(), run.token()));
+    desk.call(new WorkerCall.GiveBack(desk.nextCall(), run.id(), run.token()));
   }
 
   Phase cancel(String id) {
@@ -76,7 +78,8 @@ final class ProgramFixture {
 
   Answer signal(String id, String name, String signalId) {
     return call(
-        new Call.Signal(desk.nextCall(), id, name, Optional.of(signalId), Bytes.utf8(signalId)));
+        new ContentCall.Signal(
+            desk.nextCall(), id, name, Optional.of(signalId), Bytes.utf8(signalId)));
   }
 
   Answer call(Call call) {

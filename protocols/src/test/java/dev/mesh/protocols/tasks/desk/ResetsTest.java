@@ -9,7 +9,8 @@ import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.EntryNames;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.List;
@@ -46,7 +47,7 @@ class ResetsTest {
   }
 
   private String text() {
-    desk.call(new Call.ReadStream(desk.nextCall(), "t", 0, 0));
+    desk.call(new ContentCall.ReadStream(desk.nextCall(), "t", 0, 0));
     return ((Answer.Streamed) desk.answers.get(0))
         .events().stream().map(it -> it.data().asUtf8()).collect(Collectors.joining());
   }
@@ -108,7 +109,7 @@ class ResetsTest {
   @Test
   void aKindOf04KeepsTheTextOfItsLastTryOnly() {
     startAt(Build.LEVEL_4);
-    desk.call(new Call.SetCompat(desk.nextCall(), "work", Compat.RELEASE_04));
+    desk.call(new OperatorCall.SetCompat(desk.nextCall(), "work", Compat.RELEASE_04));
     report(chunk(1), checkpoints("{'a':'1'}"), new StepCommand.Store("retry:a:1", Bytes.EMPTY));
     report(chunk(2), FAILURE);
     desk.end(A, run, Outcome.SUCCESS, "");

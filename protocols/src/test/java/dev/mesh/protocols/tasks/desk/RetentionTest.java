@@ -15,6 +15,7 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -84,7 +85,8 @@ class RetentionTest {
   }
 
   private Call setting(Source source, long millis) {
-    return new Call.SetRetention(desk.nextCall(), new KindRetention("work", source, millis));
+    return new OperatorCall.SetRetention(
+        desk.nextCall(), new KindRetention("work", source, millis));
   }
 
   private long retentionOfKind() {

@@ -19,6 +19,8 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.Orders.StepId;
@@ -42,7 +44,8 @@ class StepsTest {
 
   private void signal(String id, String value) {
     desk.call(
-        new Call.Signal(desk.nextCall(), id, "approved", Optional.empty(), Bytes.utf8(value)));
+        new ContentCall.Signal(
+            desk.nextCall(), id, "approved", Optional.empty(), Bytes.utf8(value)));
   }
 
   private Reason refusal() {
@@ -190,7 +193,7 @@ class StepsTest {
             .toList());
     full.call(new Call.Cancel(full.nextCall(), "t"));
 
-    full.call(new Call.ReadHistory(full.nextCall(), "t", 0));
+    full.call(new OperatorCall.ReadHistory(full.nextCall(), "t", 0));
 
     assertEquals("s0", ((Answer.History) full.answers.get(0)).entries().get(0).name());
   }

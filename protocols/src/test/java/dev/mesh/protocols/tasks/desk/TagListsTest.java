@@ -12,8 +12,8 @@ import dev.mesh.protocols.tasks.ledger.LedgerEntry;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
-import dev.mesh.protocols.tasks.messages.Call.Filter;
+import dev.mesh.protocols.tasks.messages.ListCall;
+import dev.mesh.protocols.tasks.messages.ListCall.Filter;
 import dev.mesh.protocols.tasks.rows.Table;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.values.TagIndex;
@@ -96,13 +96,14 @@ class TagListsTest {
   }
 
   private static Filter filter(boolean newestFirst) {
-    Call.ByTime byTime = new Call.ByTime(Optional.empty(), 0, Long.MAX_VALUE, newestFirst, 0);
+    ListCall.ByTime byTime =
+        new ListCall.ByTime(Optional.empty(), 0, Long.MAX_VALUE, newestFirst, 0);
     return new Filter(
         Optional.empty(), 10, Optional.empty(), Optional.empty(), Optional.of(byTime));
   }
 
   private Answer.Listed list(Filter filter, Map<String, String> tags) {
-    desk.call(new Call.FindTasks(desk.nextCall(), filter, tags, false));
+    desk.call(new ListCall.FindTasks(desk.nextCall(), filter, tags, false));
     return (Answer.Listed) desk.answers.get(0);
   }
 

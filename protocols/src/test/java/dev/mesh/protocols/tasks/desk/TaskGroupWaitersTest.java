@@ -10,6 +10,7 @@ import dev.mesh.protocols.tasks.messages.Answer.FoundGroup;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Answer.Refused;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.List;
@@ -74,7 +75,7 @@ class TaskGroupWaitersTest {
   }
 
   private Set<String> list(String prefix, String after, int limit) {
-    desk.call(new Call.ListGroups(desk.nextCall(), prefix, after, limit));
+    desk.call(new ListCall.ListGroups(desk.nextCall(), prefix, after, limit));
     return assertInstanceOf(Answer.Groups.class, desk.answers.get(0)).groups().keySet();
   }
 

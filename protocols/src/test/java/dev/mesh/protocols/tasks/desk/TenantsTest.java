@@ -10,7 +10,9 @@ import dev.mesh.protocols.simulation.Seeds;
 import dev.mesh.protocols.tasks.ledger.TenantUse;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.Limit;
@@ -51,10 +53,10 @@ class TenantsTest {
     long number = desk.nextCall();
     WorkerId program = new WorkerId(A.peer(), number, Optional.of("s"));
     desk.call(
-        new Call.Claim(
+        new WorkerCall.Claim(
             number,
             program,
-            new Call.Wanted(Set.of("work", "other"), Set.of(), id, 1),
+            new WorkerCall.Wanted(Set.of("work", "other"), Set.of(), id, 1),
             0,
             false,
             false));
@@ -63,7 +65,8 @@ class TenantsTest {
 
   private void finish(AwardedTask task, Outcome how) {
     desk.call(
-        new Call.Finish(desk.nextCall(), new Result(task.id(), task.token(), 0, how, Bytes.EMPTY)));
+        new WorkerCall.Finish(
+            desk.nextCall(), new Result(task.id(), task.token(), 0, how, Bytes.EMPTY)));
   }
 
   /** Runs the next task, and returns its tenant. */
@@ -191,7 +194,7 @@ class TenantsTest {
         ((Answer.Refused) small.answers.get(0)).message().contains("tenant 'a' fill its share"));
     small.submit("b-0", DeskFixture.spec().tenant("b", 1).build(), "");
     assertInstanceOf(Answer.Taken.class, small.answers.get(0));
-    small.call(new Call.GetBacklogs(small.nextCall()));
+    small.call(new KeyCall.GetBacklogs(small.nextCall()));
     assertEquals(
         List.of("a", "b"),
         ((Answer.Backlogs) small.answers.get(0))

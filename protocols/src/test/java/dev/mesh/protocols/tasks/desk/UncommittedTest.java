@@ -11,6 +11,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -31,13 +32,13 @@ class UncommittedTest {
     desk.receive(new Call.Submit(desk.nextCall(), id, content, false));
   }
 
-  private Call.Claim claim(String session) {
+  private WorkerCall.Claim claim(String session) {
     long number = desk.nextCall();
     WorkerId worker = new WorkerId(new PeerId(session), number, Optional.of(session));
-    return new Call.Claim(
+    return new WorkerCall.Claim(
         number,
         worker,
-        new Call.Wanted(Set.of("work"), Set.of(), Optional.empty(), 1),
+        new WorkerCall.Wanted(Set.of("work"), Set.of(), Optional.empty(), 1),
         10_000,
         true,
         false);

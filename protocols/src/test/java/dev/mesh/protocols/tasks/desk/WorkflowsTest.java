@@ -19,8 +19,10 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.rows.Table;
@@ -62,7 +64,8 @@ class WorkflowsTest {
 
   private void queue(String id, String signalId, String value) {
     desk.call(
-        new Call.Signal(desk.nextCall(), id, "add", Optional.of(signalId), Bytes.utf8(value)));
+        new ContentCall.Signal(
+            desk.nextCall(), id, "add", Optional.of(signalId), Bytes.utf8(value)));
   }
 
   private void cancel(String id) {
@@ -384,12 +387,13 @@ class WorkflowsTest {
   /** Claims under a shared name, and reports a wrong version. Returns whether a task came. */
   private boolean triesOldCode(String session) {
     WorkerId worker = new WorkerId(new PeerId("app"), desk.nextCall(), Optional.of(session));
-    Call.Wanted wanted = new Call.Wanted(Set.of("outside"), Set.of(), Optional.empty(), 1);
-    desk.call(new Call.Claim(worker.incarnation(), worker, wanted, 0, false, false));
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(Set.of("outside"), Set.of(), Optional.empty(), 1);
+    desk.call(new WorkerCall.Claim(worker.incarnation(), worker, wanted, 0, false, false));
     List<AwardedTask> claimed = desk.claimed();
     for (AwardedTask run : claimed) {
       desk.call(
-          new Call.Finish(
+          new WorkerCall.Finish(
               desk.nextCall(),
               new WorkerReport.Result(
                   run.id(), run.token(), 0, Outcome.WRONG_VERSION, Bytes.utf8("old"), List.of())));
@@ -448,7 +452,7 @@ class WorkflowsTest {
     for (int i = 0; i < 16; i++) {
       desk.end(A, run, Outcome.STEP, Bytes.EMPTY, new StepCommand.Store("s" + i, value));
     }
-    desk.call(new Call.ReadSteps(desk.nextCall(), "t", run.token(), 14));
+    desk.call(new WorkerCall.ReadSteps(desk.nextCall(), "t", run.token(), 14));
     Answer.History page = (Answer.History) desk.answers.get(0);
     assertEquals(List.of("s14"), page.entries().stream().map(HistoryEntry::name).toList());
     assertTrue(page.isCut());

@@ -18,7 +18,7 @@ class TaskCodecTest {
   }
 
   private static Call listReady(Optional<Set<String>> capabilities) {
-    return new Call.ListReady(7, Set.of("agent"), capabilities, Optional.of("s"), 51);
+    return new WorkerCall.ListReady(7, Set.of("agent"), capabilities, Optional.of("s"), 51);
   }
 
   @Test

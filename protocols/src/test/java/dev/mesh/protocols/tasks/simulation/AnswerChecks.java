@@ -15,6 +15,10 @@ import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.KeyCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
@@ -52,24 +56,25 @@ final class AnswerChecks {
       checkFound(call, it.task().record());
     } else if (answer instanceof Answer.Taken && call instanceof Call.Submit it) {
       assertEquals(it.content(), model.find(it.id()).orElseThrow().content);
-    } else if (answer instanceof Answer.Taken && call instanceof Call.FinishBriefly it) {
+    } else if (answer instanceof Answer.Taken && call instanceof WorkerCall.FinishBriefly it) {
       checkTaken(it.finish().result());
     } else if (answer instanceof Answer.Refused it) {
       checkRefusal(call, it);
-    } else if (answer instanceof Answer.History && call instanceof Call.ReadSteps it) {
+    } else if (answer instanceof Answer.History && call instanceof WorkerCall.ReadSteps it) {
       assertTrue(model.find(it.id()).orElseThrow().accepts(it.token()), "a stale run reads steps");
-    } else if (answer instanceof Answer.History page && call instanceof Call.ReadHistory it) {
+    } else if (answer instanceof Answer.History page
+        && call instanceof OperatorCall.ReadHistory it) {
       checkHistory(model.find(it.id()).orElseThrow(), it.from(), page);
-    } else if (answer instanceof Answer.Taken && call instanceof Call.RepairTask it) {
+    } else if (answer instanceof Answer.Taken && call instanceof OperatorCall.RepairTask it) {
       assertTrue(model.repairs.contains(it.repair().by()), "a confirmed repair was not done");
     } else if (answer instanceof Answer.FoundKey it) {
       world.keys.checkView(it.key());
     } else if (answer instanceof Answer.KeySpace it) {
       new KeySpaceChecks(world, ledger).checkSpace(it);
     } else if (answer instanceof Answer.Keys it) {
-      new KeySpaceChecks(world, ledger).checkList((Call.ListKeys) call, it);
+      new KeySpaceChecks(world, ledger).checkList((KeyCall.ListKeys) call, it);
     } else if (answer instanceof Answer.Queue it) {
-      new KeySpaceChecks(world, ledger).checkQueue((Call.ListQueue) call, it);
+      new KeySpaceChecks(world, ledger).checkQueue((KeyCall.ListQueue) call, it);
     } else if (answer instanceof Answer.Backlogs it) {
       lists.checkBacklogs(it);
     } else if (answer instanceof Answer.CompatKinds it) {
@@ -110,9 +115,9 @@ final class AnswerChecks {
 
   private static boolean isBrief(Call call) {
     return call instanceof Call.Glance
-        || call instanceof Call.GetReply
-        || (call instanceof Call.Signal signal && signal.isBrief())
-        || (call instanceof Call.SignalOrStart start && start.signal().isBrief());
+        || call instanceof ContentCall.GetReply
+        || (call instanceof ContentCall.Signal signal && signal.isBrief())
+        || (call instanceof ContentCall.SignalOrStart start && start.signal().isBrief());
   }
 
   private void checkFound(Call call, TaskRecord found) {
@@ -120,7 +125,7 @@ final class AnswerChecks {
       return;
     }
     ModelTask task = model.latest(found.id()).orElseThrow();
-    if (call instanceof Call.Signal it && !it.id().equals(found.id())) {
+    if (call instanceof ContentCall.Signal it && !it.id().equals(found.id())) {
       world.coverage.add(Coverage.Situation.SIGNAL_TO_CLEANUP);
       assertEquals(it.id(), task.cleansUpAfter.id);
     }
@@ -147,11 +152,11 @@ final class AnswerChecks {
               .anyMatch(it -> it.status == end.status() && it.output.equals(end.output())),
           () -> task + " is shown as " + found);
     }
-    if (call instanceof Call.SignalOrStart it) {
+    if (call instanceof ContentCall.SignalOrStart it) {
       checkReceived(it.signal());
-    } else if (call instanceof Call.Signal it
+    } else if (call instanceof ContentCall.Signal it
         && model.endingsSince(task.id, 0).findAny().isEmpty()) {
-      checkReceived(new Call.Signal(0, task.id, it.name(), it.signalId(), it.value()));
+      checkReceived(new ContentCall.Signal(0, task.id, it.name(), it.signalId(), it.value()));
     }
     if (!found.isOpen() && !found.hasFailed() && !task.isOpen()) {
       assertEquals(task.tags, found.content().readTags().all(), task::toString);
@@ -161,7 +166,7 @@ final class AnswerChecks {
     }
   }
 
-  private void checkReceived(Call.Signal sent) {
+  private void checkReceived(ContentCall.Signal sent) {
     assertTrue(
         model.withId(sent.id()).stream()
             .flatMap(it -> it.received.stream())
@@ -251,7 +256,7 @@ final class AnswerChecks {
     if (refusal.reason() == Reason.KEY_FULL) {
       String key =
           Callers.idIn(call)
-              .orElseGet(() -> ((Call.SignalOrStart) call).signal().id())
+              .orElseGet(() -> ((ContentCall.SignalOrStart) call).signal().id())
               .split("~", 2)[0];
       long open = ledger.openTasks().filter(it -> it.key().equals(Optional.of(key))).count();
       assertTrue(open >= world.scenario.bounds().keyQueue(), refusal::message);
@@ -259,7 +264,8 @@ final class AnswerChecks {
       assertTrue(world.scenario.has(Feature.SMALL_DISK), refusal::message);
     } else if (refusal.message().contains("since the preview")) {
       world.coverage.add(Situation.OUTDATED_PREVIEW);
-    } else if (call instanceof Call.ReadHistory it && refusal.message().contains("only previews")) {
+    } else if (call instanceof OperatorCall.ReadHistory it
+        && refusal.message().contains("only previews")) {
       assertTrue(
           !model.find(it.id()).orElseThrow().hasEndedAtLevel2
               || mayBeGone(it.id())

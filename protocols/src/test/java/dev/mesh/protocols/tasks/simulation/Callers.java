@@ -2,6 +2,10 @@ package dev.mesh.protocols.tasks.simulation;
 
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.KeyCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,28 +57,28 @@ final class Callers {
       return Optional.of(it.id());
     } else if (call instanceof Call.Retry it) {
       return Optional.of(it.id());
-    } else if (call instanceof Call.Signal it) {
+    } else if (call instanceof ContentCall.Signal it) {
       return Optional.of(it.id());
-    } else if (call instanceof Call.Assign it) {
+    } else if (call instanceof WorkerCall.Assign it) {
       return Optional.of(it.id());
-    } else if (call instanceof Call.GiveBack it) {
+    } else if (call instanceof WorkerCall.GiveBack it) {
       return Optional.of(it.id());
     } else if (call instanceof Call.Glance it) {
       return Optional.of(it.id());
-    } else if (call instanceof Call.Progress it) {
+    } else if (call instanceof WorkerCall.Progress it) {
       return Optional.of(it.id());
-    } else if (call instanceof Call.FinishBriefly it) {
+    } else if (call instanceof WorkerCall.FinishBriefly it) {
       return idIn(it.finish());
-    } else if (call instanceof Call.Skip it) {
+    } else if (call instanceof KeyCall.Skip it) {
       return Optional.of(it.id());
-    } else if (call instanceof Call.ReadStream it) {
+    } else if (call instanceof ContentCall.ReadStream it) {
       return Optional.of(it.id());
-    } else if (call instanceof Call.PlanRepair it) {
+    } else if (call instanceof OperatorCall.PlanRepair it) {
       return Optional.of(it.id());
-    } else if (call instanceof Call.RepairTask it) {
+    } else if (call instanceof OperatorCall.RepairTask it) {
       return Optional.of(it.id());
     }
-    return call instanceof Call.Finish it ? Optional.of(it.result().id()) : Optional.empty();
+    return call instanceof WorkerCall.Finish it ? Optional.of(it.result().id()) : Optional.empty();
   }
 
   long nextNumber() {
@@ -153,11 +157,11 @@ final class Callers {
     return unanswered()
         .filter(
             it ->
-                it instanceof Call.Signal
+                it instanceof ContentCall.Signal
                     || it instanceof Call.Cancel
                     || it instanceof Call.CancelIfOpen
                     || it instanceof Call.Retry
-                    || it instanceof Call.Skip)
+                    || it instanceof KeyCall.Skip)
         .anyMatch(it -> idIn(it).orElseThrow().equals(id));
   }
 }

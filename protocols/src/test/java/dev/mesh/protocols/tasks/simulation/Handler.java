@@ -13,8 +13,8 @@ import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.TaskContent;
@@ -128,7 +128,8 @@ final class Handler {
       world.callers.call(
           peer,
           world.ledgerOf(received.id()),
-          number -> new Call.ReadSteps(number, received.id(), received.token(), entriesRead.size()),
+          number ->
+              new WorkerCall.ReadSteps(number, received.id(), received.token(), entriesRead.size()),
           answer -> {
             if (answer instanceof Answer.History it && !isOver) {
               read(it.entries(), it.isCut());

@@ -8,7 +8,7 @@ import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.KeyCall;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,7 @@ record KeySpaceChecks(World world, SimulatedLedger ledger) {
     assertEquals(blocked > 0, answer.blockedBytes() > 0, answer::toString);
   }
 
-  void checkList(Call.ListKeys call, Answer.Keys answer) {
+  void checkList(KeyCall.ListKeys call, Answer.Keys answer) {
     Map<String, Integer> sizes = sizes();
     answer.keys().stream()
         .filter(it -> sizes.containsKey(it.key()) && !(answer.isCounting() && it.version() == 0))
@@ -80,7 +80,7 @@ record KeySpaceChecks(World world, SimulatedLedger ledger) {
     assertTrue(expected.size() <= call.limit(), call::toString);
   }
 
-  void checkQueue(Call.ListQueue call, Answer.Queue answer) {
+  void checkQueue(KeyCall.ListQueue call, Answer.Queue answer) {
     KeyView key = ledger.viewOf(call.key());
     assertEquals(
         Stream.concat(key.head().stream(), key.next().stream().limit(call.limit())).toList(),

@@ -12,6 +12,8 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ListCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.Comparator;
@@ -129,7 +131,7 @@ final class ListChecks {
 
   void checkList(Call call, Answer.Listed answer) {
     List<String> shown = answer.tasks().stream().map(it -> it.record().id()).toList();
-    if (call instanceof Call.ListHeld it) {
+    if (call instanceof WorkerCall.ListHeld it) {
       Stream<ModelTask> held =
           ledger
               .tasks()
@@ -138,9 +140,9 @@ final class ListChecks {
                       task.isHeld
                           && it.sessions().contains(task.award.worker.session().orElse("")));
       assertEquals(held.map(task -> task.id).collect(Collectors.toSet()), Set.copyOf(shown));
-    } else if (call instanceof Call.ListTasks it && !answer.isCut()) {
+    } else if (call instanceof ListCall.ListTasks it && !answer.isCut()) {
       checkSelection(it.filter(), Map.of(), shown);
-    } else if (call instanceof Call.FindTasks it && !answer.isCut()) {
+    } else if (call instanceof ListCall.FindTasks it && !answer.isCut()) {
       checkSelection(it.filter(), it.tags(), shown);
       world.coverage.addIf(
           it.tags().size() > 1 && !shown.isEmpty(), Situation.LIST_BY_SEVERAL_TAGS);
@@ -157,7 +159,8 @@ final class ListChecks {
     }
   }
 
-  private void checkSelection(Call.Filter filter, Map<String, String> tags, List<String> shown) {
+  private void checkSelection(
+      ListCall.Filter filter, Map<String, String> tags, List<String> shown) {
     // Only the ledger knows which of the other ended tasks it still keeps.
     List<String> expected =
         ledger
@@ -172,7 +175,7 @@ final class ListChecks {
     assertEquals(expected, shown, () -> filter + " " + tags);
   }
 
-  private static boolean matches(Call.Filter filter, ModelTask task) {
+  private static boolean matches(ListCall.Filter filter, ModelTask task) {
     boolean isInRange =
         filter
             .byTime()
@@ -188,7 +191,7 @@ final class ListChecks {
         && filter.group().map(task::isIn).orElse(true);
   }
 
-  private static Comparator<ModelTask> order(Call.Filter filter) {
+  private static Comparator<ModelTask> order(ListCall.Filter filter) {
     Comparator<ModelTask> byId = Comparator.comparing(it -> it.id);
     Comparator<ModelTask> byTime =
         Comparator.<ModelTask>comparingLong(it -> it.submittedAt).thenComparing(byId);

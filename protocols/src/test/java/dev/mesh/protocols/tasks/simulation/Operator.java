@@ -15,6 +15,9 @@ import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.OnBehalf;
+import dev.mesh.protocols.tasks.messages.KeyCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import java.util.List;
 import java.util.Optional;
@@ -125,7 +128,7 @@ final class Operator {
     if (draws.chance(50)) {
       retry(id);
     } else {
-      callers.call(id, number -> new Call.Skip(number, id), answer -> {});
+      callers.call(id, number -> new KeyCall.Skip(number, id), answer -> {});
     }
   }
 
@@ -133,7 +136,7 @@ final class Operator {
     String id = world.anyId(it -> it.isOpen() && !it.isHeld);
     model.assignedIds.add(id);
     callers.call(
-        id, number -> new Call.Assign(number, id, draws.pick(world.peers).id), answer -> {});
+        id, number -> new WorkerCall.Assign(number, id, draws.pick(world.peers).id), answer -> {});
   }
 
   // ---- the space of keys
@@ -148,11 +151,11 @@ final class Operator {
     String prefix = draws.chance(70) ? "" : key.substring(0, 1);
     Optional<KeyPlace> after = world.maybe(20, new KeyPlace(isBySize ? draws.below(20) : 0, "a"));
     int limit = 1 + draws.below(3);
-    callers.call(key, Call.GetKeySpace::new, answer -> {});
-    callers.call(key, number -> new Call.ListQueue(number, key, 0, limit), answer -> {});
+    callers.call(key, KeyCall.GetKeySpace::new, answer -> {});
+    callers.call(key, number -> new KeyCall.ListQueue(number, key, 0, limit), answer -> {});
     callers.call(
         key,
-        number -> new Call.ListKeys(number, prefix, isBySize, after, limit),
+        number -> new KeyCall.ListKeys(number, prefix, isBySize, after, limit),
         answer -> ((Answer.Keys) answer).keys().forEach(this::deleteStateLater));
   }
 
@@ -164,7 +167,7 @@ final class Operator {
             if (world.hasFaults()) {
               callers.call(
                   key.key(),
-                  number -> new Call.DeleteKeyState(number, key.key(), key.version()),
+                  number -> new KeyCall.DeleteKeyState(number, key.key(), key.version()),
                   answer -> {});
             }
           });
@@ -178,14 +181,15 @@ final class Operator {
   }
 
   void resumeAll() {
-    if (callers.unanswered().noneMatch(it -> it instanceof Call.SetPaused)) {
+    if (callers.unanswered().noneMatch(it -> it instanceof OperatorCall.SetPaused)) {
       world.ledgers.forEach(
           it -> it.checks.paused.keySet().forEach(kind -> pause(it, kind, false)));
     }
   }
 
   private void pause(SimulatedLedger ledger, String kind, boolean isPaused) {
-    callers.call(ledger, number -> new Call.SetPaused(number, kind, isPaused), answer -> {});
+    callers.call(
+        ledger, number -> new OperatorCall.SetPaused(number, kind, isPaused), answer -> {});
   }
 
   void setCompat() {
@@ -197,11 +201,11 @@ final class Operator {
       for (SimulatedLedger ledger : world.ledgers) {
         callers.call(
             ledger,
-            number -> new Call.SetCompat(number, kind, compat),
+            number -> new OperatorCall.SetCompat(number, kind, compat),
             answer -> assertInstanceOf(Answer.Taken.class, answer));
       }
     }
-    callers.call(draws.pick(world.ledgers), Call.GetCompatKinds::new, answer -> {});
+    callers.call(draws.pick(world.ledgers), OperatorCall.GetCompatKinds::new, answer -> {});
   }
 
   void setRetention() {
@@ -213,7 +217,7 @@ final class Operator {
     for (SimulatedLedger ledger : world.ledgers) {
       callers.call(
           ledger,
-          number -> new Call.SetRetention(number, retention),
+          number -> new OperatorCall.SetRetention(number, retention),
           answer -> assertInstanceOf(Answer.Taken.class, answer));
     }
   }
@@ -255,7 +259,8 @@ final class Operator {
     boolean isForced = world.isAtLevel3() && draws.chance(30);
     callers.call(
         id,
-        number -> new Call.PlanRepair(number, id, new Repair(action, entry, "", by, 0, isForced)),
+        number ->
+            new OperatorCall.PlanRepair(number, id, new Repair(action, entry, "", by, 0, isForced)),
         preview -> {
           if (preview instanceof Answer.Planned planned) {
             RepairPlan plan = planned.plan();
@@ -263,7 +268,8 @@ final class Operator {
             String copy = action == Action.COPY ? plan.task() : "";
             Repair repair =
                 new Repair(action, entry, copy, by, draws.chance(20) ? 0 : plan.check(), isForced);
-            callers.call(id, number -> new Call.RepairTask(number, id, repair), answer -> {});
+            callers.call(
+                id, number -> new OperatorCall.RepairTask(number, id, repair), answer -> {});
           }
         });
   }

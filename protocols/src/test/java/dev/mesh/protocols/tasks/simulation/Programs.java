@@ -9,6 +9,7 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
@@ -90,12 +91,13 @@ final class Programs {
 
   /** Asks a ledger for no task, as a claim does at all ledgers that have none for it. */
   private void watch(SimulatedLedger ledger) {
-    Call.Wanted wanted = new Call.Wanted(Set.of(Plan.OUTSIDE), Set.of(), Optional.empty(), 0);
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(Set.of(Plan.OUTSIDE), Set.of(), Optional.empty(), 0);
     LongFunction<WorkerId> worker =
         number -> new WorkerId(new PeerId("program0"), number, Optional.of("watch"));
     world.callers.call(
         ledger,
-        number -> new Call.Claim(number, worker.apply(number), wanted, 0, false, false),
+        number -> new WorkerCall.Claim(number, worker.apply(number), wanted, 0, false, false),
         answer -> {});
   }
 
@@ -106,8 +108,8 @@ final class Programs {
     sessions.put(name, session);
     PeerId program = new PeerId("program" + draws.below(2));
     LongFunction<WorkerId> worker = number -> new WorkerId(program, number, Optional.of(name));
-    Call.Wanted wanted =
-        new Call.Wanted(
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(
             draws.chance(80) ? Set.of(Plan.OUTSIDE) : Set.of(Plan.OUTSIDE, Plan.OTHER),
             SimulatedPeer.capabilitiesOf(program),
             Optional.of(waitingTask).filter(any -> draws.chance(10)),
@@ -117,7 +119,8 @@ final class Programs {
         session.peer,
         ledger,
         number ->
-            new Call.Claim(number, worker.apply(number), wanted, draws.below(2_000), true, false),
+            new WorkerCall.Claim(
+                number, worker.apply(number), wanted, draws.below(2_000), true, false),
         answer -> claimed(session, worker.apply(answer.call()), ((Answer.Claimed) answer).tasks()));
   }
 
@@ -128,7 +131,7 @@ final class Programs {
       world.callers.call(
           session.peer,
           session.ledger,
-          number -> new Call.Withdraw(number, worker, ids),
+          number -> new WorkerCall.Withdraw(number, worker, ids),
           answer -> {});
     } else if (!world.hasFaults() || world.draws.chance(90)) { // or else the program has died
       for (AwardedTask task : tasks) {
@@ -159,7 +162,7 @@ final class Programs {
     public void store(List<StepCommand> commands) {
       Result steps = new Result(task.id(), task.token(), 0, Outcome.STEP, Bytes.EMPTY, commands);
       call(
-          number -> new Call.Finish(number, steps),
+          number -> new WorkerCall.Finish(number, steps),
           answer -> {
             if (answer instanceof Answer.Taken) {
               handler.stored();
@@ -175,7 +178,7 @@ final class Programs {
           number ->
               world.ledgerOf(task.id()).isAtLevel3() && number % 2 == 0
                   ? new Call.Glance(number, task.id(), task.token(), Optional.of(note))
-                  : new Call.Progress(number, task.id(), task.token(), Optional.of(note)),
+                  : new WorkerCall.Progress(number, task.id(), task.token(), Optional.of(note)),
           answer -> {
             if (!(answer instanceof Answer.Found it && it.task().record().accepts(task.token()))) {
               handler.stop();
@@ -185,7 +188,7 @@ final class Programs {
 
     @Override
     public void left() {
-      call(number -> new Call.GiveBack(number, task.id(), task.token()), answer -> {});
+      call(number -> new WorkerCall.GiveBack(number, task.id(), task.token()), answer -> {});
     }
 
     @Override
@@ -194,8 +197,8 @@ final class Programs {
       call(
           number ->
               isBrief
-                  ? new Call.FinishBriefly(new Call.Finish(number, result))
-                  : new Call.Finish(number, result),
+                  ? new WorkerCall.FinishBriefly(new WorkerCall.Finish(number, result))
+                  : new WorkerCall.Finish(number, result),
           answer -> session.runs--);
     }
 

@@ -3,6 +3,10 @@ package dev.mesh.protocols.tasks.simulation;
 import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.KeyCall;
+import dev.mesh.protocols.tasks.messages.ListCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,27 +39,30 @@ final class Queries {
     Set<String> sessions = world.programs.sessions();
     return List.of(
         number -> new Call.Get(number, id, wait, draws.chance(50)),
-        number -> new Call.ListTasks(number, filter(id, draws.chance(50))),
-        number -> new Call.ListTasks(number, filter(id, draws.chance(50))),
+        number -> new ListCall.ListTasks(number, filter(id, draws.chance(50))),
+        number -> new ListCall.ListTasks(number, filter(id, draws.chance(50))),
         number -> new Call.GetGroup(number, draws.pick(Specs.GROUPS), wait),
-        number -> new Call.ListGroups(number, "g", draws.pick(List.of("", "g1")), 5),
-        number -> new Call.GetCounts(number, ""),
-        number -> new Call.GetActivity(number, List.of(Plan.WORK, Plan.OUTSIDE)),
-        Call.GetPaused::new,
-        number -> new Call.ListHeld(number, sessions, 100),
+        number -> new ListCall.ListGroups(number, "g", draws.pick(List.of("", "g1")), 5),
+        number -> new ListCall.GetCounts(number, ""),
+        number -> new ListCall.GetActivity(number, List.of(Plan.WORK, Plan.OUTSIDE)),
+        OperatorCall.GetPaused::new,
+        number -> new WorkerCall.ListHeld(number, sessions, 100),
         number ->
-            new Call.ListReady(
+            new WorkerCall.ListReady(
                 number, Set.of(), maybe(Set.of()), sessions.stream().sorted().findFirst(), 5));
   }
 
   private List<LongFunction<Call>> callsOfLevel2(String id) {
     String key = id.contains("~") ? id.split("~", 2)[0] : "";
     return List.of(
-        number -> key.isEmpty() ? new Call.GetRetentions(number) : new Call.GetKey(number, key),
-        Call.GetBacklogs::new,
-        number -> new Call.ReadHistory(number, id, draws.chance(70) ? 0 : draws.below(5)),
         number ->
-            new Call.FindTasks(
+            key.isEmpty()
+                ? new OperatorCall.GetRetentions(number)
+                : new KeyCall.GetKey(number, key),
+        KeyCall.GetBacklogs::new,
+        number -> new OperatorCall.ReadHistory(number, id, draws.chance(70) ? 0 : draws.below(5)),
+        number ->
+            new ListCall.FindTasks(
                 number, filter(id, true), world.plans.specs.someTags(40), draws.chance(50)));
   }
 
@@ -71,15 +78,15 @@ final class Queries {
     world.values.download(task.id, task.generation.payload, isKept);
   }
 
-  private Call.Filter filter(String id, boolean isByTime) {
+  private ListCall.Filter filter(String id, boolean isByTime) {
     Optional<Phase> phase =
         maybe(draws.pick(List.of(Phase.QUEUED, Phase.COMPLETED, Phase.FAILED, Phase.CANCELLED)));
     long since = draws.chance(50) ? 0 : world.trueTime() - 1_000;
     long until = draws.chance(50) ? Long.MAX_VALUE : world.trueTime() - 200;
-    Optional<Call.ByTime> byTime =
-        Optional.of(new Call.ByTime(maybe(Plan.WORK), since, until, draws.chance(50), 0))
+    Optional<ListCall.ByTime> byTime =
+        Optional.of(new ListCall.ByTime(maybe(Plan.WORK), since, until, draws.chance(50), 0))
             .filter(any -> isByTime);
-    return new Call.Filter(
+    return new ListCall.Filter(
         phase,
         1 + draws.below(12),
         maybe(id).filter(any -> !isByTime),

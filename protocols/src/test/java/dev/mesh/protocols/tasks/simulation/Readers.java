@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,7 @@ final class Readers {
     void read() {
       world.callers.call(
           id,
-          number -> new Call.ReadStream(number, id, last, WAIT_MILLIS),
+          number -> new ContentCall.ReadStream(number, id, last, WAIT_MILLIS),
           this,
           answer -> {
             if (answer instanceof Answer.Streamed page
@@ -112,20 +112,21 @@ final class Readers {
   }
 
   /** Waits for the reply to a signal with an id. */
-  void awaitReply(Call.Signal request) {
+  void awaitReply(ContentCall.Signal request) {
     String signalId = request.signalId().orElseThrow();
     world.callers.call(
         request.id(),
-        number -> new Call.GetReply(number, request.id(), request.name(), signalId, WAIT_MILLIS),
+        number ->
+            new ContentCall.GetReply(number, request.id(), request.name(), signalId, WAIT_MILLIS),
         new Asker(request),
         answer -> {});
   }
 
   /** Checks that a request gets its own reply, and that nobody waits in vain. */
   private final class Asker implements Callers.Witness {
-    private final Call.Signal request;
+    private final ContentCall.Signal request;
 
-    Asker(Call.Signal request) {
+    Asker(ContentCall.Signal request) {
       this.request = request;
     }
 

@@ -3,7 +3,7 @@ package dev.mesh.protocols.tasks.simulation;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.simulation.SeededRandom;
-import dev.mesh.protocols.tasks.desk.DeskSettings;
+import dev.mesh.protocols.tasks.books.DeskSettings;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import java.util.EnumSet;
 import java.util.List;

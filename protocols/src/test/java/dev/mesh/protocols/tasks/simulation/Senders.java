@@ -5,6 +5,7 @@ import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Answer.Reason;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ final class Senders {
   private final Readers readers;
 
   // The calls that have been sent, and may be sent again.
-  private final List<Call.Signal> signals = new ArrayList<>();
+  private final List<ContentCall.Signal> signals = new ArrayList<>();
   private final List<Runnable> starts = new ArrayList<>();
 
   Senders(World world, Submitters submitters, Operator operator, Readers readers) {
@@ -36,9 +37,9 @@ final class Senders {
   /** Sends a few signals, or repeats an earlier one with the same or another value. */
   void signalAny() {
     if (!signals.isEmpty() && draws.chance(30)) {
-      Call.Signal it = draws.pick(signals);
+      ContentCall.Signal it = draws.pick(signals);
       Bytes value = draws.chance(70) ? it.value() : Bytes.utf8("another value");
-      send(new Call.Signal(0, it.id(), it.name(), it.signalId(), value), answer -> {});
+      send(new ContentCall.Signal(0, it.id(), it.name(), it.signalId(), value), answer -> {});
     } else {
       String id = world.anyId(it -> it.isOpen() && !it.plan.actions.isEmpty());
       for (int left = id.contains(":cleanup") ? 0 : 1 + draws.below(4); left > 0; left--) {
@@ -59,9 +60,9 @@ final class Senders {
    * @param number the place of the signal in the task's queue, from 1
    */
   void sendAwaited(String id, int number) {
-    Call.Signal signal = draw(id, Handler.SIGNAL, number > 1 || draws.chance(50));
-    Call.Signal small =
-        new Call.Signal(
+    ContentCall.Signal signal = draw(id, Handler.SIGNAL, number > 1 || draws.chance(50));
+    ContentCall.Signal small =
+        new ContentCall.Signal(
             0, id, signal.name(), signal.signalId(), Bytes.utf8("value " + signals.size()));
     send(
         small,
@@ -77,7 +78,7 @@ final class Senders {
   void signalOrStart() {
     if (starts.isEmpty() || draws.chance(70)) {
       Plan plan = submitters.planForSignal();
-      Call.Signal signal = draw(world.plans.rootId(plan.root), Handler.SIGNAL, true);
+      ContentCall.Signal signal = draw(world.plans.rootId(plan.root), Handler.SIGNAL, true);
       starts.add(() -> call(signal, Optional.of(plan.content()), answer -> {}));
       starts.get(starts.size() - 1).run();
     } else {
@@ -85,30 +86,30 @@ final class Senders {
     }
   }
 
-  private Call.Signal draw(String id, String name, boolean isQueued) {
+  private ContentCall.Signal draw(String id, String name, boolean isQueued) {
     String padding = world.chance(Feature.LONG_VALUES, 30) ? ".".repeat(draws.below(1_500)) : "";
     Bytes value = world.values.inlineOrLarge(Bytes.utf8("value " + signals.size() + padding));
     Optional<String> signalId = Optional.of("id" + signals.size()).filter(any -> isQueued);
-    signals.add(new Call.Signal(0, id, name, signalId, value));
+    signals.add(new ContentCall.Signal(0, id, name, signalId, value));
     return signals.get(signals.size() - 1);
   }
 
-  private void send(Call.Signal signal, Consumer<Answer> then) {
+  private void send(ContentCall.Signal signal, Consumer<Answer> then) {
     call(signal, Optional.empty(), then);
   }
 
-  private void call(Call.Signal it, Optional<TaskContent> start, Consumer<Answer> then) {
+  private void call(ContentCall.Signal it, Optional<TaskContent> start, Consumer<Answer> then) {
     LongFunction<Call> call =
         number -> {
-          Call.Signal signal =
-              new Call.Signal(
+          ContentCall.Signal signal =
+              new ContentCall.Signal(
                   number,
                   it.id(),
                   it.name(),
                   it.signalId(),
                   it.value(),
                   world.ledgerOf(it.id()).isAtLevel3() && number % 2 == 0);
-          return start.isPresent() ? new Call.SignalOrStart(signal, start.get()) : signal;
+          return start.isPresent() ? new ContentCall.SignalOrStart(signal, start.get()) : signal;
         };
     Consumer<Answer> thenAwaitReply =
         answer -> {

@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
@@ -72,9 +73,10 @@ final class StaleReports {
               Result result = result(award);
               List<LongFunction<Call>> calls =
                   List.of(
-                      number -> new Call.Finish(number, result),
-                      number -> new Call.ReadSteps(number, id, award.token, 0),
-                      number -> new Call.Progress(number, id, award.token, Optional.of("stale")));
+                      number -> new WorkerCall.Finish(number, result),
+                      number -> new WorkerCall.ReadSteps(number, id, award.token, 0),
+                      number ->
+                          new WorkerCall.Progress(number, id, award.token, Optional.of("stale")));
               world.callers.call(
                   ledger,
                   world.draws.pick(calls),

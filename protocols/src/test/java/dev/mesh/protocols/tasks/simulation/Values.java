@@ -8,7 +8,7 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
@@ -119,7 +119,7 @@ final class Values {
       world.callers.call(
           peer,
           world.ledgerOf(id),
-          number -> new Call.PutPiece(number, id, kind, piece),
+          number -> new ContentCall.PutPiece(number, id, kind, piece),
           answer -> {
             if (answer instanceof Answer.Refused) {
               incomplete.add(piece.value().reference());
@@ -142,7 +142,8 @@ final class Values {
     if (!content.isEmpty() && world.isAtLevel3()) {
       world.callers.call(
           id,
-          number -> new Call.FindValue(number, id, LargeValue.referredBy(value).orElseThrow()),
+          number ->
+              new ContentCall.FindValue(number, id, LargeValue.referredBy(value).orElseThrow()),
           answer ->
               assertTrue(
                   answer instanceof Answer.Taken || !isKept.getAsBoolean(),
@@ -154,7 +155,8 @@ final class Values {
       Bytes piece = content.slice(at, Math.min(PIECE_BYTES, content.length() - at));
       world.callers.call(
           id,
-          number -> new Call.GetPiece(number, LargeValue.referredBy(value).orElseThrow(), index),
+          number ->
+              new ContentCall.GetPiece(number, LargeValue.referredBy(value).orElseThrow(), index),
           answer -> {
             world.coverage.addIf(index > 0, Situation.SECOND_PIECE);
             assertTrue(

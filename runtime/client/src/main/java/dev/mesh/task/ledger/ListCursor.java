@@ -1,6 +1,6 @@
 package dev.mesh.task.ledger;
 
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.ListKey;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
@@ -24,16 +24,16 @@ public final class ListCursor {
   }
 
   /** Returns the filter for the first {@code limit} tasks of a search after its cursor. */
-  public static Call.Filter filter(TaskSearch search, int limit) {
-    Call.ByTime byTime =
-        new Call.ByTime(
+  public static ListCall.Filter filter(TaskSearch search, int limit) {
+    ListCall.ByTime byTime =
+        new ListCall.ByTime(
             search.kind(),
             search.since().map(Instant::toEpochMilli).orElse(0L),
             search.until().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE),
             search.isNewestFirst(),
             0);
-    Call.Filter first =
-        new Call.Filter(
+    ListCall.Filter first =
+        new ListCall.Filter(
             search.status().map(TaskViews::phase),
             limit,
             Optional.empty(),

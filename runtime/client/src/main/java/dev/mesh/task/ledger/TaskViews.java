@@ -15,8 +15,8 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.ledger.Tries.Note;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Call.Phase;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.task.KeyStatus;
@@ -157,7 +157,7 @@ public final class TaskViews {
     return task;
   }
 
-  /** Reads the answer to {@link Call.GetReply}; empty if the wait is over. */
+  /** Reads the answer to {@link ContentCall.GetReply}; empty if the wait is over. */
   public static Optional<Bytes> replyIn(Answer answer, String requestId, Compat compat) {
     if (answer instanceof Answer.Value reply) {
       return Optional.of(reply.bytes());

@@ -2,7 +2,7 @@ package dev.mesh.task.steps;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +22,7 @@ import org.apiguardian.api.API;
  */
 public final class Vote {
   /** The built-in kind of the child that holds a vote. */
-  public static final String KIND = Call.Wanted.VOTE_KIND;
+  public static final String KIND = WorkerCall.Wanted.VOTE_KIND;
 
   /** How a vote has ended. */
   public enum Status {

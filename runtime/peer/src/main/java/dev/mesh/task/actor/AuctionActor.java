@@ -4,6 +4,8 @@ import dev.mesh.clock.MeshClock;
 import dev.mesh.lock.Locks;
 import dev.mesh.persistence.machine.directory.SealGate;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.books.AnswerQueue;
+import dev.mesh.protocols.tasks.calls.MailSender;
 import dev.mesh.protocols.tasks.desk.Desk;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskFaultException;
@@ -27,7 +29,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
  * <p>An auction that fails starts again with a new desk, like the auction of a new leader.
  */
 final class AuctionActor extends BatchingActor {
-  private static final Duration MAIL_TIMEOUT = Duration.ofMillis(Desk.MAIL_TIMEOUT_MILLIS);
+  private static final Duration MAIL_TIMEOUT = Duration.ofMillis(MailSender.TIMEOUT_MILLIS);
 
   /** Peers have joined or left, so hash placement needs a new ring. */
   enum RingChanged implements TaskMessage {
@@ -158,7 +160,7 @@ final class AuctionActor extends BatchingActor {
     long term = host.term();
     output.orders().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Work(term, it)));
     output.answers().forEach((to, it) -> router.send(to, ledger, new TaskFrame.Answers(it)));
-    for (Desk.Read it : output.reads()) {
+    for (AnswerQueue.Read it : output.reads()) {
       resume(
           desk,
           host.read(it),

@@ -9,8 +9,9 @@ import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.directory.LedgerStall.Cause;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.books.AnswerQueue;
+import dev.mesh.protocols.tasks.books.DeskSettings;
 import dev.mesh.protocols.tasks.desk.Desk;
-import dev.mesh.protocols.tasks.desk.DeskSettings;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Moment;
@@ -241,7 +242,7 @@ final class DeskHost implements LeaderService {
   }
 
   /** Makes an answer that needs the disk. The stage completes on any thread. */
-  CompletionStage<Answer> read(Desk.Read read) {
+  CompletionStage<Answer> read(AnswerQueue.Read read) {
     return machine.read(read.answer());
   }
 }

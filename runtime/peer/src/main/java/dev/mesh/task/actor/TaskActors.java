@@ -13,8 +13,8 @@ import dev.mesh.protocols.directory.Directory;
 import dev.mesh.protocols.directory.GroupStatus;
 import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.placement.HashPlacement;
-import dev.mesh.protocols.tasks.desk.Desk;
-import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.dispatch.EndedRuns;
+import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.service.Executions;
@@ -67,7 +67,7 @@ public final class TaskActors {
       Supplier<WorkerLiveness> present,
       Supplier<Optional<String>> readOnly,
       ToDoubleFunction<PeerId> reputation,
-      BiConsumer<PeerId, Desk.RunCounts> recordRuns,
+      BiConsumer<PeerId, EndedRuns> recordRuns,
       Supplier<HashPlacement> ring,
       IntConsumer locate) {
     int ledgers() {

@@ -5,6 +5,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.TaskClaims.Claim;
@@ -73,9 +74,10 @@ final class ClaimSearch {
   private void announce(Answer.TaskView task) {
     TaskContent content = task.record().content();
     if (task.record().isOpen() && !content.readQueueing().firstLimits().isEmpty()) {
-      Call.Wanted watch =
-          new Call.Wanted(Set.of(content.readKind()), Set.of(), Optional.empty(), 0);
-      ledgers.callAll(number -> new Call.Claim(number, workerOf(number), watch, 0, false, false));
+      WorkerCall.Wanted watch =
+          new WorkerCall.Wanted(Set.of(content.readKind()), Set.of(), Optional.empty(), 0);
+      ledgers.callAll(
+          number -> new WorkerCall.Claim(number, workerOf(number), watch, 0, false, false));
     }
   }
 
@@ -114,12 +116,13 @@ final class ClaimSearch {
   }
 
   private synchronized Sent send(int ledger, int max, Duration wait) {
-    Call.Wanted wanted = new Call.Wanted(claim.kinds(), claim.capabilities(), claim.task(), max);
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(claim.kinds(), claim.capabilities(), claim.task(), max);
     long number = ledgers.nextNumber();
     WorkerId worker = workerOf(number);
     Duration limited = abandoned ? Duration.ZERO : wait;
     Call call =
-        new Call.Claim(
+        new WorkerCall.Claim(
             number, worker, wanted, limited.toMillis(), claim.session().isEmpty(), false);
     Sent next =
         new Sent(ledger, worker, ledgers.call(ledger, any -> call, limited).toCompletableFuture());
@@ -151,7 +154,7 @@ final class ClaimSearch {
   private CompletionStage<Answer> withdraw(Sent earlier, List<String> tasks) {
     return ledgers.call(
         earlier.ledger(),
-        number -> new Call.Withdraw(number, earlier.worker(), tasks),
+        number -> new WorkerCall.Withdraw(number, earlier.worker(), tasks),
         Duration.ZERO);
   }
 }

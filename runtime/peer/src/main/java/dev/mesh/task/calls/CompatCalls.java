@@ -3,7 +3,7 @@ package dev.mesh.task.calls;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.task.Task;
 import dev.mesh.task.actor.LedgerClient;
 import java.util.List;
@@ -20,7 +20,7 @@ record CompatCalls(LedgerClient ledgers) {
         .needing(
             Behaviour.COMPAT_KINDS,
             FEATURE,
-            () -> ledgers.callAll(number -> new Call.SetCompat(number, kind, compat)))
+            () -> ledgers.callAll(number -> new OperatorCall.SetCompat(number, kind, compat)))
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedStage(RetentionCalls.explain("rules", kind, failure)))
@@ -29,7 +29,10 @@ record CompatCalls(LedgerClient ledgers) {
 
   CompletionStage<List<String>> kinds() {
     return ledgers
-        .needing(Behaviour.COMPAT_KINDS, FEATURE, () -> ledgers.callAll(Call.GetCompatKinds::new))
+        .needing(
+            Behaviour.COMPAT_KINDS,
+            FEATURE,
+            () -> ledgers.callAll(OperatorCall.GetCompatKinds::new))
         .thenApply(
             all ->
                 all.stream()

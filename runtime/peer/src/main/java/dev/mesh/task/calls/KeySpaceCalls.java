@@ -5,6 +5,7 @@ import dev.mesh.protocols.tasks.ledger.KeyPlace;
 import dev.mesh.protocols.tasks.ledger.KeySummary;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.KeyPage;
 import dev.mesh.task.KeySearch;
@@ -35,7 +36,7 @@ record KeySpaceCalls(LedgerClient ledgers) {
     return !Behaviour.KEY_SPACE.isAt(ledgers.level())
         ? CompletableFuture.completedStage(Optional.empty())
         : ledgers
-            .callAll(Call.GetKeySpace::new)
+            .callAll(KeyCall.GetKeySpace::new)
             .thenApply(
                 all -> Optional.of(sum(all.stream().map(Answer.KeySpace.class::cast).toList())));
   }
@@ -63,7 +64,7 @@ record KeySpaceCalls(LedgerClient ledgers) {
             () ->
                 ledgers.callAll(
                     number ->
-                        new Call.ListKeys(
+                        new KeyCall.ListKeys(
                             number, search.prefix(), isBySize, after, search.limit())))
         .thenApply(all -> all.stream().map(Answer.Keys.class::cast).toList())
         .thenApply(all -> pageOf(Answer.Keys.merge(all, isBySize, search.limit()), isBySize));
@@ -102,7 +103,7 @@ record KeySpaceCalls(LedgerClient ledgers) {
 
   CompletionStage<Answers.KeyQueue> queue(String key, long after) {
     return call(
-            key, "lists of queues", number -> new Call.ListQueue(number, key, after, QUEUE_PAGE))
+            key, "lists of queues", number -> new KeyCall.ListQueue(number, key, after, QUEUE_PAGE))
         .thenApply(Answer.Queue.class::cast)
         .thenApply(
             it ->
@@ -110,7 +111,8 @@ record KeySpaceCalls(LedgerClient ledgers) {
   }
 
   CompletionStage<Void> deleteState(String key, long version) {
-    return call(key, "deletions of states", number -> new Call.DeleteKeyState(number, key, version))
+    return call(
+            key, "deletions of states", number -> new KeyCall.DeleteKeyState(number, key, version))
         .thenRun(() -> {});
   }
 

@@ -1,11 +1,11 @@
 package dev.mesh.task.calls;
 
 import dev.mesh.protocols.tasks.activity.KindActivity;
-import dev.mesh.protocols.tasks.desk.DeskSettings;
+import dev.mesh.protocols.tasks.books.DeskSettings;
 import dev.mesh.protocols.tasks.ledger.Counts;
 import dev.mesh.protocols.tasks.ledger.Counts.Counter;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.actor.LedgerClient;
 import java.time.Duration;
@@ -32,7 +32,7 @@ final class KindCounts {
 
   CompletionStage<List<KindActivity>> activity(List<String> kinds) {
     return ledgers
-        .callAll(number -> new Call.GetActivity(number, kinds))
+        .callAll(number -> new ListCall.GetActivity(number, kinds))
         .thenApply(
             all -> {
               Map<String, KindActivity> sums = new LinkedHashMap<>();
@@ -46,7 +46,7 @@ final class KindCounts {
   /** Adds the kinds after a name to {@code found}. Very many kinds take several answers. */
   private CompletionStage<TaskCounts> addAfter(String name, List<TaskCounts.Kind> found) {
     return ledgers
-        .callAll(number -> new Call.GetCounts(number, name))
+        .callAll(number -> new ListCall.GetCounts(number, name))
         .thenApply(
             all -> Answer.Counted.merge(all.stream().map(Answer.Counted.class::cast).toList()))
         .thenCompose(

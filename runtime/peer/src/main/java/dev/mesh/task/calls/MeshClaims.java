@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.task.InvalidTaskException;
@@ -258,7 +259,8 @@ final class MeshClaims implements StepClaims {
       Set<String> kinds, Optional<Set<String>> capabilities, Optional<String> session) {
     kinds.forEach(Task::checkKind);
     return ledgers
-        .callAll(number -> new Call.ListReady(number, kinds, capabilities, session, MAX_READY + 1))
+        .callAll(
+            number -> new WorkerCall.ListReady(number, kinds, capabilities, session, MAX_READY + 1))
         .thenApply(all -> merge(all.stream().map(Answer.Ready.class::cast).toList()));
   }
 
@@ -286,7 +288,7 @@ final class MeshClaims implements StepClaims {
   @Override
   public CompletionStage<TaskView> renew(String id, long token, Optional<String> progress) {
     Optional<String> note = progress.map(RunTexts::shortenProgress);
-    return renew(id, token, number -> new Call.Progress(number, id, token, note));
+    return renew(id, token, number -> new WorkerCall.Progress(number, id, token, note));
   }
 
   @Override
@@ -368,7 +370,7 @@ final class MeshClaims implements StepClaims {
               any ->
                   ledgers.call(
                       ledgers.ledgerOf(id),
-                      number -> new Call.Finish(number, part),
+                      number -> new WorkerCall.Finish(number, part),
                       Duration.ZERO));
     }
     return stored.thenCompose(any -> last.apply(parts.get(parts.size() - 1)));
@@ -385,7 +387,7 @@ final class MeshClaims implements StepClaims {
     return ledgers
         .call(
             ledgers.ledgerOf(result.id()),
-            number -> new Call.FinishBriefly(new Call.Finish(number, result)),
+            number -> new WorkerCall.FinishBriefly(new WorkerCall.Finish(number, result)),
             Duration.ZERO)
         .thenAccept(
             answer -> {
@@ -413,7 +415,7 @@ final class MeshClaims implements StepClaims {
     String id = result.id();
     long token = result.token();
     Outcome how = result.outcome();
-    Function<Long, Call> finish = number -> new Call.Finish(number, result);
+    Function<Long, Call> finish = number -> new WorkerCall.Finish(number, result);
     if (!how.isAnsweredWithTask()) {
       return ledgers
           .call(ledgers.ledgerOf(id), finish, Duration.ZERO)
@@ -448,7 +450,7 @@ final class MeshClaims implements StepClaims {
     return ledgers
         .call(
             ledgers.ledgerOf(Task.checkId(id)),
-            number -> new Call.GiveBack(number, id, token),
+            number -> new WorkerCall.GiveBack(number, id, token),
             Duration.ZERO)
         .thenRun(() -> {});
   }
@@ -463,7 +465,7 @@ final class MeshClaims implements StepClaims {
     return ledgers
         .call(
             ledgers.ledgerOf(Task.checkId(id)),
-            number -> new Call.ReadSteps(number, id, token, from),
+            number -> new WorkerCall.ReadSteps(number, id, token, from),
             Duration.ZERO)
         .thenApply(Answer.History.class::cast)
         .thenApply(page -> new HistoryPage(page.entries(), page.isCut()));

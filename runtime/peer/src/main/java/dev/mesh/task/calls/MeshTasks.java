@@ -10,6 +10,9 @@ import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.KeyCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.task.HandlerRegistry;
 import dev.mesh.task.InvalidTaskException;
@@ -241,7 +244,7 @@ public final class MeshTasks
   @Override
   public CompletionStage<TaskView> skip(String id) {
     return ledgers.needing(
-        Behaviour.KEYS, "keys", () -> change(id, number -> new Call.Skip(number, id)));
+        Behaviour.KEYS, "keys", () -> change(id, number -> new KeyCall.Skip(number, id)));
   }
 
   @Override
@@ -252,7 +255,7 @@ public final class MeshTasks
         "keys",
         () ->
             ledgers
-                .call(ledger, number -> new Call.GetKey(number, name), Duration.ZERO)
+                .call(ledger, number -> new KeyCall.GetKey(number, name), Duration.ZERO)
                 .thenApply(TaskViews::key));
   }
 
@@ -273,7 +276,7 @@ public final class MeshTasks
 
   @Override
   public CompletionStage<TaskView> assign(String id, PeerId peer) {
-    return change(id, number -> new Call.Assign(number, id, peer));
+    return change(id, number -> new WorkerCall.Assign(number, id, peer));
   }
 
   @Override
@@ -394,7 +397,7 @@ public final class MeshTasks
   public CompletionStage<?> findValue(String id, LargeValue value) {
     return ledgers.call(
         ledgers.ledgerOf(Task.checkId(id)),
-        number -> new Call.FindValue(number, id, value),
+        number -> new ContentCall.FindValue(number, id, value),
         Duration.ZERO);
   }
 

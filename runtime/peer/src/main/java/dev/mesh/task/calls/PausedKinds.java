@@ -3,7 +3,7 @@ package dev.mesh.task.calls;
 import dev.mesh.failures.Failures;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
 import dev.mesh.task.actor.LedgerClient;
@@ -31,7 +31,7 @@ final class PausedKinds {
    */
   CompletionStage<List<String>> get() {
     return ledgers
-        .callAll(Call.GetPaused::new)
+        .callAll(OperatorCall.GetPaused::new)
         .thenApply(
             all -> all.stream().flatMap(it -> kinds(it).stream()).distinct().sorted().toList());
   }
@@ -53,7 +53,7 @@ final class PausedKinds {
           new TasksException(Code.CONFLICT, "other callers keep pausing and resuming it"));
     }
     return Stages.each(ledgers.all().subList(1, ledgers.count()), it -> write(it, kind, paused))
-        .thenCompose(written -> ledgers.call(0, Call.GetPaused::new, Duration.ZERO))
+        .thenCompose(written -> ledgers.call(0, OperatorCall.GetPaused::new, Duration.ZERO))
         .thenApply(PausedKinds::kinds)
         .thenCompose(
             kinds ->
@@ -71,7 +71,7 @@ final class PausedKinds {
 
   private CompletionStage<List<String>> write(int ledger, String kind, boolean paused) {
     return ledgers
-        .call(ledger, number -> new Call.SetPaused(number, kind, paused), Duration.ZERO)
+        .call(ledger, number -> new OperatorCall.SetPaused(number, kind, paused), Duration.ZERO)
         .thenApply(PausedKinds::kinds);
   }
 

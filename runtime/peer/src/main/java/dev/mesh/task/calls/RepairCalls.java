@@ -8,6 +8,7 @@ import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
@@ -54,7 +55,7 @@ final class RepairCalls {
       throw new InvalidTaskException(
           "position %d is not in a history, which begins at 0".formatted(from));
     }
-    return call(id, number -> new Call.ReadHistory(number, id, from))
+    return call(id, number -> new OperatorCall.ReadHistory(number, id, from))
         .thenCompose(page -> pageOf(id, from, (Answer.History) page));
   }
 
@@ -87,7 +88,7 @@ final class RepairCalls {
   }
 
   private CompletionStage<RepairPlan> plan(String id, Repair repair) {
-    return call(id, number -> new Call.PlanRepair(number, id, repair))
+    return call(id, number -> new OperatorCall.PlanRepair(number, id, repair))
         .thenApply(answer -> ((Answer.Planned) answer).plan());
   }
 
@@ -113,7 +114,7 @@ final class RepairCalls {
         .thenCompose(
             plan -> {
               Repair planned = repair.following(plan);
-              return call(id, number -> new Call.RepairTask(number, id, planned))
+              return call(id, number -> new OperatorCall.RepairTask(number, id, planned))
                   .thenApply(taken -> plan)
                   .exceptionallyCompose(
                       failure ->

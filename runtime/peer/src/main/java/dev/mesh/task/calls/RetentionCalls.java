@@ -4,7 +4,7 @@ import dev.mesh.failures.Failures;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.task.InvalidTaskException;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
@@ -43,7 +43,7 @@ record RetentionCalls(LedgerClient ledgers) {
         .needing(
             Behaviour.ARCHIVE,
             FEATURE,
-            () -> ledgers.callAll(number -> new Call.SetRetention(number, retention)))
+            () -> ledgers.callAll(number -> new OperatorCall.SetRetention(number, retention)))
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedStage(explain("retention", retention.kind(), failure)))
@@ -64,7 +64,7 @@ record RetentionCalls(LedgerClient ledgers) {
   /** Returns the shortest retention of each kind, in case the ledgers differ. */
   CompletionStage<List<RetentionRule>> get() {
     return ledgers
-        .needing(Behaviour.ARCHIVE, FEATURE, () -> ledgers.callAll(Call.GetRetentions::new))
+        .needing(Behaviour.ARCHIVE, FEATURE, () -> ledgers.callAll(OperatorCall.GetRetentions::new))
         .thenApply(RetentionCalls::merge);
   }
 

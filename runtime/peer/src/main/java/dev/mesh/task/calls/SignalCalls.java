@@ -5,7 +5,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.protocols.tasks.spec.Trace;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskView;
@@ -80,7 +80,7 @@ final class SignalCalls {
     return ledgers
         .call(
             ledgers.ledgerOf(id),
-            number -> new Call.GetReply(number, id, name, requestId, wait.toMillis()),
+            number -> new ContentCall.GetReply(number, id, name, requestId, wait.toMillis()),
             wait)
         .thenApply(answer -> TaskViews.replyIn(answer, requestId, compat));
   }
@@ -128,8 +128,8 @@ final class SignalCalls {
             ledgers.call(
                 ledgers.ledgerOf(id),
                 number ->
-                    new Call.SignalOrStart(
-                        new Call.Signal(
+                    new ContentCall.SignalOrStart(
+                        new ContentCall.Signal(
                             number, id, name, Optional.of(signalId), stored.get(1), isBrief),
                         TaskContents.of(task.payload(stored.get(0)), trace)),
                 Duration.ZERO);
@@ -175,7 +175,7 @@ final class SignalCalls {
                                 ledgers.call(
                                     ledger,
                                     number ->
-                                        new Call.Signal(
+                                        new ContentCall.Signal(
                                             number, id, name, signalId, stored, isBrief),
                                     Duration.ZERO))));
   }

@@ -7,6 +7,8 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.ListKey;
 import dev.mesh.protocols.tasks.messages.TaskCodec;
 import dev.mesh.task.InvalidTaskException;
@@ -130,7 +132,7 @@ final class TaskReads {
             () ->
                 ledgers.call(
                     ledger,
-                    number -> new Call.ReadStream(number, id, after, wait.toMillis()),
+                    number -> new ContentCall.ReadStream(number, id, after, wait.toMillis()),
                     wait))
         .thenApply(Answer.Streamed.class::cast)
         .thenApply(
@@ -147,10 +149,10 @@ final class TaskReads {
   }
 
   CompletionStage<List<TaskView>> list(Query query) {
-    Call.Filter filter =
-        new Call.Filter(
+    ListCall.Filter filter =
+        new ListCall.Filter(
             query.status().map(TaskViews::phase), query.limit(), query.after(), query.group());
-    return list(filter, Call.ListTasks::new, new ArrayList<>())
+    return list(filter, ListCall.ListTasks::new, new ArrayList<>())
         .thenApply(
             found ->
                 found.stream()
@@ -172,9 +174,9 @@ final class TaskReads {
             });
   }
 
-  private CompletionStage<List<TaskDetails>> list(TaskSearch search, Call.Filter first) {
+  private CompletionStage<List<TaskDetails>> list(TaskSearch search, ListCall.Filter first) {
     return search.tags().isEmpty() && !search.hasState()
-        ? list(first, Call.ListTasks::new, new ArrayList<>())
+        ? list(first, ListCall.ListTasks::new, new ArrayList<>())
         : ledgers.needing(
             Behaviour.TAGS,
             "lists by tags or with states",
@@ -182,13 +184,15 @@ final class TaskReads {
                 list(
                     first,
                     (number, filter) ->
-                        new Call.FindTasks(number, filter, search.tags(), search.hasState()),
+                        new ListCall.FindTasks(number, filter, search.tags(), search.hasState()),
                     new ArrayList<>()));
   }
 
   /** Adds the next tasks to {@code found}. A long list takes several answers. */
   private CompletionStage<List<TaskDetails>> list(
-      Call.Filter filter, BiFunction<Long, Call.Filter, Call> make, List<TaskDetails> found) {
+      ListCall.Filter filter,
+      BiFunction<Long, ListCall.Filter, Call> make,
+      List<TaskDetails> found) {
     boolean isStale = ledgers.readOnly().isPresent();
     return askAll(number -> make.apply(number, filter))
         .thenApply(

@@ -5,7 +5,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
 import dev.mesh.task.Task;
 import dev.mesh.task.TasksException;
 import dev.mesh.task.TasksException.Code;
@@ -109,7 +109,7 @@ final class Transfers {
               LargeValue.Piece piece = new LargeValue.Piece(value, index, pieceAt.apply(index));
               return ledgers.call(
                   ledgers.ledgerOf(id),
-                  number -> new Call.PutPiece(number, id, kind, piece),
+                  number -> new ContentCall.PutPiece(number, id, kind, piece),
                   PACING);
             })
         .thenApply(all -> value);
@@ -121,7 +121,9 @@ final class Transfers {
         .needing(
             Behaviour.LARGE_VALUES,
             "large values",
-            () -> ledgers.call(ledger, number -> new Call.GetPiece(number, value, index), PACING))
+            () ->
+                ledgers.call(
+                    ledger, number -> new ContentCall.GetPiece(number, value, index), PACING))
         .thenApply(answer -> ((Answer.Value) answer).bytes());
   }
 

@@ -3,7 +3,9 @@ package dev.mesh.task.calls;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.ledger.TenantUse;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.KeyCall;
+import dev.mesh.protocols.tasks.messages.ListCall;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.spec.Serial;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskGroup;
@@ -68,7 +70,7 @@ public final class WorkLists {
   public CompletionStage<GroupPage> groups(String prefix, String after, int limit) {
     Stream.of(prefix, after).filter(it -> !it.isEmpty()).forEach(Task::checkGroup);
     return ledgers
-        .callAll(number -> new Call.ListGroups(number, prefix, after, limit + 1))
+        .callAll(number -> new ListCall.ListGroups(number, prefix, after, limit + 1))
         .thenApply(answers -> merge(answers, limit));
   }
 
@@ -127,7 +129,7 @@ public final class WorkLists {
   /** Returns the tasks that programs outside the mesh hold under these sessions. */
   public CompletionStage<Held> heldUnder(Set<String> sessions) {
     return ledgers
-        .callAll(number -> new Call.ListHeld(number, sessions, MAX_HELD))
+        .callAll(number -> new WorkerCall.ListHeld(number, sessions, MAX_HELD))
         .thenApply(answers -> held(answers.stream().map(Answer.Listed.class::cast).toList()));
   }
 
@@ -148,7 +150,7 @@ public final class WorkLists {
     return !Behaviour.KEYS.isAt(ledgers.level())
         ? CompletableFuture.completedStage(List.of())
         : ledgers
-            .callAll(Call.GetBacklogs::new)
+            .callAll(KeyCall.GetBacklogs::new)
             .thenApply(all -> all.stream().map(Answer.Backlogs.class::cast).toList());
   }
 

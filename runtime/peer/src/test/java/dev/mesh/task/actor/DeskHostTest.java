@@ -14,8 +14,8 @@ import dev.mesh.protocols.directory.LedgerStall;
 import dev.mesh.protocols.directory.LedgerStall.Cause;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
-import dev.mesh.protocols.tasks.desk.DeskSettings;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.books.DeskSettings;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Moment;
 import java.nio.file.Path;
@@ -60,7 +60,7 @@ class DeskHostTest {
   private void lead(LeaderService.Log log) {
     host.begin(log, 1);
     host.open(LedgerId.ONLY, new HashPlacement(Ring.of(Map.of())), NOW);
-    host.desk().orElseThrow().receive(SELF, new Call.SetPaused(1, "work", true), NOW);
+    host.desk().orElseThrow().receive(SELF, new OperatorCall.SetPaused(1, "work", true), NOW);
   }
 
   private Optional<Cause> stallAfter31Seconds() {

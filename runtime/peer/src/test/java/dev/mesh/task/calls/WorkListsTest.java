@@ -7,7 +7,9 @@ import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.TaskCodec;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.task.TaskGroup;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +66,8 @@ class WorkListsTest {
   @Test
   void callsAndAnswersSurviveTheirBinaryForm() {
     for (Call call :
-        List.of(new Call.ListGroups(1, "a", "b", 2), new Call.ListHeld(1, Set.of("s"), 2))) {
+        List.of(
+            new ListCall.ListGroups(1, "a", "b", 2), new WorkerCall.ListHeld(1, Set.of("s"), 2))) {
       BinaryWriter out = new BinaryWriter(64);
       TaskCodec.write(call, out);
       assertEquals(call, TaskCodec.readCall(new BinaryReader(out.done())));

@@ -7,7 +7,10 @@ import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.ListKey;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.task.KeyStatus;
 import dev.mesh.task.Task;
@@ -109,7 +112,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
     kit.call(kit.signalOf(id, name, Optional.of(requestId), value));
     return () ->
         TaskViews.replyIn(
-            kit.call(number -> new Call.GetReply(number, id, name, requestId, 0)),
+            kit.call(number -> new ContentCall.GetReply(number, id, name, requestId, 0)),
             requestId,
             ledger.compat());
   }
@@ -126,7 +129,9 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
           TaskContent content = kit.contentOf(task);
           LongFunction<Call> signal = kit.signalOf(task.id(), name, Optional.of(signalId), value);
           return kit.call(
-              number -> new Call.SignalOrStart((Call.Signal) signal.apply(number), content));
+              number ->
+                  new ContentCall.SignalOrStart(
+                      (ContentCall.Signal) signal.apply(number), content));
         });
   }
 
@@ -146,7 +151,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
 
   private Tasks.StreamPage page(String id, long after) {
     Answer.Streamed page =
-        (Answer.Streamed) kit.call(number -> new Call.ReadStream(number, id, after, 0));
+        (Answer.Streamed) kit.call(number -> new ContentCall.ReadStream(number, id, after, 0));
     return new Tasks.StreamPage(
         page.events().stream().map(StreamItem::of).toList(),
         page.last(),
@@ -159,7 +164,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
     return now(
         () -> {
           Answer.History page =
-              (Answer.History) kit.call(number -> new Call.ReadHistory(number, id, from));
+              (Answer.History) kit.call(number -> new OperatorCall.ReadHistory(number, id, from));
           return new TaskHistory(
               page.entries().stream().map(this::entryOf).toList(),
               Optional.of(from + page.entries().size()).filter(any -> page.isCut()));
@@ -183,7 +188,8 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
   }
 
   private RepairPlan plan(String id, Repair repair) {
-    return ((Answer.Planned) kit.call(number -> new Call.PlanRepair(number, id, repair))).plan();
+    return ((Answer.Planned) kit.call(number -> new OperatorCall.PlanRepair(number, id, repair)))
+        .plan();
   }
 
   @Override
@@ -192,7 +198,7 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
         () -> {
           Repair it = ArgumentChecks.checked(repair, ledger.level());
           RepairPlan plan = plan(id, it);
-          kit.call(number -> new Call.RepairTask(number, id, it.following(plan)));
+          kit.call(number -> new OperatorCall.RepairTask(number, id, it.following(plan)));
           return TaskRepair.Plan.of(plan, true);
         });
   }
@@ -213,9 +219,10 @@ record KitDoor(WorkflowKit kit, KitLedger ledger) implements Door {
         });
   }
 
-  private List<TaskDetails> list(TaskSearch search, Call.Filter filter) {
+  private List<TaskDetails> list(TaskSearch search, ListCall.Filter filter) {
     Answer answer =
-        kit.call(number -> new Call.FindTasks(number, filter, search.tags(), search.hasState()));
+        kit.call(
+            number -> new ListCall.FindTasks(number, filter, search.tags(), search.hasState()));
     Answer.Listed part = Answer.Listed.merge(List.of((Answer.Listed) answer), filter);
     List<TaskDetails> found = new ArrayList<>();
     part.tasks()

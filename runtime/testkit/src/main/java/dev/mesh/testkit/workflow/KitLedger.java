@@ -6,16 +6,18 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.books.DeskSettings;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.desk.Desk;
-import dev.mesh.protocols.tasks.desk.DeskSettings;
-import dev.mesh.protocols.tasks.desk.WorkerLiveness;
+import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.OperatorCall;
 import dev.mesh.protocols.tasks.spec.Attempts;
 import dev.mesh.protocols.tasks.spec.LedgerId;
 import dev.mesh.protocols.tasks.spec.Moment;
@@ -137,7 +139,7 @@ class KitLedger {
     LargeValue value = LargeValue.of(content);
     for (int index = 0; index < value.pieces(); index++) {
       LargeValue.Piece piece = value.piece(content, index);
-      LedgerRefusals.accepted(call(number -> new Call.PutPiece(number, id, kind, piece)));
+      LedgerRefusals.accepted(call(number -> new ContentCall.PutPiece(number, id, kind, piece)));
     }
     return value;
   }
@@ -147,7 +149,8 @@ class KitLedger {
     IntStream.range(0, value.pieces())
         .mapToObj(
             index ->
-                LedgerRefusals.accepted(call(number -> new Call.GetPiece(number, value, index))))
+                LedgerRefusals.accepted(
+                    call(number -> new ContentCall.GetPiece(number, value, index))))
         .forEach(piece -> all.append(((Answer.Value) piece).bytes()));
     return all.done();
   }
@@ -166,13 +169,13 @@ class KitLedger {
 
   final void declare(KindRetention retention) {
     if (!retention.equals(declared.put(retention.kind(), retention))) {
-      call(number -> new Call.SetRetention(number, retention));
+      call(number -> new OperatorCall.SetRetention(number, retention));
     }
   }
 
   final void declareCompat(String kind) {
     if (state.compat().contains(kind) != (compat() == Compat.RELEASE_04)) {
-      LedgerRefusals.accepted(call(number -> new Call.SetCompat(number, kind, compat())));
+      LedgerRefusals.accepted(call(number -> new OperatorCall.SetCompat(number, kind, compat())));
     }
   }
 

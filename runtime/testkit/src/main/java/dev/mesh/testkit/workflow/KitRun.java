@@ -8,8 +8,8 @@ import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.table.TaskRow;
@@ -77,7 +77,7 @@ final class KitRun implements RunHost {
       report(end);
     }
     if (run.isStopped() && held().isEmpty()) {
-      ledger.call(number -> new Call.GiveBack(number, task.id(), task.token()));
+      ledger.call(number -> new WorkerCall.GiveBack(number, task.id(), task.token()));
     }
     check.throwIfDifferent();
     return !isCutShort || held().isEmpty();
@@ -87,7 +87,7 @@ final class KitRun implements RunHost {
     Result result =
         commands.resultOf(
             task.id(), task.token(), KitVotes.withPlainKinds(check.withChunksOfOneRun(output)));
-    Answer answer = ledger.call(number -> new Call.Finish(number, result));
+    Answer answer = ledger.call(number -> new WorkerCall.Finish(number, result));
     if (answer instanceof Answer.Refused refused && refused.reason() == Answer.Reason.INVALID) {
       failAttempt(refused.message());
     }
@@ -98,7 +98,7 @@ final class KitRun implements RunHost {
   private void failAttempt(String why) {
     RunOutput failed = new RunOutput(Outcome.FAILURE, Bytes.utf8(why), List.of());
     Result result = commands.resultOf(task.id(), task.token(), failed);
-    ledger.call(number -> new Call.Finish(number, result));
+    ledger.call(number -> new WorkerCall.Finish(number, result));
     run.stop();
   }
 
@@ -140,7 +140,7 @@ final class KitRun implements RunHost {
 
   @Override
   public HistoryPage read(int from) {
-    Answer answer = ledger.call(it -> new Call.ReadSteps(it, task.id(), task.token(), from));
+    Answer answer = ledger.call(it -> new WorkerCall.ReadSteps(it, task.id(), task.token(), from));
     Answer.History page = (Answer.History) accepted(answer);
     return new HistoryPage(page.entries(), page.isCut());
   }
@@ -240,7 +240,8 @@ final class KitRun implements RunHost {
 
   @Override
   public void progress(String note) {
-    ledger.call(number -> new Call.Progress(number, task.id(), task.token(), Optional.of(note)));
+    ledger.call(
+        number -> new WorkerCall.Progress(number, task.id(), task.token(), Optional.of(note)));
   }
 
   @Override

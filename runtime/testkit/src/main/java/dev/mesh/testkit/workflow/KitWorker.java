@@ -3,8 +3,8 @@ package dev.mesh.testkit.workflow;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.task.BuiltInKinds;
 import dev.mesh.task.Task;
@@ -107,12 +107,13 @@ final class KitWorker {
   }
 
   private boolean claimAndRun() {
-    Call.Wanted wanted = new Call.Wanted(handlers.keySet(), capabilities, Optional.empty(), 1);
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(handlers.keySet(), capabilities, Optional.empty(), 1);
     Answer answer =
         ledger.call(
             number -> {
               WorkerId worker = new WorkerId(KitLedger.PEER, number, Optional.of(SESSION));
-              return new Call.Claim(number, worker, wanted, 0, false, false);
+              return new WorkerCall.Claim(number, worker, wanted, 0, false, false);
             });
     List<AwardedTask> claimed = ((Answer.Claimed) answer).tasks();
     claimed.forEach(this::run);

@@ -3,6 +3,8 @@ package dev.mesh.testkit.workflow;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.KeyCall;
 import dev.mesh.protocols.tasks.spec.TaskContent;
 import dev.mesh.protocols.tasks.workflows.Cleanups;
 import dev.mesh.task.BuiltInKinds;
@@ -189,7 +191,7 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
     KitWorker.tooLarge("the signal '%s'".formatted(name), value.length)
         .ifPresent(WorkflowKit::refuse);
     Bytes stored = ledger.pack(id, KitWorker.SESSION, Bytes.wrap(value.clone()));
-    return number -> new Call.Signal(number, id, name, signalId, stored);
+    return number -> new ContentCall.Signal(number, id, name, signalId, stored);
   }
 
   /**
@@ -223,12 +225,12 @@ public final class WorkflowKit implements HandlerRegistry, Interceptor.Registry 
 
   /** Lets a blocked key go on without its failed head, see {@link Tasks#skip}. */
   public TaskView skip(String id) {
-    return find(number -> new Call.Skip(number, Task.checkId(id)));
+    return find(number -> new KeyCall.Skip(number, Task.checkId(id)));
   }
 
   /** Returns the state, the head and the queue of a key. */
   public KeyStatus key(String name) {
-    return TaskViews.key(call(number -> new Call.GetKey(number, Task.checkKey(name))));
+    return TaskViews.key(call(number -> new KeyCall.GetKey(number, Task.checkKey(name))));
   }
 
   private TaskView find(LongFunction<Call> call) {

@@ -6,7 +6,8 @@ import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.tasks.data.StreamEvent;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
-import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.ContentCall;
+import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.task.TaskSearch;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.TasksException;
@@ -55,7 +56,7 @@ final class Audience {
   }
 
   private void read(String id, String stream, Reader reader) {
-    if (play.call(number -> new Call.ReadStream(number, id, reader.last, 0))
+    if (play.call(number -> new ContentCall.ReadStream(number, id, reader.last, 0))
         instanceof Answer.Streamed page) {
       require(!page.hasGap(), "a short stream has a gap", id);
       for (StreamEvent event : page.events()) {
@@ -78,7 +79,7 @@ final class Audience {
   Map<String, String> replies(String id) {
     Map<String, String> replies = new TreeMap<>();
     for (Story.Signal it : story.signals) {
-      if (play.call(number -> new Call.GetReply(number, id, it.name(), it.value(), 0))
+      if (play.call(number -> new ContentCall.GetReply(number, id, it.name(), it.value(), 0))
           instanceof Answer.Value reply) {
         replies.put(it.value(), reply.bytes().asUtf8().replace("\"", ""));
       }
@@ -88,7 +89,7 @@ final class Audience {
 
   /** Looks for a run's task under each tag that any handler has set. */
   void list(Run run) {
-    Call.Filter all = ListCursor.filter(TaskSearch.all().newestFirst(), Tasks.MAX_LIST);
+    ListCall.Filter all = ListCursor.filter(TaskSearch.all().newestFirst(), Tasks.MAX_LIST);
     Set<String> found = new TreeSet<>();
     story.runs.stream()
         .flatMap(it -> it.all(Entered.class))
@@ -100,7 +101,7 @@ final class Audience {
               Answer list =
                   play.call(
                       number ->
-                          new Call.FindTasks(number, all, Map.of(tag.name(), tag.id()), false));
+                          new ListCall.FindTasks(number, all, Map.of(tag.name(), tag.id()), false));
               if (((Answer.Listed) list)
                   .tasks().stream().anyMatch(it -> it.record().id().equals(run.id()))) {
                 found.add(tag.name() + "=" + tag.id());

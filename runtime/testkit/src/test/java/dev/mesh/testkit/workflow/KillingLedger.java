@@ -2,6 +2,7 @@ package dev.mesh.testkit.workflow;
 
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -23,7 +24,7 @@ final class KillingLedger extends KitLedger {
 
   @Override
   Answer answer(Call call) {
-    return call instanceof Call.Finish it && deadTokens.contains(it.result().token())
+    return call instanceof WorkerCall.Finish it && deadTokens.contains(it.result().token())
         ? new Answer.Refused(call.number(), Answer.Reason.CONFLICT, "the worker was killed")
         : super.answer(call);
   }

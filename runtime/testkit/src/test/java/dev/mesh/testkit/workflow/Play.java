@@ -13,6 +13,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.task.HandlerRegistry;
@@ -471,7 +472,7 @@ final class Play extends KitLedger {
 
   @Override
   Answer answer(Call call) {
-    if (!(call instanceof Call.Finish finish)) {
+    if (!(call instanceof WorkerCall.Finish finish)) {
       Answer answer = super.answer(call);
       if (answer instanceof Answer.Claimed claimed) {
         claimed.tasks().forEach(this::noteAward);

@@ -1,6 +1,6 @@
 package dev.mesh.task.replay.host;
 
-import dev.mesh.protocols.tasks.messages.Call.Claim;
+import dev.mesh.protocols.tasks.messages.WorkerCall.Claim;
 import dev.mesh.task.TaskClaims;
 import dev.mesh.task.TaskView;
 import dev.mesh.wire.Wire;

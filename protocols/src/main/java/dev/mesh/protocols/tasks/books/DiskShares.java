@@ -1,0 +1,159 @@
+package dev.mesh.protocols.tasks.books;
+
+import dev.mesh.protocols.tasks.ledger.Counts.Counter;
+import dev.mesh.protocols.tasks.ledger.TenantUse;
+import dev.mesh.protocols.tasks.spec.Tenant;
+import dev.mesh.protocols.tasks.table.KindTable;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The disk space for the open tasks of a ledger. A kind may take {@value #PERCENT}% of the space
+ * that the other kinds leave. So one flood never shuts out another kind, and a kind on its own can
+ * use nearly all space (the dynamic thresholds of Choudhury and Hahne).
+ *
+ * <p>Open tasks need more space before they can end. Children and signals may use a reserve of half
+ * the space, and steps are always stored. What a kind takes beyond its share in these ways does not
+ * count against the other kinds.
+ */
+public final class DiskShares {
+  private static final int PERCENT = 90;
+
+  private final KindTable kinds;
+  private final DeskSettings settings;
+  private final int ledgers;
+
+  /** The size of submitted tasks that are not committed yet, by kind. */
+  private final Map<String, Long> uncommitted = new HashMap<>();
+
+  /** The same by kind and tenant. */
+  private final Map<List<String>, Long> ofTenants = new HashMap<>();
+
+  private long allUncommitted;
+  private long capacity;
+
+  /** What the kinds took beyond their shares when all kinds took {@link #excessAt} bytes. */
+  private final Map<String, Long> excess = new HashMap<>();
+
+  private long allExcess;
+  private long excessAt = -1;
+
+  public DiskShares(KindTable kinds, DeskSettings settings, int ledgers) {
+    this.kinds = kinds;
+    this.settings = settings;
+    this.ledgers = ledgers;
+    updateFreeDisk(Long.MAX_VALUE / 2);
+  }
+
+  /** Sets the space: as configured, or half of what the ledger has and could get on the disk. */
+  public void updateFreeDisk(long freeBytes) {
+    capacity =
+        settings.maxOpenBytes() == DeskSettings.BY_DISK
+            ? (freeBytes / ledgers + kinds.total(Counter.OPEN_BYTES)) / 2
+            : settings.maxOpenBytes() / ledgers;
+    excessAt = -1;
+  }
+
+  /** Returns the space that the open tasks leave to the ended ones. */
+  long leftByOpenTasks() {
+    return (long) share((double) capacity, kinds.total(Counter.OPEN_BYTES));
+  }
+
+  /** Returns the space as it would be if some other stored bytes were not on the disk. */
+  public long spaceWithout(long bytes) {
+    return capacity + (settings.maxOpenBytes() == DeskSettings.BY_DISK ? bytes / 2 : 0);
+  }
+
+  /** Returns the space with the whole reserve. */
+  public long withReserve() {
+    return (long) (capacity * 1.5);
+  }
+
+  public void addUncommitted(String kind, long bytes) {
+    uncommitted.merge(kind, bytes, (before, more) -> before + more == 0 ? null : before + more);
+    allUncommitted += bytes;
+  }
+
+  public void addUncommitted(String kind, Optional<Tenant> tenant, long bytes) {
+    addUncommitted(kind, bytes);
+    tenant.ifPresent(
+        it ->
+            ofTenants.merge(
+                List.of(kind, it.name()),
+                bytes,
+                (before, more) -> before + more == 0 ? null : before + more));
+  }
+
+  /** Returns whether a tenant has room: it may take a share of what others leave of its kind's. */
+  public boolean hasRoom(TenantUse tenant, long bytes) {
+    String kind = tenant.kind();
+    long own = tenant.bytes() + ofTenants.getOrDefault(List.of(kind, tenant.tenant()), 0L);
+    return own + bytes <= share(share((double) capacity, countedOfOthers(kind)), used(kind) - own);
+  }
+
+  public long used(String kind) {
+    return kinds.get(kind, Counter.OPEN_BYTES) + uncommitted.getOrDefault(kind, 0L);
+  }
+
+  private long usedByOthers(String kind) {
+    return kinds.total(Counter.OPEN_BYTES) + allUncommitted - used(kind);
+  }
+
+  /**
+   * Returns whether a kind has room for more bytes.
+   *
+   * @param depth the number of open tasks that cannot end before the bytes are stored, such as the
+   *     ancestors of a child task. Each opens a further part of the reserve; otherwise the children
+   *     of one generation could leave none for the next
+   */
+  public boolean hasRoom(String kind, long bytes, int depth) {
+    double space = capacity * (1 + 0.5 * depth / (depth + 1));
+    double wanted = (double) (used(kind) + bytes);
+    return wanted <= share(space, usedByOthers(kind))
+        || wanted <= share(space, countedOfOthers(kind));
+  }
+
+  private static double share(double space, long others) {
+    return Math.max(0, space - others) * PERCENT / 100;
+  }
+
+  /** Returns what the other kinds take within their shares. */
+  private long countedOfOthers(String kind) {
+    if (excessAt != kinds.total(Counter.OPEN_BYTES)) {
+      findExcess();
+    }
+    return usedByOthers(kind) - (allExcess - excess.getOrDefault(kind, 0L));
+  }
+
+  /**
+   * Gives each kind its share of what the larger ones leave, and notes what it takes beyond that.
+   */
+  private void findExcess() {
+    excessAt = kinds.total(Counter.OPEN_BYTES);
+    excess.clear();
+    allExcess = 0;
+    if (excessAt <= share((double) capacity, 0)) {
+      return;
+    }
+    Comparator<String> bySize = Comparator.comparingLong(it -> kinds.get(it, Counter.OPEN_BYTES));
+    long counted = 0;
+    for (String kind : kinds.names().stream().sorted(bySize.reversed()).toList()) {
+      long bytes = kinds.get(kind, Counter.OPEN_BYTES);
+      long within = Math.min(bytes, (long) share((double) capacity, counted));
+      counted += within;
+      if (within < bytes) {
+        excess.put(kind, bytes - within);
+        allExcess += bytes - within;
+      }
+    }
+  }
+
+  /** Returns how much of its share a kind takes, from 0 to 1. */
+  public double usedShare(String kind) {
+    return Math.min(
+        1, (double) used(kind) / Math.max(1, share((double) capacity, countedOfOthers(kind))));
+  }
+}

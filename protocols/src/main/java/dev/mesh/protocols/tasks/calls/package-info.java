@@ -1,0 +1,8 @@
+/**
+ * What the leader of a ledger does for each call. Begin with {@link
+ * dev.mesh.protocols.tasks.calls.CallHandler}.
+ */
+@API(status = API.Status.INTERNAL)
+package dev.mesh.protocols.tasks.calls;
+
+import org.apiguardian.api.API;

@@ -1,0 +1,143 @@
+package dev.mesh.protocols.tasks.dispatch;
+
+import dev.mesh.protocols.tasks.heads.LineHeads;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Lets a task that is due wait for the worker that has cached its history, while other workers pass
+ * it over. It waits about as long as a few replays would take, and only for a worker that lives.
+ *
+ * <p>A task whose run is kept alive waits for as long as that worker gets on with such tasks, since
+ * the run may hold a lock or a file. A worker that stands still drops its kept runs before {@link
+ * #KEPT_MILLIS} are over.
+ */
+final class Reservations {
+  private static final long SHORTEST_MILLIS = 100;
+  private static final long LONGEST_MILLIS = 5_000;
+  private static final int BYTES_PER_MILLI = 1_000;
+
+  /** A program that has not asked for tasks for so long is gone, or busy with long tasks. */
+  private static final long SILENCE_MILLIS = 1_000;
+
+  private static final long KEPT_MILLIS = 3_000;
+
+  private record Reservation(long until, boolean isKept) {}
+
+  /** A worker with its tasks, oldest first. */
+  private static final class Queue {
+    final WorkerId worker;
+    final Map<String, Reservation> tasks = new LinkedHashMap<>();
+
+    /** When the worker has last got one of these tasks, or the first one has come. */
+    long movedAt;
+
+    Queue(WorkerId worker, long now) {
+      this.worker = worker;
+      this.movedAt = now;
+    }
+  }
+
+  private final WorkerCaches caches;
+  private final LineHeads lines;
+  private final Predicate<WorkerId> isPresentPeer;
+
+  // By the names of the workers.
+  private final Map<String, Queue> queues = new LinkedHashMap<>();
+  private final Map<String, Long> askedAt = new HashMap<>();
+
+  Reservations(WorkerCaches caches, LineHeads lines, Predicate<WorkerId> isPresentPeer) {
+    this.caches = caches;
+    this.lines = lines;
+    this.isPresentPeer = isPresentPeer;
+  }
+
+  /** Notes that a program asks for tasks. */
+  void asks(WorkerId program, long now) {
+    askedAt.put(WorkerCaches.nameOf(program), now);
+  }
+
+  /** Takes a task out of its line if it should wait for another worker, and returns whether so. */
+  boolean keepFrom(WorkerId worker, String id, long now) {
+    Optional<WorkerCaches.Holder> holder =
+        caches
+            .holderOf(id)
+            .filter(it -> !WorkerCaches.nameOf(it.worker()).equals(WorkerCaches.nameOf(worker)))
+            .filter(it -> lives(it.worker(), it.isKept(), now));
+    holder.ifPresent(
+        it -> {
+          long millis =
+              Math.min(LONGEST_MILLIS, SHORTEST_MILLIS + it.savedBytes() / BYTES_PER_MILLI);
+          lines.withhold(id);
+          queues
+              .computeIfAbsent(WorkerCaches.nameOf(it.worker()), any -> new Queue(it.worker(), now))
+              .tasks
+              .put(id, new Reservation(now + millis, it.isKept()));
+        });
+    return holder.isPresent();
+  }
+
+  private boolean lives(WorkerId worker, boolean isKept, long now) {
+    Long asked = askedAt.get(WorkerCaches.nameOf(worker));
+    return worker.isOutside()
+        ? asked != null && now - asked < (isKept ? KEPT_MILLIS : SILENCE_MILLIS)
+        : isPresentPeer.test(worker);
+  }
+
+  /** Returns the peers for which tasks wait. */
+  List<WorkerId> peers() {
+    return queues.values().stream().map(it -> it.worker).filter(it -> !it.isOutside()).toList();
+  }
+
+  /** Returns the tasks that wait for a worker, oldest first. */
+  List<String> of(WorkerId worker, int max) {
+    Queue queue = queues.isEmpty() ? null : queues.get(WorkerCaches.nameOf(worker));
+    return queue == null ? List.of() : queue.tasks.keySet().stream().limit(max).toList();
+  }
+
+  boolean has(String id) {
+    return queues.values().stream().anyMatch(it -> it.tasks.containsKey(id));
+  }
+
+  /** Ends the wait of a task that gets a worker now, and leaves it out of its line. */
+  void take(String id, long now) {
+    if (!queues.isEmpty()) {
+      queues.values().stream()
+          .filter(it -> it.tasks.containsKey(id))
+          .forEach(it -> it.movedAt = now);
+      remove(id);
+    }
+  }
+
+  private void remove(String id) {
+    queues.values().removeIf(it -> it.tasks.remove(id) != null && it.tasks.isEmpty());
+  }
+
+  /** Puts a task back into its line, for any worker. */
+  void giveUp(String id) {
+    remove(id);
+    caches.stopPreferring(id);
+    lines.release(id);
+  }
+
+  void tick(long now) {
+    askedAt.values().removeIf(at -> now - at >= KEPT_MILLIS);
+    for (Queue queue : List.copyOf(queues.values())) {
+      queue.tasks.entrySet().stream()
+          .filter(it -> isOver(queue, it.getValue(), now))
+          .map(Map.Entry::getKey)
+          .toList()
+          .forEach(this::giveUp);
+    }
+  }
+
+  private boolean isOver(Queue queue, Reservation task, long now) {
+    long until = task.isKept() ? queue.movedAt + KEPT_MILLIS : task.until();
+    return until <= now || !lives(queue.worker, task.isKept(), now);
+  }
+}

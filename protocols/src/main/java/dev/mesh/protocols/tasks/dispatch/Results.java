@@ -1,0 +1,468 @@
+package dev.mesh.protocols.tasks.dispatch;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.RandomSource;
+import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.books.Books;
+import dev.mesh.protocols.tasks.books.ChildRoom;
+import dev.mesh.protocols.tasks.books.DeskSettings;
+import dev.mesh.protocols.tasks.books.Drafts;
+import dev.mesh.protocols.tasks.books.Drafts.AfterCommit;
+import dev.mesh.protocols.tasks.books.Drafts.Draft;
+import dev.mesh.protocols.tasks.books.Endings;
+import dev.mesh.protocols.tasks.books.TaskListener;
+import dev.mesh.protocols.tasks.books.ValueChecks;
+import dev.mesh.protocols.tasks.books.ValueReferences;
+import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.history.Compensations;
+import dev.mesh.protocols.tasks.history.Continuation;
+import dev.mesh.protocols.tasks.history.EntryKind;
+import dev.mesh.protocols.tasks.history.EntryKind.Author;
+import dev.mesh.protocols.tasks.history.EntryKind.Trait;
+import dev.mesh.protocols.tasks.history.History;
+import dev.mesh.protocols.tasks.history.History.Wait;
+import dev.mesh.protocols.tasks.history.HistoryEntry;
+import dev.mesh.protocols.tasks.history.LedgerBounds;
+import dev.mesh.protocols.tasks.history.StepCommand;
+import dev.mesh.protocols.tasks.ledger.Change;
+import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
+import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
+import dev.mesh.protocols.tasks.messages.Orders.StepId;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
+import dev.mesh.protocols.tasks.spec.Attempts;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import dev.mesh.protocols.tasks.table.TaskRow;
+import dev.mesh.protocols.tasks.workflows.Cleanups;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Decides what follows from the result of a handler: new entries in its history, and then the end
+ * of the task, a retry after a pause, a wait, or another worker. A result is confirmed to its
+ * worker when the log has committed that decision.
+ */
+public final class Results {
+  private static final Set<EntryKind> PLAIN_NOTES =
+      Set.of(EntryKind.CHUNK, EntryKind.TAG, EntryKind.POLICY, EntryKind.WARNINGS, EntryKind.STACK);
+
+  private static final Set<EntryKind> BESIDE_PLAIN_NOTES =
+      Set.of(EntryKind.FAILURE, EntryKind.WORKING);
+
+  private static final long ROOM_PAUSE_MILLIS = 1_000;
+
+  /**
+   * How often a task is offered to all workers again while one that can run it may still come. Each
+   * round takes {@link TaskRow.Unfit#MILLIS}.
+   */
+  private static final int MAX_ROUNDS = 6;
+
+  private final LedgerClock clock;
+  private final Drafts drafts;
+  private final Endings endings;
+  private final ValueReferences references;
+  private final TaskListener listener;
+  private final WorkerAccounts workers;
+  private final Claims claims;
+  private final WorkerCaches caches;
+  private final KeyBatches batches;
+  private final LedgerState state;
+  private final DeskSettings settings;
+  private final ChildRoom room;
+  private final RandomSource random;
+  private Map<PeerId, EndedRuns> runs = new LinkedHashMap<>();
+
+  /** The latest result of each task that is not committed yet. A copy of it is dropped. */
+  private final Map<String, Result> uncommitted = new HashMap<>();
+
+  Results(
+      Books books,
+      WorkerAccounts workers,
+      WorkerCaches caches,
+      KeyBatches batches,
+      Claims claims,
+      RandomSource random) {
+    this.clock = books.clock();
+    this.drafts = books.drafts();
+    this.endings = books.endings();
+    this.references = books.references();
+    this.listener = books.listener();
+    this.workers = workers;
+    this.claims = claims;
+    this.caches = caches;
+    this.batches = batches;
+    this.state = books.state();
+    this.settings = books.settings();
+    this.room = new ChildRoom(state, books.shares(), books.queues());
+    this.random = random;
+  }
+
+  /** Returns the number of runs by worker since the last call. */
+  public Map<PeerId, EndedRuns> takeRuns() {
+    Map<PeerId, EndedRuns> taken = runs;
+    runs = new LinkedHashMap<>();
+    return taken;
+  }
+
+  public void receive(WorkerAccount worker, Result result) {
+    if (!result.equals(uncommitted.put(result.id(), result))) {
+      receive(
+          result,
+          verdict -> {
+            uncommitted.remove(result.id(), result);
+            answer(worker, result, verdict);
+          });
+    }
+  }
+
+  /** Works like {@link #write} for a result that the run itself has sent. */
+  public void receive(Result result, AfterCommit then) {
+    write(
+        result,
+        verdict -> {
+          if (verdict == Verdict.DONE || result.outcome() == Outcome.STEP) {
+            then.run(verdict);
+          } else {
+            runEnded(result.id(), result.token(), () -> then.run(verdict));
+          }
+        });
+  }
+
+  private void answer(WorkerAccount worker, Result result, Verdict verdict) {
+    Outcome outcome = result.outcome();
+    if (outcome != Outcome.STEP) {
+      worker.confirm(result.id(), result.token());
+    } else if (verdict == Verdict.DONE) {
+      worker.stored(StepId.of(result));
+    } else {
+      worker.revoke(result.id(), result.token());
+    }
+    if (verdict == Verdict.DONE && (outcome == Outcome.SUCCESS || outcome.isFailure())) {
+      EndedRuns run = outcome.isFailure() ? new EndedRuns(0, 1) : new EndedRuns(1, 0);
+      runs.merge(worker.peer(), run, EndedRuns::plus);
+    }
+  }
+
+  /**
+   * Writes what follows from a result.
+   *
+   * @param then gets {@link Verdict#DONE} if all of the result counts, when that is committed
+   */
+  void write(Result result, AfterCommit then) {
+    endings.guard(
+        result.id(),
+        result.token(),
+        () -> decide(result.failedIfTooLarge(), then),
+        any -> then.run(Verdict.STALE));
+  }
+
+  private void decide(Result report, AfterCommit then) {
+    Result result = KeyBatches.withoutBatch(report);
+    TaskRow task = accepting(result).orElse(null);
+    boolean usesSteps =
+        result.outcome() == Outcome.SUSPENDED
+            || result.outcome() == Outcome.CONTINUED
+            || showsSteps(result.commands());
+    Optional<String> missing =
+        task == null
+            ? Optional.empty()
+            : ValueChecks.missingValue(result, task.record().history(), references);
+    if (task == null && !usesSteps) {
+      then.run(Verdict.STALE);
+    } else if (task == null) {
+      recordLate(result, then);
+    } else if (missing.isPresent()) {
+      conclude(
+          task,
+          new Result(
+              result.id(),
+              result.token(),
+              result.startedAt(),
+              Outcome.FAILURE,
+              Bytes.utf8(missing.get())),
+          any -> then.run(Verdict.STALE));
+    } else if (result.commands().isEmpty()) {
+      conclude(task, result, then);
+    } else {
+      writeWithCommands(task, result, then);
+    }
+    if (task != null && task.isHead() && result.outcome() == Outcome.SUCCESS && missing.isEmpty()) {
+      batches.write(task, report).ifPresent(it -> claims.awardNext(it, task.bytes()));
+    }
+  }
+
+  /**
+   * A handler without steps, too, may publish its state, emit chunks, set tags, and note its
+   * policy, its warnings and its failure.
+   */
+  private static boolean showsSteps(List<StepCommand> commands) {
+    boolean hasPlain = false;
+    boolean needsPlain = false;
+    for (StepCommand command : commands) {
+      EntryKind kind = command.kind();
+      if (PLAIN_NOTES.contains(kind)) {
+        hasPlain = true;
+      } else if (BESIDE_PLAIN_NOTES.contains(kind)) {
+        needsPlain = true;
+      } else if (!isState(command)) {
+        return true;
+      }
+    }
+    return needsPlain && !hasPlain;
+  }
+
+  private Optional<TaskRow> accepting(Result result) {
+    Predicate<TaskRow> accepts = it -> it.record().accepts(result.token());
+    return state.findBrief(result.id()).filter(accepts).flatMap(any -> state.find(result.id()));
+  }
+
+  /** Writes the report of a run that is over, because a clean-up may depend on it. */
+  private void recordLate(Result result, AfterCommit then) {
+    long work =
+        state.findBrief(result.id()).map(TaskRow::weight).orElse(state.bounds().pageWeight());
+    long ofCleanup = state.findBrief(Cleanups.idFor(result.id())).map(TaskRow::bytes).orElse(0);
+    List<StepCommand> commands = new ArrayList<>(lateResultsIn(result));
+    Draft draft =
+        drafts.latest(
+            work + ofCleanup + commands.stream().mapToInt(StepCommand::encodedBytes).sum());
+    // A clean-up must not begin because of a report from a run whose steps still work.
+    boolean goesOn =
+        result.outcome() == Outcome.STEP
+            && result.commands().stream().anyMatch(StepCommand::isNote);
+    commands.addAll(goesOn ? noEntries() : List.of());
+    draft.entry.add(new Change.CarryOut(result.id(), result.token(), commands));
+    draft.then(any -> then.run(Verdict.STALE));
+  }
+
+  /** Returns the late results of a report that fit into one change. */
+  private List<StepCommand> lateResultsIn(Result result) {
+    List<StepCommand> late = new ArrayList<>();
+    long room = state.bounds().entryBytes();
+    for (StepCommand.Store it : StepCommand.Store.lateResultsIn(result.commands())) {
+      room -= it.value().length();
+      if (state.has(Behaviour.LATE_RESULTS)
+          && (room >= 0 || late.isEmpty())
+          && references.refusal(it.value()).isEmpty()) {
+        late.add(it);
+      }
+    }
+    return late;
+  }
+
+  /** Returns commands that add nothing, and do not pass for the last report of a stopped run. */
+  public List<StepCommand> noEntries() {
+    return state.has(Behaviour.NOTES) ? List.of(StepCommand.Store.WORKING) : List.of();
+  }
+
+  /** Notes that a run no longer works, if a clean-up may depend on that. Then runs the action. */
+  public void runEnded(String id, long token, Runnable then) {
+    Optional<String> waiter = state.holds().waiterForRun(id, token);
+    if (waiter.isEmpty()) {
+      then.run();
+      return;
+    }
+    long ofCleanup = state.findBrief(Cleanups.idFor(waiter.get())).map(TaskRow::bytes).orElse(0);
+    Draft draft = drafts.latest(LedgerBounds.TOUCH_BYTES + ofCleanup);
+    draft.entry.add(new Change.RunEnded(id, token));
+    draft.then(verdict -> then.run());
+  }
+
+  private void writeWithCommands(TaskRow task, Result result, AfterCommit then) {
+    History history = task.record().history();
+    List<StepCommand> commands =
+        result.commands().stream()
+            .filter(it -> EntryKind.of(it.name()).has(Trait.REPLACING) || !history.has(it.entry()))
+            .toList();
+    List<StepCommand> counted =
+        commands.stream()
+            .filter(it -> !it.isNote() && !it.equals(StepCommand.Store.BEGUN))
+            .toList();
+    if (result.outcome() != Outcome.SUCCESS && !fit(history, counted)) {
+      String error =
+          "the history is full at '%s': a task can have %s steps with %s bytes; store large results elsewhere, or continue the task as new"
+              .formatted(
+                  counted.get(0).name(),
+                  state.bounds().historyEntries(),
+                  state.bounds().historyBytes());
+      end(task, result, Status.FAILED, Bytes.utf8(error), any -> then.run(Verdict.STALE));
+      return;
+    }
+    Optional<String> excess =
+        ValueChecks.excess(task, commands, state.bounds())
+            .or(() -> Compensations.obstacleForCopy(history, commands));
+    if (excess.isPresent()) {
+      end(task, result, Status.FAILED, Bytes.utf8(excess.get()), any -> then.run(Verdict.STALE));
+      return;
+    }
+    int withRoom = room.reserve(task, commands);
+    if (withRoom < commands.size()) {
+      List<StepCommand> stepsFirst = StepCommand.withStepsBefore(withRoom, commands);
+      record(
+          task,
+          result,
+          stepsFirst.subList(0, stepsFirst.indexOf(commands.get(withRoom))),
+          verdict -> {});
+      suspend(
+          task, result, Wait.forTime(Wait.ROOM, ROOM_PAUSE_MILLIS), any -> then.run(Verdict.STALE));
+    } else if (result.outcome() == Outcome.STEP) {
+      record(task, result, commands, then);
+    } else {
+      record(task, result, commands, verdict -> {});
+      conclude(task, result, then);
+    }
+  }
+
+  private static boolean isState(StepCommand command) {
+    return EntryKind.STATE.matches(command.name());
+  }
+
+  /** A published state takes the place of the previous one, and {@code begun:} takes no room. */
+  private boolean fit(History history, List<StepCommand> commands) {
+    Optional<HistoryEntry> replaced =
+        history.find(EntryKind.STATE).filter(any -> commands.stream().anyMatch(Results::isState));
+    int marks = history.has(EntryKind.BEGUN) ? 1 : 0;
+    int entries = commands.size() - (replaced.isPresent() ? 1 : 0) - marks;
+    int bytes =
+        commands.stream().mapToInt(StepCommand::entryBytes).sum()
+            - replaced.map(HistoryEntry::bytes).orElse(0)
+            - marks * EntryKind.BEGUN.entry().length();
+    List<HistoryEntry> stored =
+        commands.stream()
+            .flatMap(
+                it ->
+                    it instanceof StepCommand.Store store && !store.isReply()
+                        ? Stream.of(new HistoryEntry(store.name(), 0, store.value()))
+                        : Stream.of())
+            .toList();
+    return commands.isEmpty()
+        || state.attachments().overflow().hasRoom(history, Author.HANDLER, entries, bytes, stored);
+  }
+
+  /** Writes commands in as many changes as their size and their work need. */
+  private void record(TaskRow task, Result result, List<StepCommand> commands, AfterCommit then) {
+    LedgerBounds bounds = state.bounds();
+    List<List<StepCommand>> parts = new ArrayList<>(1);
+    for (List<StepCommand> some :
+        StepCommand.split(commands, StepCommand::encodedBytes, bounds.entryBytes())) {
+      parts.addAll(StepCommand.split(some, it -> workOf(task, it), bounds.lotBytes()));
+    }
+    for (int i = 0; i < parts.size(); i++) {
+      List<StepCommand> part = parts.get(i);
+      boolean isLast = i == parts.size() - 1;
+      Draft draft = drafts.latest(task, part.stream().mapToLong(it -> workOf(task, it)).sum());
+      draft.entry.add(new Change.CarryOut(result.id(), result.token(), part));
+      draft.then(
+          verdict -> {
+            room.committed(result.id(), part);
+            listener.changed(result.id());
+            if (isLast) {
+              then.run(verdict);
+            }
+          });
+    }
+  }
+
+  private long workOf(TaskRow task, StepCommand command) {
+    Optional<TaskRow> marked =
+        state.children().judgedBy(task.record().history(), command).flatMap(state::findBrief);
+    return command instanceof StepCommand.StartChild it
+        ? Drafts.workOfAdding(it.content())
+            + task.spec().headers().bytes()
+            + it.notification().map(Drafts::workOfAdding).orElse(0L)
+        : (long) command.encodedBytes() + marked.map(TaskRow::weight).orElse(0);
+  }
+
+  private void conclude(TaskRow task, Result result, AfterCommit then) {
+    Outcome outcome = result.outcome();
+    int failures = task.record().tries().failures();
+    if (outcome == Outcome.SUCCESS) {
+      end(task, result, Status.COMPLETED, result.output(), then);
+    } else if (outcome == Outcome.PERMANENT_FAILURE
+        && Compensations.leavesNothingToUndo(task.record().history(), result.commands())) {
+      End end = new End(Status.COMPLETED, Bytes.EMPTY, result.startedAt(), clock.wall());
+      endings.end(task, result.token(), end, !result.commands().isEmpty(), then);
+    } else if (outcome == Outcome.STEP) {
+      record(task, result, noEntries(), then);
+    } else if (outcome == Outcome.SUSPENDED) {
+      caches.waits(task.record(), result.commands());
+      suspend(task, result, Wait.fromBytes(result.output()), then);
+    } else if (Retries.isRetried(task, result)) {
+      long notBefore =
+          clock.steady() + backoff(Retries.attemptsOf(task, result.commands()), failures + 1);
+      Draft draft = drafts.latest(task, 0);
+      draft.entry.add(
+          new Change.Retry(result.id(), result.token(), result.output().asUtf8(), notBefore));
+      draft.then(then);
+    } else if (outcome == Outcome.CONTINUED) {
+      Continuation next = Continuation.fromBytes(result.output());
+      if (result.output().length() > state.bounds().entryBytes()) {
+        drafts.next();
+      }
+      Draft draft =
+          drafts.latestToRewrite(task, result.output().length() + drafts.workOfPassingOn(task));
+      draft.entry.add(new Change.ContinueAsNew(result.id(), result.token(), next));
+      draft.then(
+          verdict -> {
+            listener.changed(result.id());
+            then.run(verdict);
+          });
+    } else if (outcome == Outcome.WRONG_VERSION && mayFitElsewhere(task)) {
+      Draft draft = drafts.latest(task, 0);
+      draft.entry.add(new Change.PassOn(result.id(), result.token(), result.output().asUtf8()));
+      draft.then(then);
+    } else {
+      end(task, result, Status.FAILED, result.output(), then);
+    }
+  }
+
+  private void end(TaskRow task, Result result, Status how, Bytes output, AfterCommit then) {
+    boolean isPermanent = result.outcome() == Outcome.PERMANENT_FAILURE;
+    End end = new End(how, output, result.startedAt(), clock.wall(), isPermanent);
+    endings.end(task, result.token(), end, !result.commands().isEmpty(), then);
+  }
+
+  private void suspend(TaskRow task, Result result, Wait wait, AfterCommit then) {
+    long until = clock.steady() + Math.min(wait.millis(), Long.MAX_VALUE - clock.steady());
+    Draft draft = drafts.latest(task, 0);
+    draft.entry.add(new Change.Suspend(result.id(), result.token(), wait, until));
+    draft.then(then);
+  }
+
+  /**
+   * Returns the pause before the next retry: exponential backoff, shortened at random by up to
+   * half.
+   */
+  private long backoff(Attempts attempts, int failures) {
+    long pause = attempts.backoff().orElseGet(settings::backoff).after(failures).toMillis();
+    return random.between(pause / 2, pause);
+  }
+
+  /**
+   * Returns whether a worker with another build may run a task that its present worker cannot run.
+   * The desk knows only the peers that are present, so it gives other workers some rounds to come.
+   */
+  private boolean mayFitElsewhere(TaskRow task) {
+    WorkerId holder = task.record().award().orElseThrow().worker();
+    TaskRow.Unfit unfit = task.waits().unfit();
+    Requirement elsewhere =
+        Requirement.fromBytes(task.requirement()).avoiding(List.of(holder.peer().value()));
+    // A peer that has just started bids before its application has registered its handlers.
+    int rounds =
+        holder.isOutside() || workers.missesPeer()
+            ? MAX_ROUNDS
+            : Math.min(1, workers.ring().peers() - 1);
+    return unfit.workers().size() < TaskRow.Unfit.MAX_WORKERS
+        && (workers.hasWorkerFor(elsewhere) || unfit.rounds() < rounds);
+  }
+}
