@@ -2,30 +2,34 @@
 <project default="join">
   <target name="join">
     <concat destfile="${mesh.python.file}" encoding="UTF-8" outputencoding="UTF-8">
-      <!-- In the order of the floors, which __init__.py shows. -->
-      <filelist dir="mesh" files="__init__.py
-          _errors.py _values.py _blocks.py _hints.py _classes.py _json_forms.py _additions.py _losses.py _defaults.py
-          _simple.py _typed.py _tagger.py _packing.py _state_parts.py _unknown_fields.py _kinds.py
-          _entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py _failures.py
-          _routes.py _modes.py _interceptors.py _connections.py _transport.py _headers.py
-          _large.py _streams.py _key_order.py _task_calls.py _schedules.py _passes.py _handles.py _watches.py
-            _memory.py _locks.py _client.py
-          _background.py _waiting.py _leases.py _reports.py _run.py _cache.py _kept.py
-          _rules.py _late.py _unsent.py _history.py _notes.py _stacks.py _run_values.py _fingerprints.py
-          _namesakes.py _names.py
-          _pending.py _signals.py _variables.py _tries.py _steps.py _checkpoints.py _caught.py _cancellation.py
-            _key_state.py _branches.py
-          _votes.py _children.py
-          _turns.py _flow.py _parking.py _execution.py
-          _replies.py _step_calls.py _base_task.py _task.py
-          _start_order.py _loop_host.py _awaiting.py _async_task.py
-          _batches.py _handlers.py _claims.py _slots.py _evictions.py _worker.py"/>
+      <!-- From the bottom up: a module imports only those before it. -->
+      <filelist dir="mesh" files="__init__.py"/>
+      <filelist dir="mesh/_core" files="_errors.py _values.py _blocks.py _modes.py _background.py _waiting.py"/>
+      <filelist dir="mesh/_codec" files="_hints.py _classes.py _json_forms.py _additions.py _losses.py _defaults.py
+          _simple.py _typed.py _tagger.py _packing.py _state_parts.py _unknown_fields.py _kinds.py"/>
+      <filelist dir="mesh/_stored" files="_entries.py _library_objects.py _freezer.py _thawer.py _old_releases.py
+          _failures.py"/>
+      <filelist dir="mesh/_http" files="_routes.py _interceptors.py _connections.py _transport.py _headers.py
+          _large.py _streams.py"/>
+      <filelist dir="mesh/_replay/host" files="_leases.py _reports.py _run.py _cache.py _kept.py"/>
+      <filelist dir="mesh/_replay/history" files="_rules.py _late.py _unsent.py _history.py _notes.py _stacks.py
+          _run_values.py"/>
+      <filelist dir="mesh/_replay/flow" files="_names.py _pending.py _signals.py _variables.py _tries.py _steps.py
+          _caught.py _cancellation.py _turns.py _flow.py"/>
+      <filelist dir="mesh/_replay/calls" files="_step_calls.py _votes.py _children.py _replies.py _checkpoints.py
+          _key_state.py _base_task.py _task.py _awaiting.py _async_task.py"/>
+      <filelist dir="mesh/_release05" files="_fingerprints.py _namesakes.py _branches.py _start_order.py
+          _loop_host.py"/>
+      <filelist dir="mesh/_replay" files="_parking.py _execution.py _batches.py _handlers.py"/>
+      <filelist dir="mesh/_clients" files="_key_order.py _task_calls.py _schedules.py _passes.py _handles.py
+          _watches.py _memory.py _locks.py _client.py"/>
+      <filelist dir="mesh/_workers" files="_claims.py _slots.py _evictions.py _worker.py"/>
       <filterchain>
         <tokenfilter>
           <filetokenizer/>
           <replacestring from="&#13;" to=""/>
           <!-- Drops the imports between the modules. -->
-          <replaceregex pattern="^from \.\w+ import (\([^)]*\)|.*)\n" replace="" flags="gm"/>
+          <replaceregex pattern="^from \.[.\w]+ import (\([^)]*\)|.*)\n" replace="" flags="gm"/>
           <!-- Turns the head of each later module into a heading. -->
           <replaceregex pattern='\n"""(.*)"""\n\nfrom __future__ .*' replace="&#10;&#10;&#10;# ---- \1" flags="g"/>
         </tokenfilter>

@@ -52,25 +52,25 @@ import its names with `from ._module import name`, and use each top-level name o
 
 from __future__ import annotations
 
-from ._async_task import AsyncRequest, AsyncTask
-from ._awaiting import AsyncPending
-from ._client import AsyncClient, Client
-from ._errors import Cancelled, MeshError, NoReply, NotCompleted, PermanentFailure, RetryAfter, WrongVersion
-from ._handles import AsyncHandle, Handle
-from ._interceptors import Interceptor, NewTask, TaskRun
-from ._kinds import Kind, Signal
-from ._leases import _LeaseProcess as _LeaseProcess
-from ._locks import Lock, LockLost
-from ._memory import AsyncMemory, Change, Entry, Memory, VersionMismatch
-from ._passes import Pass
-from ._pending import Pending
-from ._replies import Request
-from ._streams import StreamEvent
-from ._task import Handler as Handler, Task, Work as Work
-from ._transport import OutcomeUnknown
-from ._values import Json as Json, Seconds as Seconds, T as T
-from ._votes import Verdict
-from ._worker import Worker
+from ._clients._client import AsyncClient, Client
+from ._clients._handles import AsyncHandle, Handle
+from ._clients._locks import Lock, LockLost
+from ._clients._memory import AsyncMemory, Change, Entry, Memory, VersionMismatch
+from ._clients._passes import Pass
+from ._codec._kinds import Kind, Signal
+from ._core._errors import Cancelled, MeshError, NoReply, NotCompleted, PermanentFailure, RetryAfter, WrongVersion
+from ._core._values import Json as Json, Seconds as Seconds, T as T
+from ._http._interceptors import Interceptor, NewTask, TaskRun
+from ._http._streams import StreamEvent
+from ._http._transport import OutcomeUnknown
+from ._replay.calls._async_task import AsyncRequest, AsyncTask
+from ._replay.calls._awaiting import AsyncPending
+from ._replay.calls._replies import Request
+from ._replay.calls._task import Handler as Handler, Task, Work as Work
+from ._replay.calls._votes import Verdict
+from ._replay.flow._pending import Pending
+from ._replay.host._leases import _LeaseProcess as _LeaseProcess
+from ._workers._worker import Worker
 
 __all__ = ["AsyncClient", "AsyncHandle", "AsyncMemory", "AsyncPending", "AsyncRequest", "AsyncTask", "Cancelled",
            "Change", "Client", "Entry", "Handle", "Interceptor", "Kind", "Lock", "LockLost", "Memory", "MeshError",

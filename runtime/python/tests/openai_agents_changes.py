@@ -22,7 +22,8 @@ import pydantic
 from agents import function_tool
 
 import mesh
-from mesh.openai_agents import _data, durable
+from mesh.openai_agents import durable
+from mesh.openai_agents._release05 import _data
 from openai_agents_cases import Case, Number, calling, plain, streamed
 from scripted_openai import Answer
 from test_processes import until

@@ -9,8 +9,8 @@ from typing import Any, Callable
 
 import agents
 
-from ._contexts import step_with_context
 from ._places import Place, Stored, handler_place, inside
+from ._release05._contexts import step_with_context
 from ._tools import is_in_handler, passing_control_flow
 
 

@@ -13,7 +13,7 @@ from typing import Any, Awaitable, Callable, ContextManager, Iterator
 
 import mesh
 
-from ._data import Program
+from ._release05._data import Program
 
 Stored = dict[str, Any]  # the result of a step
 

@@ -12,7 +12,7 @@ import agents
 from agents.run import AgentRunner, get_default_agent_runner, set_default_agent_runner
 
 import mesh
-from mesh._task_calls import _own_worker
+from mesh._clients._task_calls import _own_worker
 
 from ._places import Names, Place, Run, digest, handler_place, inside, without_key
 from ._seams import install

@@ -11,10 +11,10 @@ import agents
 
 import mesh
 
-from ._contexts import step_with_context
 from ._outputs import output_in, stored_form
 from ._places import Stored, handler_place, inside, is_in_block
 from ._provider import ModelFailure
+from ._release05._contexts import step_with_context
 
 T = TypeVar("T")
 

@@ -9,10 +9,10 @@ import re
 import urllib.parse
 from typing import Any, Callable
 
-from .._entries import _EntryKind, _signal_entry
-from .._errors import MeshError
-from .._transport import _Answer, _Call
-from .._values import Json, _bytes_of, _field
+from .._core._errors import MeshError
+from .._core._values import Json, _bytes_of, _field
+from .._http._transport import _Answer, _Call
+from .._stored._entries import _EntryKind, _signal_entry
 from ._ledger import _conflict, _Ledger
 from ._record import _check_modelled, _check_name, _duration, _Record, _require, _unmodelled
 from ._scheduler import _Scheduler

@@ -14,17 +14,17 @@ from dataclasses import dataclass
 from typing import Any, Callable, Iterator, Sequence
 
 from .. import Worker
-from .._base_task import _BaseTask
-from .._classes import _UNSET
-from .._entries import _EntryKind, _kind_of, _signal_in, _WaitNote
-from .._errors import _describe, _Left, _log
-from .._handlers import _Handler
-from .._large import _reference_in
-from .._modes import _finish
-from .._old_releases import _Feature
-from .._run import _Run
-from .._stacks import _exceptions_in
-from .._values import Json, _bytes_of
+from .._codec._classes import _UNSET
+from .._core._errors import _describe, _Left, _log
+from .._core._modes import _finish
+from .._core._values import Json, _bytes_of
+from .._http._large import _reference_in
+from .._replay._handlers import _Handler
+from .._replay.calls._base_task import _BaseTask
+from .._replay.history._stacks import _exceptions_in
+from .._replay.host._run import _Run
+from .._stored._entries import _EntryKind, _kind_of, _signal_in, _WaitNote
+from .._stored._old_releases import _Feature
 from ._unread import _PAYLOAD, _Finding, _place_of, _Type, _UnreadValues
 
 _FORMAT = 1

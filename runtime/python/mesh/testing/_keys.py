@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 
-from .._entries import _EntryKind, _kind_of
-from .._kinds import _WINNER_KIND
+from .._codec._kinds import _WINNER_KIND
+from .._stored._entries import _EntryKind, _kind_of
 from ._record import _Record
 
 

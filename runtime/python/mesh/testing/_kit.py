@@ -12,15 +12,15 @@ from datetime import datetime, timezone
 from typing import Any, Callable, Iterable
 
 from .. import AsyncClient, Client, Interceptor, Worker
-from .._errors import _describe
-from .._handlers import _Handler
-from .._interceptors import _Interceptors, _interceptors_of
-from .._modes import _finish
-from .._old_releases import _Compat
-from .._run import _Run
-from .._transport import _Answer, _Call
-from .._values import Json, Seconds, _millis, _seconds
-from .._waiting import _Outcome, _outcome_of
+from .._core._errors import _describe
+from .._core._modes import _finish
+from .._core._values import Json, Seconds, _millis, _seconds
+from .._core._waiting import _Outcome, _outcome_of
+from .._http._interceptors import _Interceptors, _interceptors_of
+from .._http._transport import _Answer, _Call
+from .._replay._handlers import _Handler
+from .._replay.host._run import _Run
+from .._stored._old_releases import _Compat
 from ._door import _Door
 from ._exports import ReplayResult, _replay_export
 from ._ledger import _Ledger

@@ -8,12 +8,12 @@ import json
 import math
 import time
 
-from .._entries import _EntryKind, _kind_of, _step_of_chunk
-from .._errors import _MAX_TEXT, MeshError
-from .._kinds import _WINNER_KIND
-from .._large import _LONGEST_REFERENCE
-from .._values import Json, _bytes_of, _dump
-from .._votes import _VOTE_KIND
+from .._codec._kinds import _WINNER_KIND
+from .._core._errors import _MAX_TEXT, MeshError
+from .._core._values import Json, _bytes_of, _dump
+from .._http._large import _LONGEST_REFERENCE
+from .._replay.calls._votes import _VOTE_KIND
+from .._stored._entries import _EntryKind, _kind_of, _step_of_chunk
 from ._keys import _key_held_for, _Keys
 from ._record import _MONTH, _check_name, _Record, _require, _Stream, _unmodelled
 

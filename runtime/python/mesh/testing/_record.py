@@ -9,10 +9,10 @@ import re
 from datetime import datetime
 from typing import Any, Iterable
 
-from .._entries import _EntryKind, _is_of_call, _kind_of, _signal_entry, _signal_in, _starts_pause, _WaitNote
-from .._errors import MeshError
-from .._headers import _checked_headers
-from .._values import Json, _bytes_of, _field, _millis
+from .._core._errors import MeshError
+from .._core._values import Json, _bytes_of, _field, _millis
+from .._http._headers import _checked_headers
+from .._stored._entries import _EntryKind, _is_of_call, _kind_of, _signal_entry, _signal_in, _starts_pause, _WaitNote
 
 _FIELDS = ("id kind payload payloadBase64 retries backoff timeout notBefore deadline serialKey serialMode serialWait"
            " fairTenant tags taskHeaders traceparent tracestate")

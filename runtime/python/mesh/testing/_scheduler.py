@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from typing import Callable, Container, Iterator
 
-from .._errors import MeshError
-from .._run import _Run
-from .._values import Json
+from .._core._errors import MeshError
+from .._core._values import Json
+from .._replay.host._run import _Run
 from ._ledger import _conflict, _Ledger
 from ._record import _Record, _unmodelled
 from ._replays import _Replays

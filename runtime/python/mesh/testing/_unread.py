@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any, Callable, NamedTuple
 
-from .._entries import _EntryKind, _kind_of, _signal_entry, _signal_in
+from .._stored._entries import _EntryKind, _kind_of, _signal_entry, _signal_in
 
 _PAYLOAD = ""  # in place of the name of an entry
 _FOR_HANDLER = (_EntryKind.STEP, _EntryKind.SIGNAL, _EntryKind.CHILD, _EntryKind.RUN, _EntryKind.AFTER,

@@ -1,0 +1,129 @@
+"""The names and types that a client and a handler share."""
+
+from __future__ import annotations
+
+import re
+from typing import Any, Generic, TypeVar, overload
+
+from .._core._errors import _flat_name
+from .._core._values import Seconds, T, _millis
+from ._losses import _log_once
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+_VALID_NAME = re.compile(r"[A-Za-z0-9._-]{1,100}")
+_BUILT_IN_KINDS = ("echo", "sleep", "sha256", "wordcount", "exec", "agree", "notify")
+
+# The kinds for which this process has a handler; None if that handler has only the name.
+_handled_kinds: dict[str, Kind[Any, Any] | None] = {}
+
+_WINNER_KIND = "mesh.winner"  # built in: waits for the task whose id is its payload, and ends as that task does
+
+
+def _valid_name(name: str) -> str:
+    if not isinstance(name, str) or not _VALID_NAME.fullmatch(name):
+        raise ValueError(f"the name {name!r:.120} is not 1 to 100 letters, digits, '.', '_' or '-'; choose another")
+    return name
+
+
+class Kind(Generic[P, R]):
+    """A kind of tasks: its name, the types of its payloads and results, and its policy.
+
+        ORDER = mesh.Kind("order", Order, Receipt, retries=5)
+
+    The policy is that of the handler's kind, whoever has submitted the task. Cancels are sticky, and a
+    name of a step that is used again becomes NAME.2.
+
+    retries: of a task, and of each step that names none; 0 to 100
+    backoff: the pause before the first retry, and the longest one
+    timeout: for one run of the handler; its waits do not count
+    retention: how long the mesh keeps an ended task; by default the time that other workers have named, or a day
+    strict: whether a value that would not arrive as it was is refused; else it gives a warning
+    concurrency: gives the kind 1 to 10,000 slots of its own in each worker, in place of the shared ones
+    keep_alive: how many waiting runs each worker keeps alive without a slot, 0 to 10,000. Such a run goes on without a
+        replay. Its wait leaves `with` and `finally` only when it is evicted, which may happen at any wait
+    only_state: promises that the handler changes nothing but the state of its key. A worker may then run several tasks
+        of a key in a row and report them together, and may run a task again whose result the mesh has dropped
+    """
+
+    __module__ = _flat_name(__name__)
+
+    @overload
+    def __init__(self, name: str, payload: type[P], result: type[R], *, retries: int = ...,
+                 backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
+                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
+                 keep_alive: int = ..., only_state: bool = ...) -> None: ...
+
+    @overload
+    def __init__(self: Kind[P, None], name: str, payload: type[P], result: None, *, retries: int = ...,
+                 backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
+                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
+                 keep_alive: int = ..., only_state: bool = ...) -> None: ...
+
+    @overload
+    def __init__(self: Kind[Any, Any], name: str, payload: Any = ..., result: Any = ..., *, retries: int = ...,
+                 backoff: tuple[Seconds, Seconds] = ..., timeout: Seconds | None = ...,
+                 retention: Seconds | None = ..., strict: bool = ..., concurrency: int | None = ...,
+                 keep_alive: int = ..., only_state: bool = ...) -> None: ...
+
+    def __init__(self, name: str, payload: Any = Any, result: Any = Any, *, retries: int = 10,
+                 backoff: tuple[Seconds, Seconds] = (0.2, 30), timeout: Seconds | None = None,
+                 retention: Seconds | None = None, strict: bool = False, concurrency: int | None = None,
+                 keep_alive: int = 0, only_state: bool = False) -> None:
+        first, longest = map(_millis, backoff)
+        if not (type(retries) is int and 0 <= retries <= 100 and 0 < first <= longest):
+            raise ValueError(f"kind '{name}' has {retries!r} retries and the back-off {backoff}; choose 0 to 100,"
+                             " and pauses of 1 ms or more with the shorter one first")
+        if timeout is not None and _millis(timeout) == 0:
+            raise ValueError(f"kind '{name}' has the time-out {timeout}; choose 1 ms or more, or None")
+        if retention is not None and not 1_000 <= _millis(retention) <= 3_650 * 86_400_000:
+            raise ValueError(f"kind '{name}' has the retention {retention}; choose 1 second to 3,650 days")
+        if concurrency is not None and not (type(concurrency) is int and 1 <= concurrency <= 10_000):
+            raise ValueError(f"kind '{name}' has the concurrency {concurrency!r}; choose 1 to 10,000, or None")
+        if not (type(keep_alive) is int and 0 <= keep_alive <= 10_000):
+            raise ValueError(f"kind '{name}' keeps {keep_alive!r} runs alive; choose 0 to 10,000")
+        self.name = _valid_name(name)
+        self.payload: Any = payload
+        self.result: Any = result
+        self.retries = retries
+        self.backoff = backoff
+        self.timeout = timeout
+        self.retention = retention
+        self.strict = strict
+        self.concurrency = concurrency
+        self.keep_alive = keep_alive
+        self.only_state = only_state
+        self._policy = f"{retries} {_millis(timeout or 0)} {first} {longest}"
+
+    def __repr__(self) -> str:
+        return f"Kind({self.name!r})"
+
+
+def _warn_of_other_policy(kind: Kind[Any, Any]) -> None:
+    """Warns if a task is submitted with another policy than this process's handler has."""
+    if (handled := _handled_kinds.get(kind.name, kind)) is not kind:
+        handled = handled or Kind(kind.name)
+        if (kind._policy, _millis(kind.retention or 0)) != (handled._policy, _millis(handled.retention or 0)):
+            _log_once(f"a task of kind '{kind.name}' is submitted with another policy than its handler has, and only"
+                      " the handler's counts; give both the same Kind, or give the task its own retries and time-out")
+
+
+class Signal(Generic[T]):
+    """The name of a signal or a request, and the types of its values and of its replies."""
+
+    __module__ = _flat_name(__name__)
+
+    @overload
+    def __init__(self, name: str, value: type[T], *, reply: Any = ...) -> None: ...
+
+    @overload
+    def __init__(self: Signal[Any], name: str, value: Any = ..., *, reply: Any = ...) -> None: ...
+
+    def __init__(self, name: str, value: Any = Any, *, reply: Any = Any) -> None:
+        self.name = _valid_name(name)
+        self.value: Any = value
+        self.reply: Any = reply
+
+    def __repr__(self) -> str:
+        return f"Signal({self.name!r})"

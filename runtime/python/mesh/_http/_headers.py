@@ -1,0 +1,56 @@
+"""The headers of tasks: their bounds, and the requests that carry them."""
+
+from __future__ import annotations
+
+import re
+from typing import Mapping
+
+from .._core._errors import MeshError
+from .._core._values import Json
+from ._routes import _tag_value
+from ._transport import _Call, _Peers
+
+_MAX_HEADERS = 16
+_MAX_HEADER_BYTES = 8192  # of all names and values
+_WITH_HEADERS = "withHeaders"
+
+
+def _checked_headers(headers: object) -> dict[str, str]:
+    """Returns a copy in which the usual types of ids are texts. Raises ValueError."""
+    if not isinstance(headers, Mapping):
+        raise ValueError(f"the headers are {headers!r:.120}; give names with texts")
+    texts = {name: _tag_value(it) for name, it in headers.items()}
+    if len(texts) > _MAX_HEADERS:
+        raise ValueError(f"the task has {len(texts)} headers; give it at most {_MAX_HEADERS}")
+    for name, text in texts.items():
+        if not (isinstance(name, str) and re.fullmatch(r"[A-Za-z0-9._-]{1,100}", name)):
+            raise ValueError(f"a header has the name {name!r:.120}; use 1 to 100 letters, digits, '.', '_' or '-'")
+        if not isinstance(text, str) or re.search(r"[\ud800-\udfff]", text):
+            raise ValueError(f"the header '{name}' has the value {text!r:.120}; give it a text of whole characters")
+    if (size := sum(len(name) + len(it.encode()) for name, it in texts.items())) > _MAX_HEADER_BYTES:
+        raise ValueError(f"the headers have {size} bytes, more than {_MAX_HEADER_BYTES}; put large values into the"
+                         " payload")
+    return texts
+
+
+def _with_checked_headers(task: Json) -> Json:
+    """Raises ValueError."""
+    return {**task, "taskHeaders": _checked_headers(task["taskHeaders"])} if task.get("taskHeaders") else task
+
+
+def _announcing_headers(call: _Call) -> _Call:
+    """Adds the parameter with which a peer refuses headers that it would not store."""
+    return call._replace(path=f"{call.path}{'&' if '?' in call.path else '?'}{_WITH_HEADERS}=true")
+
+
+async def _send_task(client: _Peers, call: _Call, task: Json) -> Json:
+    """Makes a request that carries a task, and returns its JSON."""
+    if not task.get("taskHeaders"):
+        return await client._json(call)
+    try:
+        return await client._json(_announcing_headers(call))
+    except MeshError as error:
+        if error.status == 400 and f"'{_WITH_HEADERS}'" in str(error):  # 0.4 names the parameter only in words
+            raise MeshError("the task has headers, for which all peers need release 0.5; finish the upgrade, or leave"
+                            " the headers out", error.status, error.code) from error
+        raise

@@ -1,0 +1,9 @@
+"""The engine, which replays a handler as docs/histories.md says.
+
+Its rooms are host, history, flow and calls, and each uses only those before it. This folder stands on top of them:
+_Handler puts a run together, _Execution makes its report, and _Batch runs the next tasks of its key.
+
+A run is one coroutine. A plain handler's thread drives it to its end without a loop, and each wait blocks. For an
+async handler, it is a task on the event loop, and each wait suspends. _Run.may_suspend() tells the two apart.
+A wait for an event ends the run, unless _Parking keeps it alive for the task's next claim.
+"""

@@ -1,0 +1,89 @@
+"""Calls a user's function as its signature asks."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+from typing import Any, Callable
+
+from .._codec._hints import _function_in, _hint_of, _signature_of
+from .._codec._kinds import Kind
+from .._core._values import Json
+from .._core._waiting import _Outcome
+from .._http._interceptors import _NO_INTERCEPTORS, _Interceptors
+from .._release05._start_order import _fix_start_order
+from .._stored._old_releases import _Feature
+from ._batches import _BATCH_NOTE, _Batch, _has_result
+from ._execution import _Execution
+from .calls._async_task import AsyncTask
+from .calls._awaiting import _Driver
+from .calls._task import Task
+from .flow._flow import _Flow
+from .flow._tries import _value_of
+from .history._rules import _rules_for
+from .host._kept import _Home
+from .host._run import _Run
+
+
+def _positional(function: Callable[..., Any], follows_wrapped: bool) -> list[inspect.Parameter]:
+    with contextlib.suppress(ValueError):  # some built-in functions have no signature
+        return [it for it in _signature_of(function, follows_wrapped).parameters.values()
+                if it.kind <= it.VAR_POSITIONAL]
+    return []
+
+
+class _Handler:
+    """A plain or async function that takes a task, and perhaps its payload."""
+
+    def __init__(self, function: Callable[..., Any], sticky_cancel: bool | None, kind: Kind[Any, Any] | None,
+                 interceptors: _Interceptors = _NO_INTERCEPTORS) -> None:
+        self.interceptors = interceptors
+        self._function = function
+        inner, parameters = _positional(function, True), _positional(function, False)
+        self.is_async = (inspect.iscoroutinefunction(_function_in(function))
+                         or any("AsyncTask" in str(it.annotation) for it in inner[:1]))
+        if self.is_async:
+            _fix_start_order()
+        # A plain handler without a Kind may have further parameters, which a default or a decorator fills.
+        expects_payload = bool(kind) or self.is_async
+        if expects_payload and any(it.kind is it.VAR_POSITIONAL for it in parameters):
+            parameters = inner
+        needed = [it.name for it in parameters[:2] if it.kind is not it.VAR_POSITIONAL
+                  and (it.default is it.empty or (expects_payload and it.annotation is not it.empty))]
+        self._takes_payload = len(needed) > 1
+        self._payload = kind.payload if kind else Any
+        if self._takes_payload and self._payload is Any:
+            self._payload = _hint_of(function, needed[1])
+        self.rules = _rules_for(kind, sticky_cancel, self.is_async or self._takes_payload)
+
+    async def execute(self, run: _Run, home: _Home | None = None) -> Json | None:
+        """Returns the report of the handler's end; None if none is left. Give each run a context of its own.
+
+        For a plain handler, this never suspends. For an async one, await it on the loop of run.move_to_loop().
+        Without a home, each wait ends the run, nothing is cached, and no other task of the key runs.
+        """
+        flow = _Flow(run, self.rules, self._payload, self.interceptors)
+        call = self._call_async if self.is_async else self._call_plain
+        kind = self.rules.policy
+        batch = _Batch(run, self.execute) if home and kind and kind.only_state and run.has(_Feature.BATCHES) else None
+        end = await _Execution(flow, home).execute(lambda: call(flow))
+        if batch and end and _has_result(end) and (state := flow.key_state.after_result()) is not None:
+            end["steps"] += [_BATCH_NOTE, *await batch.requests_after(end, state)]
+        return end
+
+    def _arguments(self, task: Task | AsyncTask) -> tuple[Any, ...]:
+        return (task, task.payload) if self._takes_payload else (task,)
+
+    async def _call_plain(self, flow: _Flow) -> _Outcome:
+        try:
+            return _Outcome(_value_of(self._function(*self._arguments(Task(flow))), flow.run))
+        except StopIteration as error:
+            return _Outcome(None, error)
+
+    async def _call_async(self, flow: _Flow) -> _Outcome:
+        if not flow.run.may_suspend():
+            raise flow.run.leave_closed_loop()
+        driver = _Driver(flow)
+        task = AsyncTask(flow, driver)
+        await task._load_payload(self._takes_payload)
+        return await driver.call(lambda: self._function(*self._arguments(task)))

@@ -1,0 +1,285 @@
+"""The calls of an async handler."""
+
+from __future__ import annotations
+
+import functools
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Awaitable, Callable, Generator, Generic, Iterable, NoReturn, overload
+from uuid import UUID
+
+from ..._codec._kinds import Kind, P, R, Signal
+from ..._core._background import _running_loop
+from ..._core._errors import _flat_name
+from ..._core._values import Seconds, T
+from ..._core._waiting import _uncut
+from ..._http._large import _reference_in
+from ..._stored._entries import _EntryKind
+from ..flow._flow import _Flow
+from ..flow._pending import Pending
+from ..flow._signals import _Signal
+from ._awaiting import AsyncPending, _Driver
+from ._base_task import _BaseTask
+from ._replies import Request, _PendingRequest
+from ._step_calls import _Later, _StepOptions
+from ._task import Task
+from ._votes import Verdict
+
+if TYPE_CHECKING:
+    from typing_extensions import ParamSpec, TypeVarTuple, Unpack
+
+    _AsyncArguments = ParamSpec("_AsyncArguments")
+    _AsyncPositional = TypeVarTuple("_AsyncPositional")
+
+
+class AsyncRequest(Generic[T]):
+    """A request of Client.ask(), with its `value`."""
+
+    __module__ = _flat_name(__name__)
+
+    def __init__(self, task: AsyncTask, request: Request) -> None:
+        self.value: T = request.value
+        self._task = task
+        self._request = request
+
+    def reply(self, value: Any = None) -> AsyncPending[None]:
+        """Sends the one reply, of at most 256 KiB. Await it outside steps, and before continue_as_new()."""
+        return self._task._later(f"the reply to '{self._request._signal}'", lambda: self._request._send(value))
+
+
+class _Rest:
+    """The sending that a call leaves to its await, if there is any."""
+
+    def __init__(self, flow: _Flow | None = None) -> None:
+        self._flow = flow
+
+    def __await__(self) -> Generator[Any, None, None]:
+        if flow := self._flow:
+            sending = flow.history.unsent.send_ahead()
+            with flow.sparing():
+                yield from (_uncut(sending) if flow.run.may_suspend() else sending).__await__()
+
+
+class AsyncTask(_BaseTask):
+    """A task as its async handler sees it. The calls and the rules are those of Task.
+
+        @worker.handle(TRIP)
+        async def trip(task: mesh.AsyncTask, city: str) -> list[str]:
+            room, seat = await asyncio.gather(task.step("room", book_room, city), task.step("seat", book_seat))
+            await task.signal("approved")
+            return [room, seat]
+
+    The handler's own asyncio tasks may make calls, too, and every run ends their waits in the same order. A time-out
+    of asyncio around a call becomes a timer of the task. The handler's asyncio.gather() over calls alone ends when
+    all have ended.
+    """
+
+    __module__ = _flat_name(__name__)
+
+    def __init__(self, flow: _Flow, driver: _Driver) -> None:
+        super().__init__(flow)
+        self._driver = driver
+        self._plain = Task(flow)
+        flow.wrap_request = functools.partial(AsyncRequest, self)
+
+    async def _load_payload(self, is_needed: bool) -> None:
+        """Downloads a large payload beside the event loop. is_needed: whether the handler takes it as an argument"""
+        run = self._flow.run
+        if _reference_in(run.payload):
+            await run.aside(lambda: self.payload if is_needed else self.raw_payload)
+        elif is_needed and self._read_payload():
+            await self._flow.history.unsent.send_ahead()
+
+    def _begun(self, pending: Pending[Any]) -> AsyncPending[Any]:
+        call: AsyncPending[Any] = AsyncPending(self._driver, f"'{pending._entry()}'", None)
+        call._pending = pending
+        return call
+
+    def _later(self, what: str, get: Callable[[], Awaitable[Any]],
+               start: Callable[[], Pending[Any]] | None = None) -> AsyncPending[Any]:
+        with self._flow.call():
+            call = AsyncPending(self._driver, what, get, start)
+            self._driver.unawaited[call] = None
+            return call
+
+    def progress(self, note: str) -> Awaitable[None]:
+        """Shows a note with the task. Steps may call this, too; plain work does so without await."""
+        if loop := _running_loop():
+            return loop.run_in_executor(None, self._plain.progress, note)
+        self._plain.progress(note)
+        return _Rest()
+
+    def refuse(self, why: str) -> NoReturn:
+        """Fails the task like Task.refuse()."""
+        raise self._driver.refuse(why)
+
+    def emit(self, chunk: str | bytes) -> Awaitable[None]:
+        """Adds a chunk like Task.emit(). The await lasts while too much is unsent; plain work needs none."""
+        self._plain.emit(chunk)
+        return _Rest(self._flow if self._flow.history.unsent.is_half_full() else None)
+
+    def save_checkpoint(self, value: Any) -> Awaitable[None]:
+        """Stores a checkpoint like Task.save_checkpoint(). Async work awaits this; plain work needs no await."""
+        if not _running_loop():
+            self._plain.save_checkpoint(value)
+            return _Rest()
+        self._flow.save_checkpoint(value)
+        return _Rest(self._flow)
+
+    @overload
+    def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], _Later[T]],
+             *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncPending[T]: ...
+
+    @overload
+    def step(self, name: str, work: Callable[_AsyncArguments, _Later[T]], /, *args: _AsyncArguments.args,
+             **keywords: _AsyncArguments.kwargs) -> AsyncPending[T]: ...
+
+    @overload
+    def step(self, name: str, work: Callable[[Unpack[_AsyncPositional]], T],
+             *args: Unpack[_AsyncPositional], **options: Unpack[_StepOptions]) -> AsyncPending[T]: ...
+
+    @overload
+    def step(self, name: str, work: Callable[_AsyncArguments, T], /, *args: _AsyncArguments.args,
+             **keywords: _AsyncArguments.kwargs) -> AsyncPending[T]: ...
+
+    def step(self, name: str, work: Callable[..., Any], *args: Any,  # type: ignore[misc]
+             **options: Any) -> AsyncPending[Any]:
+        """Starts a step, which runs from the handler's next wait on, or at its end. See Task.step().
+
+        Async work runs on the event loop, and is cancelled when the run is lost. Plain work runs on a thread.
+        """
+        return self._begun(self._plain.start(name, work, *args, **options))
+
+    start = step
+
+    def now(self) -> AsyncPending[datetime]:
+        """Returns the time in UTC, as a step."""
+        return self._begun(self._plain._start_now())
+
+    def uuid(self) -> AsyncPending[UUID]:
+        """Returns a random UUID, as a step."""
+        return self._begun(self._plain._start_uuid())
+
+    def random(self) -> AsyncPending[float]:
+        """Returns a random number from 0 up to, but without, 1, as a step."""
+        return self._begun(self._plain._start_random())
+
+    @overload
+    def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> AsyncPending[R]: ...
+
+    @overload
+    def child(self, name: str, kind: str, payload: Any = None, **fields: Any) -> AsyncPending[Any]: ...
+
+    def child(self, name: str, kind: Any, payload: Any = None, **fields: Any) -> AsyncPending[Any]:
+        """Starts the task ID:name, whether it is awaited or not. See Task.child()."""
+        return self._begun(self._plain.child(name, kind, payload, **fields))
+
+    @overload
+    def winner(self, kind: Kind[Any, R], task_id: str) -> AsyncPending[R]: ...
+
+    @overload
+    def winner(self, kind: str, task_id: str) -> AsyncPending[Any]: ...
+
+    def winner(self, kind: Any, task_id: str) -> AsyncPending[Any]:
+        """Waits for the task that has superseded a child. See Task.winner()."""
+        return self._begun(self._plain._start_winner(kind, task_id))
+
+    def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int,
+             within: Seconds) -> AsyncPending[Verdict]:
+        """Starts a vote, which ends when `needed` voters approve, too many reject, or the time is over."""
+        return self._begun(self._plain.start_vote(name, question, voters, needed=needed, within=within))
+
+    start_vote = vote
+
+    def child_id(self, name: str) -> AsyncPending[str]:
+        """Returns the id of a child that was started."""
+        return self._later(f"the id of child '{name}'", lambda: self._flow.child_id(name))
+
+    def sleep(self, span: Seconds) -> AsyncPending[None]:
+        """Waits without a slot, unlike asyncio.sleep(). Sleeps are known by their order."""
+        def start() -> Pending[None]:
+            with self._flow.call() as flow:
+                return flow.start_timer(flow.next_sleep(span), span)
+
+        return self._later("a sleep", lambda: self._flow.sleep(span), start)
+
+    def timer(self, name: str, span: Seconds) -> AsyncPending[None]:
+        """Starts a timer, for example as a time-out in first()."""
+        return self._begun(self._plain.timer(name, span))
+
+    @overload
+    def signal(self, name: Signal[T], timeout: Seconds | None = None) -> AsyncPending[T]: ...
+
+    @overload
+    def signal(self, name: str, timeout: Seconds | None = None) -> AsyncPending[Any]: ...
+
+    def signal(self, name: Any, timeout: Seconds | None = None) -> AsyncPending[Any]:
+        """Waits for the next signal of a name. After a TimeoutError, a late one is left for later."""
+        return self._later(f"the signal {name!r}", lambda: self._plain._take(_Signal, name, timeout),
+                           (lambda: self._plain.next_signal(name)) if timeout is None else None)
+
+    def next_signal(self, name: Signal[Any] | str) -> AsyncPending[Any]:
+        """Returns the next signal of a name. It is taken only by an await, or by coming first."""
+        return self._begun(self._plain.next_signal(name))
+
+    @overload
+    def request(self, name: Signal[T], timeout: Seconds | None = None) -> AsyncPending[AsyncRequest[T]]: ...
+
+    @overload
+    def request(self, name: str, timeout: Seconds | None = None) -> AsyncPending[AsyncRequest[Any]]: ...
+
+    def request(self, name: Any, timeout: Seconds | None = None) -> AsyncPending[AsyncRequest[Any]]:
+        """Waits like signal() for the next request of a name, which the handler then replies to."""
+        return self._later(f"the request {name!r}", lambda: self._plain._take(_PendingRequest, name, timeout),
+                           (lambda: self._plain.next_request(name)) if timeout is None else None)
+
+    def next_request(self, name: Signal[Any] | str) -> AsyncPending[AsyncRequest[Any]]:
+        """Returns the next request of a name, like next_signal()."""
+        return self._begun(self._plain.next_request(name))
+
+    def result_of(self, task_id: str, *, type: Any = Any) -> AsyncPending[Any]:
+        """Returns the result of a task in `after` or `afterAny`, or raises NotCompleted."""
+        return self._later(f"the result of task '{task_id}'", lambda: self._plain._result_of(task_id, type))
+
+    def all(self, pending: Iterable[AsyncPending[T]]) -> AsyncPending[list[T]]:
+        """Waits until all have ended. Returns their results, or raises the first failure listed."""
+        listed = self._listed(pending)
+
+        async def get() -> Any:
+            started = [it._started() for it in listed]
+            if self._driver.is_main() or not started:
+                return (await self._plain._all(started)).get()
+            self._flow.check_own(started)  # a branch has no certain number for its call
+            return (await self._flow.get_all(_EntryKind.ALL.entry(started[0]._entry()), started)).get()
+
+        return self._later("all()", get)
+
+    def first(self, name: str, pending: Iterable[AsyncPending[Any]]) -> AsyncPending[AsyncPending[Any]]:
+        """Waits until one of up to 100 has ended in any way, and returns it. Await that one for its outcome."""
+        listed = self._listed(pending)
+
+        async def get() -> AsyncPending[Any]:
+            started = [it._started() for it in listed]
+            return listed[started.index(await self._plain._first(name, started))]
+
+        return self._later(f"'{_EntryKind.FIRST.prefix}{name}'", get)
+
+    def give_up(self, pending: AsyncPending[Any]) -> None:
+        """Keeps a step from starting or being retried until it is awaited again. See Task.give_up()."""
+        self._plain.give_up(self._listed([pending])[0]._started())
+
+    def _listed(self, pending: Iterable[AsyncPending[T]]) -> list[AsyncPending[T]]:
+        listed = list(pending)
+        for call in listed:
+            if not isinstance(call, AsyncPending):
+                raise self._driver.refuse(f"the handler waits for {call!r:.120}, which is no call of its task;"
+                                          " make it the work of a step")
+            self._driver.unawaited.pop(call, None)
+        return listed
+
+    def continue_as_new(self, payload: Any = None) -> AsyncPending[NoReturn]:
+        """Starts the task afresh under its id. The state and the signals not yet taken stay."""
+        async def leave() -> NoReturn:
+            self._driver.raise_failure_of_branch()
+            raise await self._plain._continue_as_new(payload)
+
+        return self._later("continue_as_new()", leave)

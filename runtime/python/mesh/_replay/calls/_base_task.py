@@ -1,0 +1,167 @@
+"""The calls of a handler that never wait."""
+
+from __future__ import annotations
+
+import inspect
+import re
+import threading
+import typing
+import uuid
+from typing import Any, Iterator
+
+from ..._codec._classes import _UNSET
+from ..._codec._hints import _is_record
+from ..._codec._json_forms import _write_json
+from ..._codec._packing import _Place
+from ..._codec._typed import _is_beyond_json
+from ..._core._background import _running_loop
+from ..._core._blocks import _block
+from ..._core._errors import _text_of
+from ..._core._modes import _finish
+from ..._core._values import _MAX_STATE_BYTES, Json
+from ..._http._routes import _tag_value
+from ..._release05._branches import _holding_cancels
+from ..._stored._entries import _EntryKind
+from ..._stored._old_releases import _Feature
+from ..flow._flow import _Flow
+
+
+def _default_and_hint(default: Any, hint: Any) -> tuple[Any, Any]:
+    if hint is Any and (inspect.isclass(default) or typing.get_origin(default)):
+        return None, default
+    return default, type(default) if hint is Any and _is_beyond_json(type(default)) else hint
+
+
+class _BaseTask:
+    """The part that Task and AsyncTask share."""
+
+    def __init__(self, flow: _Flow) -> None:
+        self._flow = flow
+        claimed = flow.run.claimed
+        cancel = flow.history.entries.get(_EntryKind.CANCEL.entry())
+        self.id: str = cancel.value.decode() if cancel else claimed["id"]
+        self.kind: str = claimed["kind"]
+        self._attempt: int = claimed["attempt"]
+        self.token: int = claimed["token"]  # the fencing token: a later run has a greater one
+        self.key: str | None = claimed.get("serialKey")
+        self.tenant: str | None = claimed.get("fairTenant")
+        self.traceparent: str | None = claimed.get("traceparent")
+        self.tracestate: str | None = claimed.get("tracestate")
+        self.headers: dict[str, str] = dict(claimed.get("taskHeaders", ()))
+        self.tags: dict[str, str] = claimed.get("tags", {})  # at the start of this run, so with those of earlier runs
+        self._raw_payload: bytes | None = None
+        self._payload: Any = _UNSET
+        self._payload_lock = threading.RLock()
+        flow.on_claim.append(self._take_claim)
+
+    def _take_claim(self, claimed: Json) -> None:
+        self._attempt, self.token = claimed["attempt"], claimed["token"]
+
+    @property
+    def raw_payload(self) -> bytes:
+        """The payload's bytes. A large payload is read from the mesh at its first use."""
+        with self._payload_lock:
+            if self._raw_payload is None:
+                self._raw_payload = self._flow.run.download("the payload", self._flow.run.payload)
+            return self._raw_payload
+
+    @raw_payload.setter
+    def raw_payload(self, data: bytes) -> None:
+        self._raw_payload = data
+
+    @property
+    def payload(self) -> Any:
+        """The payload as its type. Without one: as JSON, or else as text, or else as bytes."""
+        with self._payload_lock:
+            if self._payload is _UNSET:
+                if self._read_payload() and not _running_loop():
+                    _finish(self._flow.history.unsent.send_ahead())
+            return self._payload
+
+    @payload.setter
+    def payload(self, payload: Any) -> None:
+        self._payload = payload
+
+    def _read_payload(self) -> bool:
+        """Returns whether that has generated defaults. These must leave now, because a handler may act on them."""
+        values = self._flow.values
+        known = values.choices.defaults_of("its payload")
+        self._payload = values.read("its payload", self.raw_payload, self._flow.payload_type)
+        return values.choices.defaults_of("its payload") != known
+
+    @property
+    def attempt(self) -> int:
+        """The number of this run, from 1. Runs after a wait count, too."""
+        self._flow.knows_attempt = True
+        return self._attempt
+
+    @attempt.setter
+    def attempt(self, attempt: int) -> None:
+        self._attempt = attempt
+
+    @property
+    def is_lost(self) -> bool:
+        """Whether the run was cancelled, has timed out, has lost its lease, or has ended. Long steps may ask."""
+        return self._flow.run.is_lost or self._flow.run.has_returned
+
+    def tag(self, name: str, value: str | int | uuid.UUID) -> None:
+        """Sets one of the task's 16 tags, from the next step or wait on. Later children inherit it."""
+        with self._flow.call() as flow:
+            flow.run.require(_Feature.NOTES, f"the handler sets the tag '{flow.names.checked(name)}'")
+            text = _tag_value(value)
+            if not (isinstance(text, str) and re.fullmatch(r"[^\ud800-\udfff]{1,200}", text)):
+                raise flow.run.refuse(f"the tag '{name}' has the value {value!r:.220}; give it 1 to 200 characters")
+            flow.history.tags[name] = text
+
+    @_block
+    def uncancellable(self) -> Iterator[None]:
+        """Holds Cancelled and a cancel of asyncio back until after the block. Children started in it are detached."""
+        flow = self._flow
+        if flow.unhandled and flow.history.is_replayed():  # other code may succeed, so nothing is compensated
+            raise flow.run.wrong_version(_text_of(flow.unhandled))
+        flow.cancels.shields += 1
+        try:
+            with _holding_cancels():
+                yield
+        finally:
+            flow.cancels.shields -= 1
+
+    def publish(self, state: Any) -> None:
+        """Sets the "state" that readers of the task see from the next step or wait on."""
+        with self._flow.call() as flow:
+            place = _Place("the published state", Any, _MAX_STATE_BYTES, _write_json, only_warns=True,
+                           obstacle="declare its exact type, because readers get only the JSON")
+            flow.history.state = (flow.values.write(state, place) if _is_record(type(state))
+                                  else flow.run.encode(place.name, state, place.write, place.max_bytes))
+
+    def key_state(self, default: Any = None, *, type: Any = Any) -> Any:
+        """Returns a copy of the state of the task's key, or the default if the key has no state.
+
+        default: a type in its place, as in key_state(int), names the type, and the default is None
+        type: by default that of a default which is no plain JSON, such as a dataclass
+        """
+        default, hint = _default_and_hint(default, type)
+        with self._flow.call() as flow:
+            return flow.key_state.read(default, hint)
+
+    def set_key_state(self, state: Any) -> None:
+        """Sets the state of the task's key, of at most 256 KiB; None removes it.
+
+        The mesh stores the state with the result or with continue_as_new(). A failure changes nothing.
+        A cancelled task stores it if its work is done, as docs/keys.md says.
+        Fields of the stored state that its type does not know stay.
+        """
+        with self._flow.call() as flow:
+            flow.key_state.write(state)
+
+    def checkpoint(self, default: Any = None, *, type: Any = Any) -> Any:
+        """Returns the value that the calling step has saved last, in any try, or else the default.
+
+        The arguments are those of key_state().
+        """
+        return self._flow.checkpoints.load(self._flow.own_try().step.name, *_default_and_hint(default, type))
+
+    def version(self, name: str) -> bool:
+        """Returns False for a task that older code has taken beyond this point, and else True."""
+        with self._flow.call() as flow:
+            return flow.version(_EntryKind.VERSION.entry(flow.names.checked(name)))

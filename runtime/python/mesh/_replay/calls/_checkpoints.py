@@ -1,0 +1,72 @@
+"""The checkpoints of long steps."""
+
+from __future__ import annotations
+
+import json
+import threading
+from typing import Any
+
+from ..._codec._additions import _ADDITIONS_STEP, _changes_value, _split_additions
+from ..._codec._packing import _Place
+from ..._codec._tagger import _Undeclared
+from ..._core._errors import PermanentFailure, WrongVersion
+from ..._stored._entries import _EntryKind
+from ..._stored._old_releases import _Feature
+from ..history._history import _History
+from ..history._run_values import _RunValues
+
+
+class _Checkpoints:
+    """The checkpoints of a run's open steps. Thread-safe.
+
+    They share the note CHECKPOINTS, a JSON object that has the stored form of each value as a text.
+    """
+
+    MAX_BYTES = 32 * 1024
+
+    def __init__(self, history: _History, values: _RunValues) -> None:
+        self._history = history
+        self._values = values
+        self._lock = threading.Lock()
+        self._by_step: dict[str, str] | None = None
+
+    def load(self, step: str, default: Any, hint: Any) -> Any:
+        with self._lock:
+            text = self._of_open_steps().get(step)
+        if text is None:
+            return default
+        data = text.encode(errors="surrogateescape")
+        try:
+            return self._values.convert(f"the checkpoint of step '{step}'", data, hint, is_own=True)
+        except ValueError as error:
+            raise WrongVersion(f"step '{step}' cannot use its checkpoint: {error}") from None
+
+    def save(self, step: str, value: Any) -> None:
+        """Adds the request, which the caller then sends. Raises PermanentFailure for a value that cannot be stored."""
+        history = self._history
+        data = self._values.checked(value, _Place(f"the checkpoint of step '{step}'", is_own=True,
+                                                  undeclared=_Undeclared.VALUES, is_known_to_0_4=False))
+        needs_additions = (not isinstance(value, bytes) and _ADDITIONS_STEP not in history
+                           and _changes_value(_split_additions(data)[1]))
+        with self._lock:
+            by_step = {**self._of_open_steps(), step: data.decode(errors="surrogateescape")}
+            note = json.dumps(by_step, ensure_ascii=False, separators=(",", ":")).encode(errors="backslashreplace")
+            if len(note) > self.MAX_BYTES:
+                raise PermanentFailure(f"with that of step '{step}', the checkpoints have {len(note)} bytes, more than"
+                                       f" {self.MAX_BYTES}; save only a position")
+            self._by_step = by_step
+            if history.run.has(_Feature.NOTES):
+                history.unsent.add_result(_EntryKind.CHECKPOINTS.entry(), note, needs_additions=needs_additions)
+            else:
+                self._values.warn(f"peers of 0.3 store no checkpoints, so step '{step}' may begin afresh")
+
+    def _of_open_steps(self) -> dict[str, str]:
+        history = self._history
+        if self._by_step is None:
+            try:
+                stored = dict(json.loads(history.text(_EntryKind.CHECKPOINTS.entry()) or "{}"))
+            except (TypeError, ValueError) as error:
+                raise WrongVersion(f"another library has written the checkpoints: {error}") from None
+            self._by_step = {step: it for step, it in stored.items() if isinstance(it, str)}
+        return {step: it for step, it in self._by_step.items()
+                if step not in history and _EntryKind.FAILED.entry(step) not in history}

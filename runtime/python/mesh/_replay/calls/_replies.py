@@ -1,0 +1,40 @@
+"""Signals whose senders wait for a reply."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..._codec._packing import _Place
+from ..._core._errors import _flat_name
+from ..._core._values import _MAX_VALUE_BYTES
+from ..._stored._entries import _EntryKind
+from ..flow._flow import _Flow
+from ..flow._signals import _Signal
+
+
+class Request:
+    """A request of Client.ask(), with its `value`."""
+
+    __module__ = _flat_name(__name__)
+
+    def __init__(self, flow: _Flow, signal: str, value: Any, reply: Any = Any) -> None:
+        self.value = value
+        self._reply = reply
+        self._flow = flow
+        self._signal = signal
+
+    def reply(self, value: Any = None) -> None:
+        """Sends the one reply, of at most 256 KiB. Call it outside steps, and before continue_as_new()."""
+        self._flow.block(self._send, value)
+
+    async def _send(self, value: Any) -> None:
+        flow, place = self._flow, _Place(f"the reply to '{self._signal}'", self._reply, _MAX_VALUE_BYTES)
+        is_sent = _EntryKind.REPLY.entry(self._signal) in flow.history
+        await flow.reply(self._signal, b"" if is_sent else flow.values.write(value, place))
+
+
+class _PendingRequest(_Signal):
+    _flow: _Flow
+
+    def _read(self, stored: bytes) -> Any:
+        return self._flow.wrap_request(Request(self._flow, self._entry(), super()._read(stored), self._reply))

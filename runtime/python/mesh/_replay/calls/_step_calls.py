@@ -1,0 +1,78 @@
+"""Checks the arguments of a step's call, and gives them their types."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import contextlib
+import contextvars
+import functools
+import inspect
+from typing import Any, Awaitable, Callable, TypedDict, Union
+
+from ..._codec._classes import _UNSET
+from ..._codec._hints import _signature_of
+from ..._core._values import Json, Seconds, T, _seconds
+from ..._http._interceptors import _Around
+from ..._release05._fingerprints import _fingerprint
+from ..._stored._entries import _EntryKind
+from ..._stored._old_releases import _Feature, _LooseAnnotation
+from ..flow._flow import _Flow
+from ..flow._tries import _result_hint, _Step
+
+_Later = Union["concurrent.futures.Future[T]", Awaitable[T]]
+
+
+class _StepOptions(TypedDict, total=False):
+    retries: int | None
+    backoff: tuple[Seconds, Seconds] | None
+    returns: Any
+    timeout: Seconds | None
+    final_failure: bool
+    at_most_once: bool
+
+
+def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[Any, ...], keywords: Json,
+                options: _StepOptions) -> _Step:
+    """Adds a step to the run, or fails the task for good if the step cannot work."""
+    retries, timeout, returns = options.get("retries"), options.get("timeout"), options.get("returns", _UNSET)
+    is_at_most_once = options.get("at_most_once", False)
+    is_final = is_at_most_once or options.get("final_failure", False)
+    if retries is None:
+        retries = 0 if is_final else flow.rules.step_retries
+    backoff = options.get("backoff") or flow.rules.step_backoff
+    first, longest = map(_seconds, backoff)
+    if not callable(work):
+        raise flow.run.refuse(f"step '{name}' has no function; pass it without calling it")
+    if not (0 <= retries <= 1000 and 0 <= first <= longest):
+        raise flow.run.refuse(f"step '{name}' has {retries} retries and the back-off"
+                              f" {backoff}; choose 0 to 1,000, and the shorter pause first")
+    if is_at_most_once and retries:
+        raise flow.run.refuse(f"step '{name}' starts at most once, and has {retries} retries; choose one of the two")
+    if timeout is not None and not _seconds(timeout) > 0:
+        raise flow.run.refuse(f"step '{name}' has the time-out {timeout}; choose more than 0, or None")
+    if keywords:
+        with contextlib.suppress(ValueError):  # some built-in functions have no signature
+            _signature_of(work, False).bind_partial(**keywords)  # finds a misspelt option
+    flow.cancels.check_may_start()
+    hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
+    is_exact = flow.rules.is_strict or is_at_most_once
+    fingerprint = _fingerprint((work, *args, *sorted(keywords.items()))) if flow.wants_fingerprint(is_exact) else None
+    entry = flow.names.unique(_EntryKind.STEP, name, fingerprint, is_exact)
+    step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
+    if returns is _UNSET and not flow.rules.trusts_annotations:
+        step.loose = _LooseAnnotation(entry, work, hint, flow.run.acts_as_0_4)
+    if timeout is not None:
+        step.timeout = _seconds(timeout)
+    if is_final:
+        step.is_final, step.is_at_most_once = is_final, is_at_most_once
+    step.names_no_retries = options.get("retries") == 0 and not flow.run.acts_as_0_4
+    if flow.cancels.shields > 0:
+        step.is_shielded, step.may_end_late = True, flow.run.has(_Feature.LATE_RESULTS)
+    step.context, step.has_async_handler = contextvars.copy_context(), flow.is_handler()
+    if step.has_async_handler and flow.run.HAS_PARALLEL_STEPS:
+        step.may_use_loop, step.is_async = True, inspect.iscoroutinefunction(work)
+    step.guards_variables = bool(flow.interceptors.all)  # without any, a step shares the context, as in release 0.4
+    if flow.interceptors.steps:
+        step.around = functools.partial(_Around, flow.interceptors.steps, flow.task_run, entry)
+    flow.steps.add(step)
+    return step

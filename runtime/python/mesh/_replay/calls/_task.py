@@ -1,0 +1,347 @@
+"""The calls of a handler."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import random
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Iterable, NoReturn, Union, overload
+from uuid import UUID, uuid4
+
+from ..._codec._classes import _UNSET
+from ..._codec._kinds import _WINNER_KIND, Kind, P, R, Signal
+from ..._codec._packing import _Place
+from ..._core._errors import _flat_name, _Left
+from ..._core._values import _MAX_VALUE_BYTES, Seconds, T, _dump, _field
+from ..._core._waiting import _Outcome
+from ..._http._routes import _task_fields
+from ..._http._streams import _MAX_CHUNK_BYTES
+from ..._release05._fingerprints import _fingerprint
+from ..._stored._entries import _EntryKind, _signal_entry
+from ..._stored._old_releases import _Feature
+from ..flow._pending import Pending
+from ..flow._signals import _Signal
+from ..flow._tries import _Step
+from ..flow._turns import _MAX_AWAITED
+from ._base_task import _BaseTask
+from ._replies import Request, _PendingRequest
+from ._step_calls import _Later, _start_step, _StepOptions
+from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
+
+if TYPE_CHECKING:
+    from typing_extensions import ParamSpec, TypeVarTuple, Unpack
+
+    # A type checker knows either the keyword arguments of the work, or the options of its step.
+    _WorkArguments = ParamSpec("_WorkArguments")
+    _Positional = TypeVarTuple("_Positional")
+
+Handler = Callable[["Task"], Any]
+Work = Callable[..., Union["concurrent.futures.Future[T]", Coroutine[Any, Any, T], T]]
+
+
+class Task(_BaseTask):
+    """A task as its handler sees it.
+
+    After a failure or a wait, the handler runs again from its top, perhaps at another worker, and
+    its calls return what they have returned before. So everything with a side effect, a clock or
+    chance belongs in a step. Each step, child and timer needs a name of its own. Only the handler's
+    thread may use these methods, and never inside a step. A wait ends the run with a BaseException,
+    which the handler must let pass. Any step or wait may raise Cancelled.
+    """
+
+    __module__ = _flat_name(__name__)
+
+    def progress(self, note: str) -> None:
+        """Shows a note with the task. Steps may call this, too."""
+        self._flow.run.renew(note)
+
+    def refuse(self, why: str) -> NoReturn:
+        """Ends the run at once, and fails the task for good. No code can catch that. Steps may call this, too."""
+        raise self._flow.run.refuse(why)
+
+    def emit(self, chunk: str | bytes) -> None:
+        """Adds up to 64 KiB to the stream that Client.stream() reads. Blocks while too much is unsent.
+
+        Call it inside a step; if that step runs again, a reset withdraws its text since the last checkpoint.
+        If the handler goes on without the step's result, all of it is withdrawn. Outside steps, each run emits again.
+        """
+        if not isinstance(chunk, (str, bytes)):
+            raise TypeError(f"the chunk is a {type(chunk).__name__}; emit text or bytes")
+        data = chunk.encode() if isinstance(chunk, str) else chunk
+        if len(data) > _MAX_CHUNK_BYTES:
+            raise self._flow.run.refuse(f"a chunk has {len(data)} bytes, more than {_MAX_CHUNK_BYTES}; split it")
+        if data:
+            self._flow.emit(data)
+
+    def save_checkpoint(self, value: Any) -> None:
+        """Stores how far the calling step has come, for checkpoint() in its next try. Returns when a majority has it.
+
+        The checkpoints of a task's open steps may have 32 KiB together.
+        """
+        self._flow.save_checkpoint(value)
+        with self._flow.sparing():
+            self._flow.run.block(self._flow.history.unsent.send_ahead())
+
+    @overload
+    def step(self, name: str, work: Callable[[Unpack[_Positional]], _Later[T]], *args: Unpack[_Positional],
+             **options: Unpack[_StepOptions]) -> T: ...
+
+    @overload
+    def step(self, name: str, work: Callable[_WorkArguments, _Later[T]], /, *args: _WorkArguments.args,
+             **keywords: _WorkArguments.kwargs) -> T: ...
+
+    @overload
+    def step(self, name: str, work: Callable[[Unpack[_Positional]], T], *args: Unpack[_Positional],
+             **options: Unpack[_StepOptions]) -> T: ...
+
+    @overload
+    def step(self, name: str, work: Callable[_WorkArguments, T], /, *args: _WorkArguments.args,
+             **keywords: _WorkArguments.kwargs) -> T: ...
+
+    def step(self, name: str, work: Callable[..., Any], *args: Any, retries: int | None = None,  # type: ignore[misc]
+             backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET, timeout: Seconds | None = None,
+             final_failure: bool = False, at_most_once: bool = False, **keywords: Any) -> Any:
+        """Returns a copy of work(*args, **keywords). A step that has finished does not run again.
+
+        work: may return a concurrent.futures.Future or a coroutine, which the step waits for
+        retries: how often the work is repeated after a failure, without using the task's retries;
+            by default those of a Kind, or else none
+        backoff: the pause before the first retry, and the longest one; each retry doubles it. RetryAfter overrides it
+        returns: the type of the result; by default the work's annotation, or else plain JSON
+        timeout: for each try, which then fails with TimeoutError. Async work is cancelled; a thread goes on
+        final_failure: whether no retry of the task runs the failed step again; it has no retries by default
+        at_most_once: whether the work never starts twice; after a crash, the step fails with OutcomeUnknown
+        """
+        with self._flow.call() as flow:
+            step = _start_step(flow, name, work, args, keywords, _StepOptions(
+                retries=retries, backoff=backoff, returns=returns, timeout=timeout, final_failure=final_failure,
+                at_most_once=at_most_once))
+        step.context = None
+        return step.get()
+
+    @overload
+    def start(self, name: str, work: Callable[[Unpack[_Positional]], _Later[T]], *args: Unpack[_Positional],
+              **options: Unpack[_StepOptions]) -> Pending[T]: ...
+
+    @overload
+    def start(self, name: str, work: Callable[_WorkArguments, _Later[T]], /, *args: _WorkArguments.args,
+              **keywords: _WorkArguments.kwargs) -> Pending[T]: ...
+
+    @overload
+    def start(self, name: str, work: Callable[[Unpack[_Positional]], T], *args: Unpack[_Positional],
+              **options: Unpack[_StepOptions]) -> Pending[T]: ...
+
+    @overload
+    def start(self, name: str, work: Callable[_WorkArguments, T], /, *args: _WorkArguments.args,
+              **keywords: _WorkArguments.kwargs) -> Pending[T]: ...
+
+    def start(self, name: str, work: Callable[..., Any], *args: Any, retries: int | None = None,  # type: ignore[misc]
+              backoff: tuple[Seconds, Seconds] | None = None, returns: Any = _UNSET, timeout: Seconds | None = None,
+              final_failure: bool = False, at_most_once: bool = False, **keywords: Any) -> Pending[Any]:
+        """Starts a step, which runs beside others from the handler's next wait on."""
+        with self._flow.call() as flow:
+            return _start_step(flow, name, work, args, keywords, _StepOptions(
+                retries=retries, backoff=backoff, returns=returns, timeout=timeout, final_failure=final_failure,
+                at_most_once=at_most_once))
+
+    def now(self) -> datetime:
+        """Returns the time in UTC, as a step. Such steps are known by their order, like those of uuid and random."""
+        return self._start_now().get()
+
+    def uuid(self) -> UUID:
+        """Returns a random UUID, as a step."""
+        return self._start_uuid().get()
+
+    def random(self) -> float:
+        """Returns a random number from 0 up to, but without, 1, as a step."""
+        return self._start_random().get()
+
+    def _start_now(self) -> Pending[datetime]:
+        return self._start_own("mesh.now", self._flow.run.now, datetime)
+
+    def _start_uuid(self) -> Pending[UUID]:
+        return self._start_own("mesh.uuid", uuid4, UUID)
+
+    def _start_random(self) -> Pending[float]:
+        return self._start_own("mesh.random", random.SystemRandom().random, float)
+
+    def _start_own(self, series: str, work: Callable[[], T], hint: type[T]) -> Pending[T]:
+        with self._flow.call() as flow:
+            step = _start_step(flow, flow.names.next_step(series), work, (), {}, _StepOptions(returns=hint))
+        step.around = None
+        return step
+
+    @overload
+    def child(self, name: str, kind: Kind[P, R], payload: P = ..., **fields: Any) -> Pending[R]: ...
+
+    @overload
+    def child(self, name: str, kind: str, payload: Any = None, **fields: Any) -> Pending[Any]: ...
+
+    def child(self, name: str, kind: Kind[Any, Any] | str, payload: Any = None, *, detached: bool = False,
+              **fields: Any) -> Pending[Any]:
+        """Starts the task ID:name, which is cancelled with this one unless it is detached.
+
+        The fields are those of Client.submit(). get() raises NotCompleted if there is no result.
+        For a child with a key, ID:name is a proxy that ends as the real task does.
+        """
+        with self._flow.call() as flow:
+            arguments, is_exact = (getattr(kind, "name", kind), payload), flow.rules.is_strict
+            fingerprint = _fingerprint(arguments, is_copied=True) if flow.wants_fingerprint(is_exact) else None
+            entry = flow.names.unique(_EntryKind.CHILD, name, fingerprint, is_exact)
+            place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any))
+            is_started = _EntryKind.START.entry(entry) in flow.history
+            data = b"" if is_started else flow.values.write(payload, place, getattr(kind, "strict", False))
+            try:
+                fields = _task_fields(kind, fields)
+            except (TypeError, ValueError) as error:
+                raise flow.run.refuse(f"child '{name}' is invalid: {error}") from None
+            flow.run.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)
+            kind, hint = (kind.name, kind.result) if isinstance(kind, Kind) else (kind, Any)
+            flow.start_child(entry, {**fields, "kind": kind}, detached, data)
+            return Pending(flow, entry, hint)
+
+    @overload
+    def winner(self, kind: Kind[Any, R], task_id: str) -> R: ...
+
+    @overload
+    def winner(self, kind: str, task_id: str) -> Any: ...
+
+    def winner(self, kind: Kind[Any, Any] | str, task_id: str) -> Any:
+        """Waits without a slot for the task that has superseded a child, or for the one that runs in the end.
+
+        Returns the result of that task, or fails as it does. task_id: the superseded_by of the child's NotCompleted
+        """
+        return self._start_winner(kind, task_id).get()
+
+    def _start_winner(self, kind: Kind[Any, Any] | str, task_id: str) -> Pending[Any]:
+        self._flow.check_call()
+        run = self._flow.run
+        if not isinstance(task_id, str) or not task_id:
+            raise run.refuse(f"the winner {task_id!r:.120} is no id of a task; pass the exception's superseded_by")
+        if not run.has(_Feature.WINNERS):
+            raise run.refuse(f"the handler waits for the winner '{task_id}', for which all peers need release 0.5;"
+                             " finish the upgrade, and retry this task")
+        name = _WINNER_KIND if self._flow.rules.numbers_repeated_names else self._flow.names.next_step(_WINNER_KIND)
+        return Pending(self._flow, self.child(name, _WINNER_KIND, task_id)._entry(), getattr(kind, "result", Any))
+
+    def vote(self, name: str, question: str, voters: Iterable[str], *, needed: int, within: Seconds) -> Verdict:
+        """Waits without a slot until `needed` voters approve, too many reject, or the time is over."""
+        return self.start_vote(name, question, voters, needed=needed, within=within).get()
+
+    def start_vote(self, name: str, question: str, voters: Iterable[str], *, needed: int,
+                   within: Seconds) -> Pending[Verdict]:
+        """Starts a vote as the child ID:name, which publishes the id of its decision as {"decision": ID}."""
+        run = self._flow.run
+        run.require(_Feature.NOTES, f"the handler asks for the vote '{name}'")
+        try:
+            payload = _vote_payload(question, voters, needed, within)
+        except (TypeError, ValueError) as error:
+            raise run.refuse(f"vote '{name}' is invalid: {error}") from None
+        return _PendingVote(self._flow, self.child(name, _VOTE_KIND, payload)._entry())
+
+    def child_id(self, name: str) -> str:
+        """Returns the id of a child that was started. It is ID:name, unless another task has that id."""
+        return self._flow.block(self._flow.child_id, name)
+
+    def sleep(self, span: Seconds) -> None:
+        """Waits without a thread or a slot. Sleeps are known by their order."""
+        self._flow.block(self._flow.sleep, span)
+
+    def timer(self, name: str, span: Seconds) -> Pending[None]:
+        """Starts a timer, for example as a time-out in first()."""
+        with self._flow.call() as flow:
+            flow.names.pauses += 1
+            return flow.start_timer(flow.names.unique(_EntryKind.TIMER, name), span)
+
+    @overload
+    def signal(self, name: Signal[T], timeout: Seconds | None = None) -> T: ...
+
+    @overload
+    def signal(self, name: str, timeout: Seconds | None = None) -> Any: ...
+
+    def signal(self, name: Signal[Any] | str, timeout: Seconds | None = None) -> Any:
+        """Waits for the next signal of a name. After a TimeoutError, a late one is left for later."""
+        return self._flow.block(self._take, _Signal, name, timeout)
+
+    def _next(self, kind: type[_Signal], name: Signal[Any] | str) -> _Signal:
+        flow = self._flow
+        flow.names.pauses += 1
+        if isinstance(name, Signal):
+            return kind(flow, flow.signals, name.name, name.value, name.reply)
+        return kind(flow, flow.signals, flow.names.checked(name))
+
+    async def _take(self, kind: type[_Signal], name: Signal[Any] | str, timeout: Seconds | None) -> Any:
+        flow, pending = self._flow, self._next(kind, name)
+        if timeout is not None and not await flow.comes_in_time(pending, timeout):
+            raise TimeoutError(f"the signal '{pending._name}' has not come in time")
+        return (await flow.get(pending)).get()
+
+    def next_signal(self, name: Signal[Any] | str) -> Pending[Any]:
+        """Returns the next signal of a name. It is taken only by get(), or by coming first."""
+        with self._flow.call():
+            return self._next(_Signal, name)
+
+    def request(self, name: Signal[Any] | str, timeout: Seconds | None = None) -> Request:
+        """Waits like signal() for the next request of a name, which the handler then replies to."""
+        request: Request = self._flow.block(self._take, _PendingRequest, name, timeout)
+        return request
+
+    def next_request(self, name: Signal[Any] | str) -> Pending[Request]:
+        """Returns the next request of a name, like next_signal()."""
+        with self._flow.call():
+            return self._next(_PendingRequest, name)
+
+    def result_of(self, task_id: str, *, type: Any = Any) -> Any:
+        """Returns the result of a task in `after` or `afterAny`, or raises NotCompleted."""
+        return self._flow.block(self._result_of, task_id, type)
+
+    async def _result_of(self, task_id: str, hint: Any) -> Any:
+        flow, entry = self._flow, _EntryKind.AFTER.entry(task_id)
+        if entry not in flow.history and _EntryKind.ENDED.entry(entry) not in flow.history:
+            raise flow.run.refuse(f"the handler asks for the result of task '{task_id}', which"
+                                  " its task has not waited for; name it in 'after'")
+        flow.history.meet(entry)
+        return (await flow.get(Pending(flow, entry, hint))).get()
+
+    def all(self, pending: Iterable[Pending[T]]) -> list[T]:
+        """Waits until all have ended. Returns their results, or raises the first failure listed."""
+        results: list[T] = self._flow.block(self._all, list(pending)).get()  # a generator may start the steps only now
+        return results
+
+    async def _all(self, listed: list[Pending[Any]]) -> _Outcome:
+        self._flow.check_own(listed)
+        return await self._flow.get_all(self._flow.names.next(_EntryKind.ALL), listed)
+
+    def first(self, name: str, pending: Iterable[Pending[Any]]) -> Pending[Any]:
+        """Waits until one of up to 100 has ended in any way, and returns it. The others go on."""
+        return self._flow.block(self._first, name, list(pending))
+
+    async def _first(self, name: str, listed: list[Pending[Any]]) -> Pending[Any]:
+        flow = self._flow
+        flow.check_own(listed)
+        if not 1 <= len(listed) <= _MAX_AWAITED:
+            raise flow.run.refuse(f"'{name}' waits for the first of {len(listed)}; give it 1 to {_MAX_AWAITED}")
+        return await flow.first(flow.names.unique(_EntryKind.FIRST, name), listed)
+
+    def give_up(self, pending: Pending[Any]) -> None:
+        """Keeps a step, such as a loser of first(), from starting or being retried until it is awaited again.
+
+        A try that works now goes on. The task does not wait for it.
+        """
+        with self._flow.call([pending]) as flow:
+            if not isinstance(pending, _Step):
+                raise flow.run.refuse(f"the handler gives up '{pending._entry()}', which is no step;"
+                                      " give up only what start() has returned")
+            flow.steps.give_up(pending)
+
+    def continue_as_new(self, payload: Any = None) -> NoReturn:
+        """Starts the task afresh under its id. The state and the signals not yet taken stay."""
+        raise self._flow.block(self._continue_as_new, payload)
+
+    async def _continue_as_new(self, payload: Any) -> _Left:
+        flow = self._flow
+        data = flow.values.write(payload, _Place("the new payload", flow.payload_type))
+        await flow.prepare_continuation()
+        data = await flow.host.perform(flow.run.upload_aside("the new payload", data))
+        taken = [_signal_entry(*it) for it in flow.signals.taken.items()]
+        return flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": taken}})

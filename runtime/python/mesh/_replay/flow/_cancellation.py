@@ -1,0 +1,103 @@
+"""Delivers a cancel to a handler."""
+
+from __future__ import annotations
+
+import contextvars
+from typing import Any
+
+from ..._core._errors import Cancelled
+from ..._stored._entries import _EntryKind
+from ..history._history import _History
+from ._pending import Pending
+from ._signals import _Signal
+from ._steps import _Steps
+from ._tries import _Failure
+
+_shields: contextvars.ContextVar[int] = contextvars.ContextVar("mesh_shields", default=0)
+
+
+class _Cancellation:
+    """Decides which calls of a clean-up raise Cancelled.
+
+    The first new call outside uncancellable() does. If the cancel is sticky, so does each later one.
+    The history keeps both decisions.
+    """
+
+    MESSAGE = "the task was cancelled, or has expired"
+    MAX_REPEATS = 100_000  # a handler that catches so many cancels in one run does so in a loop without end
+
+    def __init__(self, history: _History, steps: _Steps, wants_sticky: bool) -> None:
+        self.known: set[Pending[Any]] = set()  # the outcomes that the handler has got
+        self._history = history
+        self._steps = steps
+        self._wants_sticky = wants_sticky
+        self.is_seen = False
+        self.has_started_since = False  # whether the handler has started anything after the cancel
+        self._repeats = 0
+
+    @property
+    def shields(self) -> int:
+        """The depth of the blocks that a cancel must not skip. Each branch of an async handler has its own."""
+        return _shields.get()
+
+    @shields.setter
+    def shields(self, depth: int) -> None:
+        if depth != _shields.get():
+            _shields.set(depth)
+
+    def is_pending(self) -> bool:
+        return not self.is_seen and self._history.is_cleanup
+
+    def is_due(self) -> bool:
+        return self._history.is_cleanup and not self.is_seen and self.shields == 0
+
+    def is_sticking(self) -> bool:
+        return self.is_seen and _EntryKind.STICKY_CANCEL.entry() in self._history
+
+    def deliver(self, call: str) -> None:
+        """Raises the cancel from a new call, if it is due."""
+        if self.is_due():
+            self._history.store(_EntryKind.CANCELLED.entry(), call.encode())
+            if self._wants_sticky:
+                self._history.store(_EntryKind.STICKY_CANCEL.entry())
+            raise self.cancel()
+
+    def replay(self, call: str) -> None:
+        """Raises the cancel if an earlier run has got it from this call."""
+        if self.is_due() and self._history.text(_EntryKind.CANCELLED.entry()) == call:
+            self._history.meet_call(_EntryKind.CANCELLED.entry())
+            self._history.meet_call(_EntryKind.STICKY_CANCEL.entry())
+            raise self.cancel()
+
+    def cancel(self) -> Cancelled:
+        """Ends the steps that were started before the cancel, and returns the exception."""
+        self.is_seen = True
+        cancelled = Cancelled(self.MESSAGE)
+        for step in self._steps.all:
+            if not (step.is_shielded or step in self._steps.running or self._steps.is_settled(step)):
+                self._steps.give_up(step)
+                step.failure = _Failure(self._history.position(_EntryKind.CANCEL.entry()), cancelled, b"")
+        return cancelled
+
+    def check_may_start(self) -> None:
+        if not self.is_seen:
+            return
+        if self.shields == 0 and self.is_sticking():
+            self._repeats += 1
+            if self._repeats > self.MAX_REPEATS:
+                raise self._steps.run.refuse(f"the handler has caught its cancel {self.MAX_REPEATS} times, and goes on;"
+                                             " let Cancelled leave the loop")
+            raise Cancelled(self.MESSAGE)
+        self.has_started_since = True
+
+    def may_await(self, pending: Pending[Any]) -> bool:
+        """Lets a sticky clean-up ask only for outcomes from before the cancel, such as a booking."""
+        position = self._history.position
+        entry, cancel = pending._entry(), position(_EntryKind.CANCEL.entry())
+        outcomes = (entry, _EntryKind.FAILED.entry(entry), _EntryKind.ENDED.entry(entry))
+        return pending in self.known or (
+            not isinstance(pending, _Signal) and any(0 <= position(it) < cancel for it in outcomes))
+
+    def check_may_await(self, pending: Pending[Any]) -> None:
+        if self.is_seen and self.is_sticking() and not self.may_await(pending):
+            self.check_may_start()

@@ -1,0 +1,84 @@
+"""The failures that a handler has got."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import Any
+
+from ..._core._errors import Cancelled, NotCompleted, _log
+from ..._stored._entries import _EntryKind, _kind_of
+from ..._stored._failures import _thaw
+from ..history._history import _History
+from ..history._rules import _HandlerRules
+from ..history._run_values import _RunValues
+from ..host._run import _Run
+from ._pending import Pending
+from ._steps import _Steps
+from ._tries import _Failure, _Step
+
+
+class _CaughtFailures:
+    """Hands out the failures of steps and other tasks, and stores those that the handler goes on from."""
+
+    def __init__(self, run: _Run, history: _History, steps: _Steps, rules: _HandlerRules, values: _RunValues) -> None:
+        self.stored: dict[str, Exception] = {}  # the failures that every later run gets, too
+        self._run = run
+        self._history = history
+        self._steps = steps
+        self._rules = rules
+        self._values = values
+        self._caught: dict[str, _Failure] = {}  # stored as soon as the handler goes on
+        self._has_warned_of_unkept = False
+
+    def store(self) -> None:
+        for name, failure in self._caught.items():
+            self._history.store(_EntryKind.FAILED.entry(name), failure.frozen)
+            self.stored[name] = failure.error
+        self._caught.clear()
+
+    def is_of_child(self, error: BaseException) -> bool:
+        """Returns whether an exception is the failure of a child that the handler has not gone on from."""
+        return any(it.error is error and _kind_of(name) is _EntryKind.CHILD for name, it in self._caught.items())
+
+    def catch(self, pending: Pending[Any]) -> Exception | None:
+        """Returns the failure of an outcome, and notes that the handler sees it."""
+        history, name = self._history, pending._entry()
+        if isinstance(pending, _Step):
+            pending.is_seen = True
+        if stored := history.entries.get(_EntryKind.FAILED.entry(name)):
+            if name not in self.stored:
+                self.stored[name] = self._steps.thaw(name, stored.value)
+            return self.stored[name]
+        if name in history:
+            return None
+        if _EntryKind.UNKEPT.entry(name) in history:
+            self._refuse_or_warn(history.text(_EntryKind.ENDED.entry(name)))
+        if isinstance(pending, _Step) and pending.failure:
+            if isinstance(pending.failure.error, Cancelled):
+                return pending.failure.error
+            self._caught[name] = pending.failure
+        elif name not in self._caught:
+            ended = NotCompleted(history.text(_EntryKind.ENDED.entry(name)))
+            if winner := history.text(_EntryKind.WINNER.entry(name)):
+                ended.superseded_by = winner
+            frozen = self._cause_of(name) or self._values.freeze(ended, f"the failure of '{name}'")
+            self._caught[name] = _Failure(history.position(_EntryKind.ENDED.entry(name)), _thaw(frozen), frozen)
+        return self._caught[name].error
+
+    def _refuse_or_warn(self, reason: str) -> None:
+        """Deals with a result that the mesh could not keep."""
+        if self._rules.fails_on_unkept_result:
+            raise self._run.refuse(reason)
+        if not self._has_warned_of_unkept:
+            self._has_warned_of_unkept = True
+            _log.warning("task '%s' gets a failure for a task that has completed: %s. To fail the task instead,"
+                         " use a Kind or sticky_cancel=True", self._run.id, reason)
+
+    def _cause_of(self, child: str) -> bytes | None:
+        """Returns the exception of a child of a typed kind, if the handler gets it and knows its class."""
+        cause = self._history.entries.get(_EntryKind.CAUSE.entry(child))
+        ended_at = self._history.position(_EntryKind.ENDED.entry(child))
+        if self._rules.gets_exceptions_of_children and cause and cause.position == ended_at - 1:
+            with contextlib.suppress(Exception):
+                return self._values.freeze(_thaw(cause.value), f"the failure of '{child}'")
+        return None

@@ -1,0 +1,61 @@
+"""The outcomes that a handler can wait for."""
+
+from __future__ import annotations
+
+from typing import Any, Callable, Coroutine, Generic, Protocol
+
+from ..._core._errors import WrongVersion, _flat_name
+from ..._core._values import T
+from ..._core._waiting import _Outcome
+from ..history._run_values import _RunValues
+from ..host._run import _Run
+
+
+class _Waits(Protocol):
+    """A _Flow, as its Pendings see it."""
+
+    run: _Run
+    values: _RunValues
+    unhandled: WrongVersion | None
+
+    def block(self, call: Callable[..., Coroutine[Any, Any, T]], *args: Any) -> T: ...
+
+    async def get(self, pending: Pending[Any]) -> _Outcome: ...
+
+
+class Pending(Generic[T]):
+    """The outcome of a step, a child, a timer or a signal, which may not be there yet."""
+
+    __module__ = _flat_name(__name__)
+
+    def __init__(self, flow: _Waits, entry: str, hint: Any = Any) -> None:
+        self._hint = hint
+        self._flow = flow
+        self._name = entry
+        flow.run.note_type(self._first_entry(), hint, self._convert)
+
+    def get(self) -> T:
+        """Waits for the outcome, and returns the result or raises the failure."""
+        result: T = self._flow.block(self._flow.get, self).get()
+        return result
+
+    def _entry(self) -> str:
+        return self._name
+
+    def _first_entry(self) -> str:
+        return self._name
+
+    def _take(self) -> None:
+        """Notes that the handler uses this outcome."""
+
+    def _read(self, stored: bytes) -> Any:
+        """Returns what the handler gets for the value of the entry."""
+        self._flow.run.note_read(self._entry())
+        return self._convert(self._flow.run.download(f"the value of '{self._entry()}'", stored))
+
+    def _convert(self, data: bytes) -> Any:
+        return self._flow.values.read(f"'{self._entry()}'", data, self._hint)
+
+
+def _entries_of(awaited: list[Pending[Any]]) -> list[str]:
+    return [it._entry() for it in awaited]

@@ -1,0 +1,308 @@
+"""Runs and retries steps."""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import functools
+import itertools
+import json
+import queue
+import threading
+from typing import Any, Callable
+
+from ..._codec._additions import _ADDITIONS_STEP, _changes_value, _split_additions
+from ..._core._errors import Cancelled, PermanentFailure, RetryAfter, WrongVersion, _describe
+from ..._core._modes import _finish
+from ..._core._values import _millis
+from ..._core._waiting import _outcome_of
+from ..._http._transport import OutcomeUnknown
+from ..._stored._entries import _EntryKind
+from ..._stored._failures import _thaw
+from ..history._history import _Entry, _History
+from ..history._stacks import _copy_tracebacks, _Stacks
+from ..host._run import _Run
+from ._tries import _current_try, _Failure, _GivenUp, _Step, _Try
+
+
+class _Steps:
+    """Runs and retries the steps of one run. Other threads only do work, and hand in its results."""
+
+    MAX_PARALLEL = 32
+
+    def __init__(self, run: _Run, history: _History) -> None:
+        self.run = run
+        self.history = history
+        self.stacks = _Stacks(history)
+        self.all: list[_Step] = []
+        self.running: dict[_Step, None] = {}
+        self.paused: dict[_Step, None] = {}  # until the timer of a retry is over
+        self.on_end: Callable[[], None] | None = None  # is called on any thread when a try has ended
+        self._on_loop: dict[_Step, asyncio.Task[None]] = {}
+        self._begun: set[_Step] = set()  # the running steps whose end is sure to come
+        self._abandoned: set[_Step] = set()  # whose work on the loop is cancelled
+        self._ending = threading.Lock()  # gives results the same order here and in the mesh
+        self._queued: dict[_Step, None] = {}
+        self._failed: list[_Step] = []  # whose failure is in no entry
+        self._done: queue.SimpleQueue[tuple[_Step, bytes | BaseException]] = queue.SimpleQueue()
+
+    def add(self, step: _Step) -> None:
+        history = self.history
+        self.all.append(step)
+        if not history.first_fresh:  # no earlier run has left anything to meet
+            self._queued[step] = None
+            return
+        history.meet(step.name)
+        while (start := _EntryKind.START.entry(step.retry_timer(1))) in history:
+            step.retried += 1
+            step.forgiven += history.position(start) < history.position(_EntryKind.RETRIED.entry())
+            history.meet(step.retry_timer())
+        while step.unseen_entry(1) in history:
+            step.unseen += 1
+            history.meet(step.unseen_entry())
+        self._restore(step)
+
+    def _restore(self, step: _Step) -> None:
+        """Gives a step the failure that the history has for it, or else lets it wait for its start."""
+        if step.unseen and (unseen := self._unseen_failure(step)):
+            error, position = self.thaw(step.name, unseen.value), unseen.position
+            if step.is_at_most_once and isinstance(error, OutcomeUnknown):  # that entry dates from the step's start
+                position = max(position, self.history.first_fresh)
+            step.failure = _Failure(position, error, unseen.value)
+        self._enqueue(step)
+
+    def thaw(self, name: str, frozen: bytes) -> Exception:
+        try:
+            return _thaw(frozen)
+        except Exception as error:
+            raise self.run.wrong_version(
+                f"an earlier run has got a {json.loads(frozen).get('type')} from '{name}', which this"
+                f" code cannot create again ({_describe(error):.300}); keep that class, import its module"
+                " at the start, and retry this task") from None
+
+    def working(self) -> list[str]:
+        return [it.name for it in self.running]
+
+    def begun(self) -> list[str]:
+        """Leaves out the steps that a failed report has kept from beginning, as their calls may follow a lost child."""
+        return [it.name for it in self.running if it in self._begun]
+
+    def is_settled(self, step: _Step) -> bool:
+        return step.name in self.history or _EntryKind.FAILED.entry(step.name) in self.history
+
+    def _unseen_failure(self, step: _Step) -> _Entry | None:
+        entry = self.history.entries.get(step.unseen_entry())
+        forgiven_up_to = -1 if step.is_at_most_once else self.history.position(_EntryKind.RETRIED.entry())
+        holds = entry and entry.value and entry.position > forgiven_up_to
+        return entry if holds and not self.is_settled(step) else None
+
+    def _store_unseen(self, step: _Step, frozen: bytes) -> None:
+        step.unseen += 1
+        self.history.store(step.unseen_entry(), frozen)
+
+    def store_unseen_failures(self) -> None:
+        """Stores the failures that the handler has not got, so that no wait lets their steps run again."""
+        for step in self._failed:
+            if not step.is_seen and step.failure and not isinstance(step.failure.error, Cancelled):
+                self._store_unseen(step, step.failure.frozen)
+        self._failed.clear()
+
+    def drop_unseen_failures(self, stays: Callable[[Exception], bool]) -> None:
+        """Lets the next attempt run each step again whose failure the handler has not acted on.
+
+        stays: says which permanent failures hold until a manual retry
+        """
+        for step in self.all:
+            failure, kept = step.failure, b""
+            if failure and step.has_permanent_failure() and not self.is_settled(step):
+                kept = failure.frozen if stays(failure.error) else b""
+            if not step.is_at_most_once and bool(kept) != bool(self._unseen_failure(step)):
+                self._store_unseen(step, kept)
+
+    def keep_final_failures(self) -> None:
+        for step in self.all:
+            if step.failure and step.has_permanent_failure() and not (
+                    self.is_settled(step) or self._unseen_failure(step)):
+                self._store_unseen(step, step.failure.frozen)
+
+    def want(self, step: _Step) -> None:
+        step.is_wanted, step.is_given_up = True, False
+        if step not in self._queued:
+            self._enqueue(step)
+
+    def _enqueue(self, step: _Step) -> None:
+        if not (step.is_given_up or step in self.running or step in self.paused or step.failure
+                or self.is_settled(step)):
+            is_due = step.retried == 0 or step.retry_timer() in self.history
+            (self._queued if is_due else self.paused)[step] = None
+
+    def give_up(self, step: _Step) -> None:
+        """Keeps a step from starting, and from being retried."""
+        step.is_wanted, step.is_given_up = False, True
+        self._queued.pop(step, None)
+        self.paused.pop(step, None)
+
+    def abandon(self, step: _Step) -> None:
+        """Gives a step up, and cancels its work on the event loop."""
+        self.give_up(step)
+        if step in self._on_loop and self._on_loop[step].cancel():
+            self._abandoned.add(step)
+
+    def is_idle(self) -> bool:
+        return not (self.running or self._queued)
+
+    def has_ends(self) -> bool:
+        return not self._done.empty()
+
+    def take_due(self, may_start: Callable[[_Step], bool]) -> list[_Step]:
+        for step in [it for it in self.paused if it.retry_timer() in self.history] if self.paused else ():
+            del self.paused[step]
+            self._enqueue(step)
+        due = list(itertools.islice(filter(may_start, self._queued), self.MAX_PARALLEL - len(self.running)))
+        for step in due:
+            del self._queued[step]
+            self.running[step] = None
+            if step.is_at_most_once:  # a later run finds this, unless the real outcome follows
+                unknown = OutcomeUnknown(f"step '{step.name}' has begun, but its outcome is unknown; check whether it"
+                                         " has had its effect")
+                self._store_unseen(step, step._flow.values.freeze(unknown, f"the failure of step '{step.name}'"))
+        return due
+
+    def start(self, due: list[_Step], is_all_awaited: bool) -> None:
+        """Starts steps, once the mesh has all requests. The only one that anything waits for works on this thread."""
+        self.run.has_run_step = True
+        self.run.check_goes_on()
+        if len(self.running) == 1 and not self.paused and is_all_awaited:
+            self._attempt(due[0])
+            self._begun.add(due[0])
+            return
+        for step in due:
+            try:
+                if step.is_async and step.may_use_loop:
+                    self._attempt_on_loop(_Try(step))
+                else:
+                    self.run.spawn(functools.partial(contextvars.copy_context().run, self._attempt, step))
+            except RuntimeError as error:  # no failure of the step, so the handler must not catch it
+                raise self.run.leave({"error": f"step '{step.name}' has no thread: {error}"}) from None
+            self._begun.add(step)
+
+    def _attempt(self, step: _Step) -> None:
+        current = _Try(step)
+        try:
+            result = current.call()
+            if current.rest:
+                self.run.go_on_loop(functools.partial(self._attempt_on_loop, current))
+            else:
+                data = self._write(step, result)
+                self._hand_in(step, data, self.run.upload(step.subject(), data, step.may_end_late))
+                if step.may_end_late:
+                    _finish(self.history.unsent.late.send_if_lost())
+        except BaseException as error:
+            self._end(step, error)
+
+    def _attempt_on_loop(self, current: _Try) -> None:
+        """Starts async work on the caller's event loop. A time-out ends the try at once, and cancels the work."""
+        async def attempt() -> None:
+            timer = step.timeout and asyncio.get_running_loop().call_later(step.timeout, time_out)
+            try:
+                try:
+                    result = await current.call_on_loop()
+                finally:
+                    if timer:
+                        timer.cancel()
+                if not current.has_timed_out:
+                    data = self._write(step, result)
+                    self._hand_in(step, data, await self.run.upload_aside(step.subject(), data, step.may_end_late))
+                    await self.history.unsent.late.send_if_lost()
+            except BaseException as error:  # a SystemExit would stop the loop
+                if not current.has_timed_out:
+                    self._end(step, error)
+
+        def time_out() -> None:
+            self._end(step, current.time_out())
+            task.cancel()
+
+        def end_unbegun() -> None:
+            if not current.has_timed_out:
+                cancel = asyncio.CancelledError()
+                self._end(step, _outcome_of(current.close_interceptors, cancel).error or cancel)
+
+        step = current.step
+        context = current.rest[1] if current.rest else (step.context or contextvars.copy_context()).copy()
+        context.run(_current_try.set, current)
+        task = self._on_loop[step] = context.run(self.run.spawn_on_loop, attempt(), not step.is_shielded, end_unbegun)
+
+    def _write(self, step: _Step, result: Any) -> bytes:
+        try:
+            return step.write(result)
+        except PermanentFailure as error:  # no failure of the work, so the handler must not catch it
+            raise self.run.refuse(str(error)) from None
+
+    def _hand_in(self, step: _Step, data: bytes, stored: bytes) -> None:
+        step.fresh = data
+        tags = _split_additions(data)[1]
+        needs_additions = (bool(tags) and step._hint is not bytes and _ADDITIONS_STEP not in self.history
+                           and _changes_value(tags))
+        with self._ending:
+            if step.may_end_late:
+                self.history.unsent.late.add(step.name, stored, needs_additions)
+            self.history.unsent.add_result(step.name, stored, step.has_async_handler, needs_additions)
+            self._end(step, stored)
+
+    def _end(self, step: _Step, outcome: bytes | BaseException) -> None:
+        self._done.put((step, outcome))
+        if on_end := self.on_end:
+            on_end()
+
+    async def await_work(self, poll: float | None) -> None:
+        """Records the ends of steps. With `poll`, blocks only so long, and reads events first."""
+        if self._done.empty() and not self.run.end:
+            await self.history.flush()
+        try:
+            end = self._done.get(timeout=poll)
+        except queue.Empty:
+            end = None
+        if poll:
+            await self.history.refresh()  # events during a step come before that step's end
+        if end:
+            self._record(*end)
+        self.record_ends()
+
+    def record_ends(self) -> None:
+        while not self._done.empty():
+            self._record(*self._done.get())
+
+    def needs_drain(self) -> bool:
+        """Returns whether a step works whose end a retry of the task should find."""
+        return any(it.is_wanted or it.is_drained for it in self._begun)
+
+    def _record(self, step: _Step, outcome: bytes | BaseException) -> None:
+        del self.running[step]
+        self._begun.discard(step)
+        self._on_loop.pop(step, None)
+        is_abandoned = step in self._abandoned
+        self._abandoned.discard(step)
+        history, used = self.history, step.retried - step.forgiven
+        if isinstance(outcome, bytes):
+            history.entries.setdefault(step.name, _Entry(next(history.positions), outcome))
+        elif isinstance(outcome, asyncio.CancelledError if is_abandoned else _GivenUp):
+            self._restore(step)
+        elif not isinstance(outcome, Exception):
+            raise self.run.leave({"error": _describe(outcome)})
+        elif used < step.retries and not isinstance(outcome, (PermanentFailure, WrongVersion)):
+            pause = min(step.backoff[0] * 2 ** min(used, 31), step.backoff[1])
+            pause = outcome.seconds if isinstance(outcome, RetryAfter) else pause
+            note = ascii(f"{step.name}: {_describe(outcome)}")[1:-1][:200]
+            self.stacks.log(f"step '{step.name}' of task '{self.run.id}' is retried", outcome, step.name)
+            self.stacks.show(outcome)
+            step.retried += 1
+            history.start(step.retry_timer(), {"timerMillis": _millis(pause), "note": note})
+            self._enqueue(step)
+        else:  # The first run gets a copy, too, so that it cannot act on more than later runs see.
+            frozen = step._flow.values.freeze(outcome, f"the failure of step '{step.name}'")
+            _copy_tracebacks(outcome, copy := _thaw(frozen))
+            step.failure = _Failure(next(history.positions), copy, frozen)
+            if step.is_at_most_once:
+                self._store_unseen(step, frozen)
+            else:
+                self._failed.append(step)

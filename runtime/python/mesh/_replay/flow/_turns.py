@@ -1,0 +1,306 @@
+"""Decides which wait of a handler ends next, and works while none can."""
+
+from __future__ import annotations
+
+from typing import Any, Awaitable, Callable
+
+from ..._core._values import Json, T
+from ..._http._large import _reference_in
+from ..._stored._entries import _EntryKind, _kind_of, _turn_entry
+from ..._stored._old_releases import _Feature
+from ..history._history import _Entry, _History
+from ..host._run import _BEGUN
+from ._cancellation import _Cancellation
+from ._pending import Pending, _entries_of
+from ._signals import _Signal, _Signals
+from ._steps import _Steps
+from ._tries import _Failure, _Step
+
+_MAX_AWAITED = 100
+
+
+class _Wait:
+    """A call that waits for any of its sources, or for all."""
+
+    def __init__(self, call: str, sources: list[Pending[Any]], shields: int, needs_all: bool = False) -> None:
+        self.call = call
+        self.sources = sources
+        self.shields = shields
+        self.needs_all = needs_all
+        self.is_race = call.startswith(_EntryKind.FIRST.prefix)  # the history keeps its winner
+        self.is_time_limit = False  # it stands for a time-out of asyncio, and so never gets the cancel
+        # A wait for all goes from the last source to the first. The last most likely ends last, which saves wake-ups.
+        self.missing = list(sources)
+        self.unmet: list[tuple[str, int]] = []  # the outcomes that are there, with their positions
+        self.highest = -1
+
+
+class _Host:
+    """Does what takes time for a plain handler, by blocking its thread. _LoopHost does it for an async one."""
+
+    FIRST_POLL = 0.02
+    LONGEST_POLL = 0.5
+
+    def __init__(self, turns: _Turns) -> None:
+        self.turns = turns
+
+    async def wait(self, wait: _Wait) -> None:
+        """Returns when a wait has had its turn."""
+        turns, poll = self.turns, self.FIRST_POLL
+        turns.open.append(wait)
+        try:
+            is_simple = turns.is_simple(wait)
+            while turns.position_of(wait.sources[0]) is None if is_simple else not turns.choose():
+                await turns.advance(self, poll)
+                poll = min(2 * poll, self.LONGEST_POLL)
+            if is_simple:
+                turns.finish_simple(wait)
+            else:
+                turns.finish(wait)
+        finally:
+            turns.open.clear()
+
+    async def perform(self, request: Awaitable[T]) -> T:
+        """Awaits a request that a call of the handler makes."""
+        return await request
+
+    def may_park(self) -> bool:
+        """Returns whether all of the handler stands still while the run waits."""
+        return True
+
+    def resume(self) -> None:
+        """Learns that a parked run goes on with another claim."""
+
+    def release(self) -> None:
+        """Breaks the host's reference cycles after the end of the run."""
+
+    async def start(self, due: list[_Step], awaited: list[Pending[Any]]) -> None:
+        await self.turns.steps.history.flush()
+        self.turns.steps.start(due, awaited == due)
+
+    async def await_work(self, poll: float | None) -> None:
+        await self.turns.steps.await_work(poll)
+
+
+class _Turns:
+    """The rules of "Waiting" and "Concurrent waits" in docs/histories.md. A plain handler has one open wait at most.
+
+    The wait with the lowest position has the turn. Where a later run could see other positions, the choice is stored.
+    """
+
+    MAX_KEPT_PAYLOAD = 1024  # a cancelled task keeps no larger one for a late report of its first step
+
+    def __init__(self, steps: _Steps, signals: _Signals, cancels: _Cancellation,
+                 begin_new: Callable[[str], None]) -> None:
+        self.open: list[_Wait] = []  # oldest first
+        self.steps = steps
+        self.outlast: Callable[[Json], Awaitable[None]] | None = None  # parks the run at an end that is a wait
+        self._history: _History = steps.history
+        self._run = steps.run
+        self._signals = signals
+        self._cancels = cancels
+        self._begin_new = begin_new
+        self._contested = 0  # the turns at which several waits were open
+        self._crossed: set[_Wait] = set()  # the waits that have crossed the border since the last turn
+        self._noted = ("", 0)  # the call and the turn of the latest note
+
+    def close(self) -> None:
+        self._crossed.clear()
+        del self._begin_new, self.outlast
+
+    # -- positions
+
+    def position_of(self, pending: Pending[Any]) -> int | None:
+        """Returns the position of an outcome in the history; None if there is none yet."""
+        entries, name = self._history.entries, pending._entry()
+        if failed := entries.get(_EntryKind.FAILED.prefix + name):
+            return failed.position
+        found: _Entry | _Failure | None = entries.get(name)
+        if self._history.is_cleanup and self._cancels.is_due():
+            cancel = entries[_EntryKind.CANCEL.entry()]
+            if found and not isinstance(pending, _Step) and found.position > cancel.position:
+                found = None  # the cancel came first, and has caused the ends of the children
+        elif isinstance(pending, _Step):
+            found = found or pending.failure
+        elif not found and self._history.text(_EntryKind.ENDED.entry(name)):
+            found = entries[_EntryKind.ENDED.entry(name)]
+        return found.position if found else None
+
+    def earliest(self, sources: list[Pending[Any]]) -> tuple[int, int] | None:
+        """Returns the lowest position of an outcome, with the index of its source."""
+        return min([(at, i) for i, it in enumerate(sources) if (at := self.position_of(it)) is not None], default=None)
+
+    def _position(self, wait: _Wait) -> int | None:
+        """Makes a wait the call at hand, and returns the position at which it is over."""
+        history, self._cancels.shields = self._history, wait.shields
+        if wait.needs_all:
+            while wait.missing and (at := self.position_of(wait.missing[-1])) is not None:
+                wait.unmet.append((wait.missing.pop()._entry(), at))
+                wait.highest = max(wait.highest, at)
+            return None if wait.missing else wait.highest
+        if len(wait.sources) == 1 and not wait.is_race:
+            return self.position_of(wait.sources[0])
+        if self._is_decided(wait):
+            winner = self.earliest([it for it in wait.sources if it._entry() == history.text(wait.call)])
+            return min(history.position(wait.call), winner[0]) if winner else history.position(wait.call)
+        earliest = self.earliest(wait.sources)
+        return earliest[0] if earliest else None
+
+    def _is_decided(self, wait: _Wait) -> bool:
+        return wait.is_race and wait.call in self._history
+
+    def _is_barred(self, wait: _Wait) -> bool:
+        """Returns whether a cancel that another wait has got forbids this one."""
+        cancels = self._cancels
+        return cancels.is_sticking() and not (wait.shields or wait.is_time_limit) and (
+            wait.is_race or not all(map(cancels.may_await, wait.sources)))
+
+    # -- turns
+
+    def check_no_rivals(self) -> None:
+        """Refuses a second wait for the same signal, because a forgotten first one would swallow that signal."""
+        awaited: dict[str, _Wait] = {}
+        for wait in self.open:
+            for signal in wait.sources:
+                if isinstance(signal, _Signal) and awaited.setdefault(signal._entry(), wait) is not wait:
+                    raise self._run.refuse(f"the handler waits for the signal '{signal._name}' twice at the same time;"
+                                           " use task.all() for several, and cancel the branch that has lost a race")
+
+    def choose(self) -> _Wait | None:
+        """Returns the wait that has the next turn, if any can end. A due cancel ends one only when no outcome does."""
+        if len(self.open) == 1 and not self._history.is_cleanup:
+            return None if self._position(self.open[0]) is None else self.open[0]
+        stored = self._history.text(self._turn()) if len(self.open) > 1 else ""
+        candidates = [it for it in self.open if it.call == stored] if stored else self.open
+        ended = [(at, i) for i, it in enumerate(candidates)
+                 if (at := -1 if self._is_barred(it) else self._position(it)) is not None]
+        if ended:
+            return candidates[min(ended)[1]]
+        if self._cancels.is_pending():
+            return next((it for it in candidates if not (it.shields or it.is_time_limit)), None)
+        return None
+
+    def finish(self, wait: _Wait) -> None:
+        """Ends the chosen wait. Raises the cancel, if the wait gets that."""
+        position, is_barred, has_crossed = self._position(wait), self._is_barred(wait), wait in self._crossed
+        if len(self.open) > 1:
+            self._history.meet(turn := self._turn())
+            if not (turn in self._history or is_barred or self._keeps_its_place(wait, position)):
+                self._signals.marks[turn] = wait.call.encode()
+            self._contested += 1
+            if len(self._history.wait_ahead) >= _MAX_AWAITED:  # a full note may lack this wait
+                self._history.wait_ahead.clear()
+            has_crossed = False
+        self.open.remove(wait)
+        self._crossed.clear()
+        if is_barred:
+            self._cancels.check_may_start()
+        if not self._is_decided(wait):
+            self._cancels.replay(wait.call)
+            self._meet(wait)
+            if position is None or (wait.is_race and not has_crossed):
+                self._begin_new(wait.call)
+
+    def is_simple(self, wait: _Wait) -> bool:
+        """Returns whether the only open wait just needs the outcome of one source, with no race and no cancel."""
+        return len(wait.sources) == 1 and not (wait.needs_all or wait.is_race or self._history.is_cleanup)
+
+    def finish_simple(self, wait: _Wait) -> None:
+        self._crossed.clear()
+        self._meet(wait)
+
+    def _turn(self) -> str:
+        """Returns the entry of the next turn. One that was stored at feature level 1 has another name."""
+        usual, at_level_1 = _turn_entry(self._contested + 1), _turn_entry(self._contested + 1, at_level_1=True)
+        is_usual = at_level_1 not in self._history and (self._run.has(_Feature.NOTES) or usual in self._history)
+        return usual if is_usual else at_level_1
+
+    def _keeps_its_place(self, wait: _Wait, position: int | None) -> bool:
+        """Returns whether a later run picks this wait by the positions alone.
+
+        A failure is stored later than it happens, and an event may reach the mesh while a result is on its way.
+        """
+        if position is None:
+            return False
+        history = self._history
+        ended = [(it, at) for it in wait.sources if (at := self.position_of(it)) is not None and at <= position]
+        if any(it._entry() not in history or _EntryKind.FAILED.entry(it._entry()) in history for it, _ in ended):
+            return False
+        is_fresh = any(isinstance(it, _Step) and at >= history.first_fresh for it, at in ended)
+        return not is_fresh or all(isinstance(it, _Step) for other in self.open for it in other.sources)
+
+    def _meet(self, wait: _Wait) -> list[Pending[Any]]:
+        """Meets a wait, and returns the sources of which one has to end next."""
+        for entry, position in wait.unmet:
+            self._history.meet_wait([entry])
+            self._history.reach(position)
+        wait.unmet.clear()
+        awaited = wait.missing[-1:] if wait.needs_all else wait.sources
+        if self._history.wait_ahead:
+            self._history.meet_wait(_entries_of(awaited))
+        return awaited
+
+    # -- work
+
+    def has_crossed(self) -> bool:
+        """Returns whether the open waits are still those of the last advance()."""
+        return self._crossed == set(self.open)
+
+    async def advance(self, host: _Host, poll: float) -> None:
+        """Returns when something may have changed, or ends the run for a wait."""
+        steps, oldest = self.steps, self.open[0]
+        awaited = [it for wait in self.open for it in self._meet(wait)]
+        self._cancels.shields = oldest.shields
+        self._begin_new(oldest.call)
+        self._crossed = set(self.open)
+        own: dict[_Step, None] = {}
+        events: list[str] = []
+        for source in awaited:
+            if isinstance(source, _Step):
+                own[source] = None
+                steps.want(source)
+            else:
+                events.append(source._entry())
+        due = steps.take_due(lambda it: not self._cancels.is_pending() or it.is_shielded or it in own)
+        if not steps.running:
+            return await self._wait_for(events + [it.retry_timer() for it in (*own, *steps.paused)])
+        if due or (oldest.call, self._contested) != self._noted:
+            self._noted, self._history.awaited = (oldest.call, self._contested), _bounded(_entries_of(awaited))
+            self._note()
+        for step in due:
+            if step.is_shielded:
+                self._history.mark_uncancellable(step._entry())
+        if due:
+            await host.start(due, awaited)
+        await host.await_work(poll if events or steps.paused else None)
+        self._run.check_goes_on()
+
+    async def _wait_for(self, events: list[str]) -> None:
+        """Ends the run, unless it is kept alive."""
+        history, end = self._history, {"waitFor": _bounded(events)}
+        if history.unsent.uploads:  # their failure must take the place of the wait
+            return await history.unsent.upload()
+        if not self.outlast:
+            raise self._run.leave(end)
+        await self.outlast(end)
+        self._noted, history.awaited = ("", 0), []  # the mesh has noted the wait
+
+    def _note(self) -> None:
+        """Notes where the handler stands. The very first steps do not wait for that, which saves a commit."""
+        run, history = self._run, self._history
+        has_long_payload = len(run.payload) > self.MAX_KEPT_PAYLOAD or _reference_in(run.payload)
+        if run.has_run_step or history.entries or has_long_payload:
+            if not run.has_run_step and not run.is_begun_stored:
+                history.store(_EntryKind.BEGUN.entry())  # from now on, a cancel starts a clean-up
+            history.note(self.steps.working())
+        else:
+            notes = [history.note_of(self.steps.working())] if run.has(_Feature.NOTES) else []
+            history.unsent.add_start([_BEGUN, *notes])
+
+
+def _bounded(entries: list[str]) -> list[str]:
+    """Keeps as many entries as the mesh takes. It drops children, so that a fan-out cannot hide its time-out."""
+    entries = list(dict.fromkeys(entries))
+    if len(entries) > _MAX_AWAITED:
+        entries.sort(key=lambda it: _kind_of(it) is _EntryKind.CHILD)
+    return entries[:_MAX_AWAITED]

@@ -1,0 +1,256 @@
+"""A run's copy of its history."""
+
+from __future__ import annotations
+
+import collections
+import itertools
+from typing import NamedTuple
+
+from ..._core._errors import MeshError
+from ..._core._values import Json
+from ..._stored._entries import (
+    _EntryKind,
+    _is_of_call,
+    _is_of_timed_wait,
+    _kind_of,
+    _series_of,
+    _shows_steps,
+    _signal_in,
+    _WaitNote,
+)
+from ..._stored._old_releases import _Feature, _may_lack_marks
+from ..host._cache import _CachedClaim, _HistoryCache, _ReadEntries
+from ..host._run import _Request, _request, _Run, _storing
+from ._unsent import _UnsentRequests
+
+_OLD_WAY = "let older tasks take their old way (task.version tells them apart), and retry this task"
+
+
+class _Entry(NamedTuple):
+    position: int
+    value: bytes
+
+
+class _History:
+    """A run's copy of its task's history, and how far the run has replayed it."""
+
+    def __init__(self, run: _Run) -> None:
+        self.run = run
+        self.unsent = _UnsentRequests(run)
+        self.entries: dict[str, _Entry] = {}
+        self.positions = itertools.count()
+        self.read = _ReadEntries()
+        # The entries that this run has yet to meet, oldest first. A plain dict would scan all that it has met.
+        self.unreplayed: collections.OrderedDict[str, None] = collections.OrderedDict()
+        self.open_steps: dict[str, None] = {}  # the same for the steps that an earlier run was in
+        self.wait_ahead: set[str] = set()
+        self._begun_steps: set[str] = set()  # all that the note has listed as working
+        # The signals that an earlier run has taken at another point, with the position of the last mark.
+        self._moved: dict[str, int] = {}
+        self._late: dict[str, int] = {}  # the reached position at the last late timer, by the timer's prefix
+        self.awaited: list[str] = []  # by the latest wait, unless the history shows a later call
+        self.is_cleanup = False  # whether this task cleans up after a cancelled one
+        self.last_call = ""
+        self.state: bytes | None = None
+        self.tags: dict[str, str] = {}  # set by the handler, and not yet requested
+        self.first_fresh = 0  # the first position that this run has added
+        self._reached = -1
+
+    def __contains__(self, name: str) -> bool:
+        return name in self.entries
+
+    def position(self, name: str) -> int:
+        """Returns the position of an entry; -1 if there is none."""
+        return self.entries[name].position if name in self.entries else -1
+
+    def text(self, name: str) -> str:
+        return self.entries[name].value.decode(errors="replace") if name in self.entries else ""
+
+    def has_trace(self, call: str) -> bool:
+        """Returns whether a step, a timer or a child has begun in an earlier run."""
+        if not self.first_fresh:
+            return False
+        start = _EntryKind.START.entry
+        traces = (call, start(call), _EntryKind.FAILED.entry(call), _EntryKind.UNSEEN.numbered(call, 1),
+                  start(_EntryKind.RETRY.numbered(call, 1)))
+        return call in self._begun_steps or any(0 <= self.position(it) < self.first_fresh for it in traces)
+
+    def is_open_step(self, call: str) -> bool:
+        """Returns whether a call has neither an outcome nor the start of a timer or a child."""
+        return not (call in self or _EntryKind.FAILED.entry(call) in self or _EntryKind.START.entry(call) in self)
+
+    def key_state(self) -> bytes | None:
+        """Returns the state of the task's key at the start of the task; None if the task has no key."""
+        entry = self.entries.get(_EntryKind.KEY_STATE.entry())
+        return entry.value if entry else None
+
+    # -- reading
+
+    async def load(self, cache: _HistoryCache | None) -> None:
+        claimed = self.run.claimed
+        claim = _CachedClaim.of(claimed)
+        if cached := cache and cache.take(self.run.id, claim):
+            self.read = cached
+            for name, value in cached.all:
+                self._take_entry(name, value)
+        if cached or not claim:
+            await self.read_changes(claim)
+        else:
+            await self.refresh()
+        self.first_fresh = next(self.positions)
+        if not self.entries:
+            return
+        self.is_cleanup = _EntryKind.CANCEL.entry() in self.entries
+        self.unreplayed.update((name, None) for name in self.entries if _kind_of(name).is_replayed)
+        self.run.is_begun_stored = any(map(_shows_steps, self.entries))
+        note = _WaitNote.parse(self.text(_EntryKind.NOTE.entry()))
+        self.open_steps, self.wait_ahead = dict.fromkeys(note.working), set(note.awaited)
+        self._begun_steps = set(note.working)
+
+    async def read_changes(self, claim: _CachedClaim | None) -> None:
+        """Reads on with the steps of the run's claim. Without a cached claim, these begin at the first entry."""
+        for position, step in claim.replaced.items() if claim else ():
+            name, value = self.read.replace(position, step)
+            if name in self.entries:
+                self.entries[name] = _Entry(self.position(name), value)
+        self._take_steps(claim.added if claim else self.run.claimed.get("steps", []))
+        if self.run.claimed.get("moreSteps"):
+            await self.refresh()
+
+    async def refresh(self) -> None:
+        """Reads the events that have happened during this run."""
+        while True:
+            first = len(self.read.all)
+            try:
+                page = await self.run.ask("GET", f"?token={self.run.token}&from={first}")
+            except MeshError as error:
+                raise self.run.refuse(str(error)) from error
+            self._take_steps(page.get("steps", [])[len(self.read.all) - first:])  # another branch may have read on
+            if not page.get("moreSteps"):
+                return
+
+    def _take_steps(self, steps: list[Json]) -> None:
+        for step in steps:
+            self._take_entry(*self.read.append(step))
+
+    def _take_entry(self, name: str, value: bytes) -> None:
+        if name not in self.entries or _kind_of(name) is _EntryKind.ENDED or name == _EntryKind.RETRIED.entry():
+            self.entries[name] = _Entry(next(self.positions), value)
+        elif _kind_of(name) is _EntryKind.START:
+            self.entries[name] = _Entry(self.position(name), value)
+
+    # -- replaying
+
+    def is_replayed(self) -> bool:
+        return not (self.unreplayed or self.open_steps or self._moved)
+
+    def is_at_end(self) -> bool:
+        """Returns whether no earlier run has gone on from here."""
+        return self.is_replayed() and not self.wait_ahead
+
+    def left_out(self, what: str) -> str:
+        """Says that the handler does something although the history is not replayed."""
+        if missing := _EntryKind.START.subject(next(iter(self.unreplayed or self.open_steps), "")):
+            return f"the handler {what}, but has left out '{missing}' of an earlier run; {_OLD_WAY}"
+        return (f"the handler {what}, but takes the signal '{next(iter(self._moved))}' at another point than"
+                f" an earlier run did; {_OLD_WAY}")
+
+    def meet(self, name: str) -> None:
+        """Notes that the handler has come across the entries of a step, a timer or a child."""
+        if self.unreplayed:
+            for entry in (name, _EntryKind.START.entry(name), _EntryKind.FAILED.entry(name)):
+                self.unreplayed.pop(entry, None)
+        self.open_steps.pop(name, None)
+
+    def meet_call(self, name: str) -> None:
+        self.meet(name)
+        self.reach(self.position(name))
+        self._moved = {signal: at for signal, at in self._moved.items()
+                       if at >= self.position(name) or _is_of_timed_wait(name, signal)}
+
+    def meet_mark(self, signal: str, mark: str) -> None:
+        """Notes that the handler has taken a signal, whose mark the history may have."""
+        oldest = next(iter(self.unreplayed), mark)
+        # A failure is stored before the marks, and that of a predecessor needs no earlier call.
+        is_ahead = (self.position(oldest) < self.position(mark)
+                    and not _EntryKind.FAILED.wraps(oldest, _EntryKind.AFTER))
+        is_moved = (mark in self.unreplayed and not _may_lack_marks(self.entries)
+                    and (signal in self._moved or self._is_behind(mark) or is_ahead))
+        reached = self._reached
+        self.meet_call(mark)
+        if is_moved:
+            self._reached = reached  # the calls before the mark are still in their places
+            self._moved[signal] = self.position(mark)
+
+    def meet_wait(self, awaited: list[str]) -> None:
+        """Notes that the handler waits for these entries."""
+        if not self.wait_ahead.isdisjoint(awaited):
+            self.wait_ahead.clear()
+            self.reach(next(self.positions))
+            signals = {_signal_in(it) for it in awaited if _kind_of(it) is _EntryKind.SIGNAL}
+            self._moved = {signal: at for signal, at in self._moved.items() if signal in signals}
+
+    def reach(self, position: int) -> None:
+        self._reached = max(self._reached, position)
+
+    def _is_behind(self, name: str) -> bool:
+        """Returns whether the handler has seen something that happened after an entry was stored."""
+        return name in self and self.position(name) < self._reached
+
+    def is_late_timer(self, timer: str, is_after_new_signal: bool) -> bool:
+        """Returns whether an earlier run has started this timer, or the like one just before, at an earlier point."""
+        start, series = _EntryKind.START.entry(timer), _series_of(timer)
+        is_after_new_signal = is_after_new_signal and not _may_lack_marks(self.entries)
+        is_late = start in self and (self._is_behind(start) or is_after_new_signal
+                                     or self._late.get(series) == self._reached)
+        if is_late:
+            self._late[series] = self._reached
+        return is_late
+
+    # -- writing
+
+    def store(self, name: str, value: bytes = b"") -> None:
+        self._add(_storing(name, value), value)
+
+    def start(self, name: str, fields: Json, size: int = 0) -> None:
+        """Starts a timer or a child."""
+        self._add(_request(_EntryKind.START.entry(name), {"name": name, **fields}, size), b"")
+
+    def mark_uncancellable(self, call: str) -> None:
+        """Marks a step or a child that begins inside uncancellable(), for later repairs."""
+        if self.run.has(_Feature.MARKS):
+            self.unsent.add(_storing(_EntryKind.UNCANCELLABLE.entry(), call.encode()))
+
+    def _add(self, request: _Request, value: bytes) -> None:
+        self.unsent.add(request)
+        self.entries[request.entry] = _Entry(next(self.positions), value)
+        if _is_of_call(request.entry):
+            self.last_call, self.awaited = request.entry, []
+
+    def note_of(self, working: list[str]) -> _Request:
+        return _storing(_EntryKind.NOTE.entry(), _WaitNote(working, self.awaited).encode())
+
+    def note(self, working: list[str]) -> None:
+        if self.run.has(_Feature.NOTES):
+            self.unsent.add(self.note_of(working))
+
+    async def flush(self) -> None:
+        """Returns when the mesh has all requests."""
+        self.add_state()
+        await self.unsent.flush()
+
+    def needs_flush(self) -> bool:
+        self.add_state()
+        return not self.unsent.is_empty()
+
+    def add_tags(self) -> None:
+        """Adds the latest value of each tag, but none that a replay has only passed through."""
+        if self.tags and self.is_replayed():
+            tags, self.tags = self.tags, {}
+            for name, value in sorted(tags.items()):
+                self.unsent.add(_storing(_EntryKind.TAG.entry(name), value.encode()))
+
+    def add_state(self) -> None:
+        """Adds the latest state, but none that a replay has only passed through."""
+        if self.state and self.is_replayed() and self.text(_EntryKind.STATE.entry()).encode() != self.state:
+            self.store(_EntryKind.STATE.entry(), self.state)

@@ -1,0 +1,76 @@
+"""Shows why an attempt, or a try of a step, has failed."""
+
+from __future__ import annotations
+
+import re
+import traceback
+
+from ..._core._errors import _log, _members_of, _text_of
+from ..._stored._entries import _EntryKind
+from ..._stored._old_releases import _Feature
+from ..host._run import _storing
+from ._history import _History
+
+_MAX_STACK_BYTES = 4 * 1024
+_MAX_CHAIN = 16
+# The innermost frames and the characters of the message that each exception keeps. The first that fits counts.
+_STACK_CUTS = ((30, 2_000), (12, 500), (6, 300), (3, 200), (1, 100), (1, 20))
+
+
+def _chain_of(error: BaseException) -> list[tuple[BaseException, str]]:
+    """Returns an exception and all that have led to it, each with the words that follow it in a traceback."""
+    chain = [(error, "")]
+    for it, _ in chain:  # the list grows
+        earlier = [(member, "It is a member of the following group:") for member in _members_of(it)]
+        if it.__cause__ is not None:
+            earlier.append((it.__cause__, "The above exception was the direct cause of the following exception:"))
+        elif it.__context__ is not None and not it.__suppress_context__:
+            earlier.append((it.__context__, "During handling of the above exception, another exception occurred:"))
+        chain += [new for new in earlier if all(new[0] is not known for known, _ in chain)][:_MAX_CHAIN - len(chain)]
+    return chain
+
+
+def _copy_tracebacks(error: BaseException, copy: BaseException) -> None:
+    for (it, _), (other, _) in zip(_chain_of(error), _chain_of(copy)):
+        BaseException.with_traceback(other, it.__traceback__)  # a frozen dataclass refuses an assignment
+
+
+def _stack_of(error: BaseException) -> bytes:
+    chain = [(it, traceback.format_tb(it.__traceback__, -_STACK_CUTS[0][0]), link) for it, link in _chain_of(error)]
+    for frame_count, length in _STACK_CUTS:
+        blocks = []
+        for it, frames, link in reversed(chain):
+            name = f"{type(it).__module__}.{type(it).__qualname__}".removeprefix("builtins.")
+            head = "Traceback (most recent call last):\n" if frames else ""
+            blocks.append(f"{head}{''.join(frames[-frame_count:])}{name}: {_text_of(it)[:length]}")
+            blocks += [link] if link and frame_count > 1 else []
+        if len(stack := "\n\n".join(blocks).encode(errors="replace")) <= _MAX_STACK_BYTES:
+            return stack
+    room = _MAX_STACK_BYTES // len(blocks) - 1
+    return "\n".join(it.encode(errors="replace")[-room:].decode(errors="ignore") for it in blocks).encode()
+
+
+def _exceptions_in(stack: str) -> set[tuple[str, str]]:
+    """Returns the name and the start of the message of each raised exception. Frames and modules change in a deploy."""
+    return set(re.findall(r"(?m)^Traceback .*\n(?: .*\n)+\S*?(\w+): (.{0,100})", stack))
+
+
+class _Stacks:
+    """Logs the failures of one run, and shows the latest one with its task."""
+
+    def __init__(self, history: _History) -> None:
+        self._history = history
+        self._has_shown = False
+
+    def log(self, message: str, error: BaseException | None, step: str = "") -> None:
+        run = self._history.run
+        fields = {"mesh_task": run.id, "mesh_kind": run.claimed["kind"], "mesh_step": step}
+        if run.LOGS_FAILURES:
+            _log.warning("%s", message, exc_info=error, extra=fields)
+
+    def show(self, error: BaseException | None) -> None:
+        """Notes the stack of a failure. A failure without an exception removes the last one."""
+        history, entry = self._history, _EntryKind.STACK.entry()
+        if history.run.has(_Feature.STACKS) and (error is not None or self._has_shown or history.text(entry)):
+            self._has_shown = True
+            history.unsent.add_rider(_storing(entry, b"" if error is None else _stack_of(error)))
