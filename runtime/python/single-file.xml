@@ -16,11 +16,12 @@
           _run_values.py"/>
       <filelist dir="mesh/_replay/flow" files="_names.py _pending.py _signals.py _variables.py _tries.py _steps.py
           _caught.py _cancellation.py _turns.py _flow.py"/>
-      <filelist dir="mesh/_replay/calls" files="_step_calls.py _votes.py _children.py _replies.py _checkpoints.py
-          _key_state.py _base_task.py _task.py _awaiting.py _async_task.py"/>
-      <filelist dir="mesh/_release05" files="_fingerprints.py _namesakes.py _branches.py _start_order.py
-          _loop_host.py"/>
-      <filelist dir="mesh/_replay" files="_parking.py _execution.py _batches.py _handlers.py"/>
+      <filelist dir="mesh/_replay/calls" files="_step_calls.py _joins.py _timers.py _versions.py _votes.py
+          _children.py _replies.py _chunks.py _checkpoints.py _key_state.py _continuation.py _base_task.py _task.py
+          _awaiting.py _async_task.py"/>
+      <filelist dir="mesh/_release05" files="_origins.py _fingerprints.py _namesakes.py _guessed_names.py _branches.py
+          _start_order.py _loop_host.py _driver.py"/>
+      <filelist dir="mesh/_replay" files="_parking.py _failed_attempts.py _execution.py _batches.py _handlers.py"/>
       <filelist dir="mesh/_clients" files="_key_order.py _task_calls.py _schedules.py _passes.py _handles.py
           _watches.py _memory.py _locks.py _client.py"/>
       <filelist dir="mesh/_workers" files="_claims.py _slots.py _evictions.py _worker.py"/>

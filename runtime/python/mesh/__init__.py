@@ -12,42 +12,13 @@
 
 Whatever a handler has seen and acted on is stored with its task, and every later run sees the same.
 
-The modules stand in floors, from the ground up. A module imports only those that are listed before it.
-
-    values    _errors _values _blocks _hints _classes _json_forms _additions _losses _defaults _simple _typed
-    packing   _tagger _packing _state_parts _unknown_fields _kinds
-    stored    _entries _library_objects _freezer _thawer _old_releases _failures
-    http      _routes _modes _interceptors _connections _transport _headers
-    client    _large _streams _key_order _task_calls _schedules _passes _handles _watches _memory _locks _client
-    run       _background _waiting _leases _reports _run _cache _kept
-    replay    _rules _late _unsent _history _notes _stacks _run_values _fingerprints _namesakes _names
-    calls     _pending _signals _variables _tries _steps _checkpoints _caught _cancellation _key_state _branches
-    children  _votes _children
-    flow      _turns _flow _parking _execution
-    handler   _replies _step_calls _base_task _task
-    async     _start_order _loop_host _awaiting _async_task
-    worker    _batches _handlers _claims _slots _evictions _worker
-
-Begin with Client, Worker and Task. _Flow has the rules of a replay, _Turns those of waits, and _Execution ends a run.
-They follow docs/histories.md, like the Java package dev.mesh.task.replay. _Driver and _LoopHost apply the same rules
-to async handlers. _EntryKind lists the entries of a history, _HandlerRules says what a Kind changes, and
-_old_releases has what serves only older releases.
-
-A run is one coroutine, too. A plain handler's thread drives it to its end without a loop, and each wait blocks. For an
-async handler, it is a task on the event loop, and each wait suspends. _Run.may_suspend() tells the two apart.
-A wait for an event ends the run, unless _Parking keeps it alive for the task's next claim.
-
-Each value goes through _pack, which reads it back with _Converter, and stores what the JSON lacks as _additions.
-
-Each call of the clients is one coroutine, which _call offers both plain and async. _Peers repeats a
-request at the next peer, and _Connection speaks HTTP. The test kit in mesh.testing stands on top of all floors,
-and so do the spans in mesh.opentelemetry and the adapter in mesh.openai_agents.
-
-Stored failures and pickles name a class by its module, so public classes and exceptions stay in their modules.
+Begin with Client, Worker and Task. README.md shows the order of the packages, and each one's __init__.py says where to
+begin in it. Stored failures and pickles name a class by its module, so each class that a program can hold sets its
+__module__; see _flat_name.
 
 The build joins the modules of runtime/python/mesh into a single file mesh.py. So their names share one
-namespace, and a leading underscore means private to the library. List a new module above and in single-file.xml,
-import its names with `from ._module import name`, and use each top-level name once. tests/test_layout.py checks that.
+namespace, and a leading underscore means private to the library. List a new module in single-file.xml, import its
+names with `from ._module import name`, and use each top-level name once. tests/test_layout.py checks that.
 """
 
 from __future__ import annotations

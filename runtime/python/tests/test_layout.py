@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import ast
+import itertools
 import json
+import pickle
 import re
 import unittest
+from importlib.util import resolve_name
 from pathlib import Path
 from typing import Iterator
 from xml.etree import ElementTree
@@ -14,33 +17,49 @@ import internals
 import mesh
 
 ROOT = Path(__file__).parents[1]
-MODULES, KIT = ({it.stem: ast.parse(it.read_bytes(), feature_version=(3, 9)) for it in (ROOT / folder).glob("*.py")}
-                for folder in ("mesh", "mesh/testing"))
-ORDER = " ".join(re.findall(r"(?m)^    \w+ +(_.*)", mesh.__doc__ or "")).split()
-KIT_ORDER = ["_record", "_keys", "_ledger", "_replays", "_scheduler", "_door", "_unread", "_exports", "_kit",
-             "pytest_plugin"]
+ROOMS = ["_core", "_codec", "_stored", "_http", "_replay/host", "_replay/history", "_replay/flow", "_replay/calls",
+         "_release05", "_replay", "_clients", "_workers"]
+# A module is named by its path, like mesh/_core/_errors.
+TREES = {it.relative_to(ROOT).with_suffix("").as_posix(): ast.parse(it.read_bytes(), feature_version=(3, 9))
+         for it in (ROOT / "mesh").rglob("*.py")}
+MODULES, KIT = ({name: it for name, it in TREES.items() if name.startswith(prefix)}
+                for prefix in ("mesh/_", "mesh/testing/"))
+ORDER = [f"{it.attrib['dir']}/{file.removesuffix('.py')}"
+         for it in ElementTree.parse(ROOT / "single-file.xml").iter("filelist")
+         for file in it.attrib["files"].split()][1:]
+KIT_ORDER = [f"mesh/testing/{it}" for it in ("_record", "_keys", "_ledger", "_replays", "_scheduler", "_door",
+                                             "_unread", "_exports", "_kit", "pytest_plugin", "__init__")]
+# The modules by which release 0.5 names classes in stored failures and pickles.
+HOMES = {"_async_task": "AsyncRequest AsyncTask", "_awaiting": "AsyncPending", "_client": "AsyncClient Client",
+         "_errors": "_Left", "_handles": "AsyncHandle Handle", "_json_forms": "_OrderedFrozenSet _OrderedSet",
+         "_interceptors": "Interceptor NewTask TaskRun _Interceptors", "_kinds": "Kind Signal", "_locks": "Lock",
+         "_memory": "AsyncMemory Change Entry Memory", "_old_releases": "_Compat", "_passes": "Pass",
+         "_pending": "Pending", "_replies": "Request", "_streams": "StreamEvent", "_task": "Task",
+         "_transport": "_NotSent", "_tries": "_GivenUp", "_typed": "_Misfit _Written", "_votes": "Verdict",
+         "_worker": "Worker"}
 
 
 def names_of(module: str) -> Iterator[tuple[str, str]]:
     """Returns the names at the top of a module, each with the module that defines it."""
     for node in MODULES[module].body:
-        if isinstance(node, (ast.ClassDef, ast.FunctionDef)):
+        if isinstance(node, (ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)):
             yield node.name, module
         elif isinstance(node, (ast.Assign, ast.AnnAssign)):
             target = node.targets[0] if isinstance(node, ast.Assign) else node.target
             yield from ((it.id, module) for it in ast.walk(target) if isinstance(it, ast.Name))
-        elif isinstance(node, (ast.Import, ast.ImportFrom)):
+        elif isinstance(node, (ast.Import, ast.ImportFrom)) and not getattr(node, "level", 0):
             yield from ((it.asname or it.name, getattr(node, "module", "")) for it in node.names)
 
 
-def imports_of(tree: ast.AST) -> Iterator[str]:
+def imports_of(module: str) -> Iterator[str]:
     """Returns the library's modules that a module imports, also for annotations and inside functions."""
-    for node in ast.walk(tree):
-        if isinstance(node, ast.ImportFrom) and node.level == 1:
-            yield node.module or "__init__"
-        elif isinstance(node, (ast.Import, ast.ImportFrom)) and not getattr(node, "level", 0):
-            names = [node.module] if isinstance(node, ast.ImportFrom) else [it.name for it in node.names]
-            yield from (it for it in names if it and it.partition(".")[0] == "mesh")
+    package = module.rpartition("/")[0].replace("/", ".")
+    for node in ast.walk(TREES[module]):
+        if isinstance(node, (ast.Import, ast.ImportFrom)):
+            base = "" if isinstance(node, ast.Import) else resolve_name("." * node.level + (node.module or ""), package)
+            for alias in node.names:
+                paths = [it.strip(".").replace(".", "/") for it in (f"{base}.{alias.name}", base)]
+                yield from [it for path in paths for it in (path, f"{path}/__init__") if it in TREES][:1]
 
 
 def texts_of(tree: ast.AST) -> Iterator[str]:
@@ -49,19 +68,29 @@ def texts_of(tree: ast.AST) -> Iterator[str]:
 
 class Layout(unittest.TestCase):
     def test_a_module_imports_only_earlier_ones(self) -> None:
-        self.assertCountEqual(MODULES, ["__init__", *ORDER])
-        self.assertCountEqual(KIT, ["__init__", *KIT_ORDER])
-        for modules, order in ((MODULES, ORDER), (KIT, KIT_ORDER)):
-            for at, module in enumerate(order):
-                self.assertEqual([], [it for it in imports_of(modules[module]) if it not in order[:at]], module)
+        order = [*ORDER, "mesh/__init__", *KIT_ORDER]
+        self.assertCountEqual([*MODULES, *KIT], [*order, *(f"mesh/{it}/__init__" for it in ROOMS)])
+        for at, module in enumerate(order):
+            self.assertEqual([], [it for it in imports_of(module) if it not in order[:at]], module)
 
-    def test_the_single_file_has_the_modules_in_that_order(self) -> None:
-        listed = ElementTree.parse(ROOT / "single-file.xml").findall(".//filelist")[0].attrib["files"]
-        self.assertEqual([f"{it}.py" for it in ("__init__", *ORDER)], listed.split())
+    def test_the_modules_and_the_readme_have_the_rooms_in_their_order(self) -> None:
+        folders = itertools.groupby(it.removeprefix("mesh/").rpartition("/")[0] for it in ORDER)
+        self.assertEqual(ROOMS, [it for it, _ in folders])
+        self.assertEqual(ROOMS, re.findall(r"(?m)^\| `(.*?)`", (ROOT / "README.md").read_text(encoding="utf-8")))
+
+    def test_a_room_has_no_code_at_its_door_which_the_single_file_would_lack(self) -> None:
+        for room in ROOMS:
+            self.assertEqual([ast.Expr], [type(it) for it in TREES[f"mesh/{room}/__init__"].body], room)
+
+    def test_only_three_modules_import_the_frozen_guesses(self) -> None:
+        importers = [module for module in TREES
+                     if "/_release05/" not in module and any("/_release05/" in it for it in imports_of(module))]
+        self.assertCountEqual(["mesh/_replay/_handlers", "mesh/_clients/_memory", "mesh/openai_agents/_runner"],
+                              importers)
 
     def test_each_module_has_the_head_that_the_single_file_turns_into_a_heading(self) -> None:
         for module in ORDER:
-            text = (ROOT / f"mesh/{module}.py").read_text(encoding="utf-8")
+            text = (ROOT / f"{module}.py").read_text(encoding="utf-8")
             self.assertRegex(text[:200], r'\A""".*"""\n\nfrom __future__ ', module)
 
     def test_no_index_and_no_set_has_an_assignment_which_python_3_9_may_refuse(self) -> None:
@@ -74,7 +103,7 @@ class Layout(unittest.TestCase):
     def test_only_one_module_spells_the_names_of_entries(self) -> None:
         prefixes = "|".join(it.prefix for it in internals._EntryKind if len(it.prefix) > 1)
         for module, tree in (*MODULES.items(), *KIT.items()):
-            if module != "_entries":
+            if module != "mesh/_stored/_entries":
                 self.assertEqual([], [it for it in texts_of(tree) if re.match(f"'?({prefixes})(?! )", it)], module)
 
     def test_the_kinds_of_entries_are_those_of_the_specification(self) -> None:
@@ -88,8 +117,7 @@ class Layout(unittest.TestCase):
         origins: dict[str, str] = {}
         for module in MODULES:
             for name, origin in names_of(module):
-                if origin == module or origin not in MODULES:
-                    self.assertEqual(origins.setdefault(name, origin), origin, name)
+                self.assertEqual(origins.setdefault(name, origin), origin, name)
 
     def test_the_names_of_release_0_3_stay(self) -> None:
         names = "Cancelled Client Handler Json MeshError NotCompleted Pending PermanentFailure Seconds T Task Worker"
@@ -104,12 +132,13 @@ class Layout(unittest.TestCase):
                 self.assertIs(kind, type(internals._thaw(json.dumps(old).encode())))
 
     @unittest.skipUnless(hasattr(mesh, "__path__"), "the single file has one module")
-    def test_classes_that_release_0_4_may_have_stored_stay_in_their_modules(self) -> None:
-        homes = {"_kinds": "Kind Signal", "_memory": "Change Entry", "_streams": "StreamEvent", "_votes": "Verdict",
-                 "_errors": "_Left", "_transport": "_NotSent", "_typed": "_Misfit _Written"}
-        for module, names in homes.items():
+    def test_classes_keep_the_names_under_which_releases_have_stored_them(self) -> None:
+        for module, names in HOMES.items():
             for name in names.split():
-                self.assertEqual(f"mesh.{module}", getattr(internals, name).__module__)
+                kind = getattr(internals, name)
+                self.assertEqual(f"mesh.{module}:{name}", internals._class_name(kind))
+                self.assertIs(kind, internals._find_class(f"mesh.{module}:{name}"))
+                self.assertIs(kind, pickle.loads(pickle.dumps(kind)))
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ from .._core._modes import _Async, _call, _calls, _Plain
 from .._core._values import Json, Seconds, T, _bytes_of, _field
 from .._http._routes import _query, _route, _time_field
 from .._http._transport import _Answer, _Call, _Peers
+from .._release05._origins import _match_by_resemblance
 from ._watches import _Watch
 
 
@@ -179,7 +180,7 @@ class _Memory(Generic[T]):
 
     def _changed(self, old: Entry[T], change: Callable[[T], T]) -> tuple[T, bytes]:
         """Returns the new value, and its data with the unknown fields of the old one."""
-        value, unknown = old.value, _UnknownFields()
+        value, unknown = old.value, _UnknownFields(_match_by_resemblance)
         if self._hint in (Any, bytes) or self._client._compat.is_0_4:
             return (new := change(value)), _write(new)
         unknown.remember(value, old.data)

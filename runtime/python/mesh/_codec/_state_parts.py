@@ -7,7 +7,6 @@ import contextlib
 import dataclasses
 import functools
 import re
-import uuid
 from typing import Any, Iterator
 
 from .._core._values import Json
@@ -65,12 +64,6 @@ class _StatePart:
         fields = kind.model_fields if _is_model(kind) else kind.__dataclass_fields__
         return frozenset((name, it.content.decode() or it.text) for name, it in self.parts.items()
                          if it.json not in (None, "", [], {}) and not _is_equal(it.value, fields[name].default))
-
-    def may_become(self, new: _StatePart) -> bool:
-        """Returns whether a record shares a trait with a new one, or has at least kept its texts, which may name it."""
-        return bool(self.traits & new.traits) or all(
-            name in new.parts and it.json == new.parts[name].json
-            for name, it in self.parts.items() if isinstance(it.value, (str, uuid.UUID)))
 
     def _add_fields(self, is_stored: bool) -> None:
         kind, values = type(self.value), _fields_in(self.value)

@@ -6,26 +6,29 @@ import asyncio
 import math
 import time
 import zlib
-from typing import Any, Awaitable, Callable, cast
+from typing import Any, Awaitable, Callable, ContextManager, cast
 
 from .._core._background import _running_loop
 from .._core._errors import Cancelled, _Left
 from .._core._values import T
 from .._core._waiting import _call_on, _Outcome, _outcome_of, _settle, _uncut
+from .._replay.calls._timers import _start_timer
+from .._replay.calls._versions import _has_version
 from .._replay.flow._flow import _Flow
 from .._replay.flow._pending import Pending
 from .._replay.flow._tries import _Step
 from .._replay.flow._turns import _Host, _Wait
 from .._stored._entries import _EntryKind
 from .._stored._old_releases import _Feature
-from ._branches import _Awaits, _Branch, _Branches, _is_in_group, _OwnFuture, _TimeLimit
+from ._branches import _Awaits, _Branch, _Branches, _holding_cancels, _is_in_group, _OwnFuture, _TimeLimit
+from ._guessed_names import _GuessedNames
 
 
 class _LoopHost(_Host):
     """Lets one wait end, and then the handler run until it is idle.
 
     A turn lasts until the lookups of all branches have ended, so each run has the same waits open at each turn.
-    Within a turn that has a lookup, the order of calls is not certain; rivals_of() tells _CallNames.
+    Within a turn that has a lookup, the order of calls is not certain; rivals_of() tells _GuessedNames.
     """
 
     PATIENCE = 10  # for the lookups of a turn, a branch that a replay still misses, and a handler that stalls
@@ -33,7 +36,7 @@ class _LoopHost(_Host):
     MAX_ROUNDS = 1000  # of the loop in one turn, because a branch may spin with sleep(0)
     LOCKS_MARK = _EntryKind.VERSION.entry("mesh.timeouts")
 
-    def __init__(self, flow: _Flow) -> None:
+    def __init__(self, flow: _Flow, names: _GuessedNames) -> None:
         super().__init__(flow.turns)
         self.branches = _Branches(self.wake, lambda: not (self.is_over or self._is_between_turns),
                                   self._is_cancel_early)
@@ -45,6 +48,7 @@ class _LoopHost(_Host):
         self.own_task = cast("asyncio.Task[Any]", asyncio.current_task())  # that of the run, which is no branch
         self._flow = flow
         self._run = flow.run
+        self._names = names
         self._open_requests = 0  # of the handler's calls
         self._futures: dict[_Wait, _OwnFuture] = {}
         self._limits: dict[_Wait, _TimeLimit] = {}
@@ -88,6 +92,9 @@ class _LoopHost(_Host):
                 if _is_in_group(asyncio.current_task()) and not self.is_over:
                     self._check_cut(wait)
             raise
+
+    def holding_cancels(self) -> ContextManager[None]:
+        return _holding_cancels()
 
     def _is_cancel_early(self) -> bool:
         """Returns whether a wait of a clean-up has yet to get Cancelled at its turn."""
@@ -282,11 +289,11 @@ class _LoopHost(_Host):
     def _note_expiry(self, owner: object, branch: int) -> None:
         """Notes a time-out that the loop's clock has ended, because a faster replay may get to a call inside it."""
         if owner is not self._timed_out and not self.is_over and self._flow.history.is_at_end():
-            self._flow.names.note_expiry(f"{self._turn_count}:{branch:x}")
+            self._names.note_expiry(f"{self._turn_count}:{branch:x}")
 
     def _repeat_expiry(self, found: list[_TimeLimit]) -> bool:
         """Ends a time-out that has expired in an earlier run before the present calls. Returns whether there is one."""
-        names = self._flow.names
+        names = self._names
         for limit in sorted([*found, *self._limits.values()], key=lambda it: it.deadline) if self._futures else ():
             noted = names.calls_after_expiry(place := f"{self._turn_count}:{limit.branch:x}")
             if noted is None or place in self._passed or limit.owner is self._timed_out:
@@ -314,7 +321,7 @@ class _LoopHost(_Host):
         flow = self._flow
         flow.cancels.shields = 1  # a cancel goes to a call
         may_mark = self._run.has(_Feature.TIMERS_AROUND_LOCKS) or self.LOCKS_MARK in flow.history
-        return may_mark and flow.version(self.LOCKS_MARK)
+        return may_mark and _has_version(flow, self.LOCKS_MARK)
 
     def follow_time_limits(self) -> bool:
         """Replaces each time-out of asyncio around a call or a lock by a timer of the task, which outlasts the run.
@@ -339,7 +346,7 @@ class _LoopHost(_Host):
             limit.disarm()
             flow.cancels.shields = 1  # a cancel goes to the call inside
             entry = flow.names.next(_EntryKind.TIMER, "mesh.timeout")
-            timer = flow.start_timer(entry, limit.deadline - self.loop.time())
+            timer = _start_timer(flow, entry, limit.deadline - self.loop.time())
             self.turns.open.append(wait := _Wait(entry, [timer], 0))
             wait.is_time_limit, self._limits[wait] = True, limit
         for wait in self._limits:

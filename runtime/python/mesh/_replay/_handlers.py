@@ -1,4 +1,4 @@
-"""Calls a user's function as its signature asks."""
+"""Calls a user's function as its signature asks, and plugs the guesses of release 0.5 into its run."""
 
 from __future__ import annotations
 
@@ -11,12 +11,16 @@ from .._codec._kinds import Kind
 from .._core._values import Json
 from .._core._waiting import _Outcome
 from .._http._interceptors import _NO_INTERCEPTORS, _Interceptors
+from .._release05._driver import _Driver
+from .._release05._guessed_names import _GuessedNames
+from .._release05._origins import _match_by_resemblance
 from .._release05._start_order import _fix_start_order
 from .._stored._old_releases import _Feature
 from ._batches import _BATCH_NOTE, _Batch, _has_result
 from ._execution import _Execution
 from .calls._async_task import AsyncTask
-from .calls._awaiting import _Driver
+from .calls._checkpoints import _Checkpoints
+from .calls._key_state import _KeyState
 from .calls._task import Task
 from .flow._flow import _Flow
 from .flow._tries import _value_of
@@ -62,28 +66,30 @@ class _Handler:
         For a plain handler, this never suspends. For an async one, await it on the loop of run.move_to_loop().
         Without a home, each wait ends the run, nothing is cached, and no other task of the key runs.
         """
-        flow = _Flow(run, self.rules, self._payload, self.interceptors)
+        flow = _Flow(run, self.rules, self._payload, self.interceptors, _GuessedNames, _match_by_resemblance)
+        key_state = _KeyState(flow.history, flow.values, flow.cancels)
         call = self._call_async if self.is_async else self._call_plain
         kind = self.rules.policy
         batch = _Batch(run, self.execute) if home and kind and kind.only_state and run.has(_Feature.BATCHES) else None
-        end = await _Execution(flow, home).execute(lambda: call(flow))
-        if batch and end and _has_result(end) and (state := flow.key_state.after_result()) is not None:
+        end = await _Execution(flow, key_state, home).execute(lambda: call(flow, key_state))
+        if batch and end and _has_result(end) and (state := key_state.after_result()) is not None:
             end["steps"] += [_BATCH_NOTE, *await batch.requests_after(end, state)]
         return end
 
     def _arguments(self, task: Task | AsyncTask) -> tuple[Any, ...]:
         return (task, task.payload) if self._takes_payload else (task,)
 
-    async def _call_plain(self, flow: _Flow) -> _Outcome:
+    async def _call_plain(self, flow: _Flow, key_state: _KeyState) -> _Outcome:
+        task = Task(flow, key_state, _Checkpoints(flow))
         try:
-            return _Outcome(_value_of(self._function(*self._arguments(Task(flow))), flow.run))
+            return _Outcome(_value_of(self._function(*self._arguments(task)), flow.run))
         except StopIteration as error:
             return _Outcome(None, error)
 
-    async def _call_async(self, flow: _Flow) -> _Outcome:
+    async def _call_async(self, flow: _Flow, key_state: _KeyState) -> _Outcome:
         if not flow.run.may_suspend():
             raise flow.run.leave_closed_loop()
         driver = _Driver(flow)
-        task = AsyncTask(flow, driver)
+        task = AsyncTask(flow, key_state, _Checkpoints(flow), driver)
         await task._load_payload(self._takes_payload)
         return await driver.call(lambda: self._function(*self._arguments(task)))

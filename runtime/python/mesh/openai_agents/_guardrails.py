@@ -10,7 +10,6 @@ from typing import Any, Callable
 import agents
 
 from ._places import Place, Stored, handler_place, inside
-from ._release05._contexts import step_with_context
 from ._tools import is_in_handler, passing_control_flow
 
 
@@ -24,7 +23,7 @@ async def needs_approval(ask: Callable[..., Any], tool: Any, context: Any, tool_
 
     with passing_control_flow():
         call = await place.keyed_call(f"{place.run.part_of(tool_call)}-needs_approval")
-        return (await step_with_context(call, context, tool.needs_approval, work))["needs_approval"]
+        return (await call.observer.step(call, context, tool.needs_approval, work))["needs_approval"]
 
 
 def durable_run(run: Callable[..., Any]) -> Callable[..., Any]:
@@ -68,4 +67,4 @@ async def _check(place: Place, guardrail: Any, first: Any, *others: Any) -> Any:
         with inside(call):
             if is_in_handler(guardrail):
                 return await ask(first)
-            return verdict(**await step_with_context(call, first.context if is_of_tool else first, function, work))
+            return verdict(**await call.observer.step(call, first.context if is_of_tool else first, function, work))

@@ -18,7 +18,7 @@ import mesh
 
 from ._places import Stored
 
-_SCALARS = (type(None), bool, int, str, decimal.Decimal, uuid.UUID, datetime.date, datetime.datetime)
+SCALARS = (type(None), bool, int, str, decimal.Decimal, uuid.UUID, datetime.date, datetime.datetime)
 
 
 def stored_form(output: Any, tool_call: Any, needs_object: bool) -> Stored:
@@ -52,32 +52,6 @@ class _Text(str):
                                     " module and fits its annotations")
 
 
-def as_json(value: Any) -> Any:
-    """Writes storable data as plain JSON, for a place that keeps no types."""
-    kind = type(value)
-    if value is None or kind in (bool, int, float, str):
-        return value
-    if kind in (list, tuple, dict, bytes):
-        return [kind.__name__, [as_json(it) for it in (value.items() if kind is dict else value)]]
-    text = pydantic.TypeAdapter(kind).dump_json(value, by_alias=True, round_trip=True).decode()
-    return [kind.__module__, kind.__qualname__, text]
-
-
-def from_json(form: Any) -> Any:
-    """Reads the form of as_json(). Imports nothing, and raises KeyError for a class that is not loaded."""
-    if not isinstance(form, list):
-        return form
-    if len(form) == 2:
-        return {it.__name__: it for it in (list, tuple, dict, bytes)}[form[0]](map(from_json, form[1]))
-    return pydantic.TypeAdapter(vars(sys.modules[form[0]])[form[1]]).validate_json(form[2])
-
-
-def is_scalar(value: Any) -> bool:
-    """Returns whether a value is storable and has no parts that could change."""
-    return type(value) in _SCALARS or type(value) in (bytes, datetime.timedelta) or (
-        type(value) is float and math.isfinite(value))
-
-
 def comes_back(output: Any) -> bool:
     try:
         return _is_storable(output)
@@ -87,7 +61,7 @@ def comes_back(output: Any) -> bool:
 
 def _is_storable(value: Any) -> bool:
     kind = type(value)
-    if kind in _SCALARS or kind is float:
+    if kind in SCALARS or kind is float:
         return kind is not float or math.isfinite(value)
     if kind in (list, tuple):
         return all(map(_is_storable, value))

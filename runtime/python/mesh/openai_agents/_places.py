@@ -9,11 +9,9 @@ import dataclasses
 import hashlib
 import re
 import uuid
-from typing import Any, Awaitable, Callable, ContextManager, Iterator
+from typing import Any, Awaitable, Callable, ContextManager, Iterator, Protocol
 
 import mesh
-
-from ._release05._data import Program
 
 Stored = dict[str, Any]  # the result of a step
 
@@ -30,9 +28,6 @@ class Names:
     def __init__(self) -> None:
         self.inputs: set[str] = set()  # the digests of the inputs of its agents' runs
         self.cache_scope = uuid.uuid4().hex
-        self.program = Program()
-        self.groups: list[Any] = []  # the open ones
-        self.notes = 0  # the highest number of a group's note
         self._uses: collections.Counter[str] = collections.Counter()
 
     def new(self, parent: str, part: str) -> str:
@@ -64,12 +59,24 @@ class Run:
         return f"{digest((call.call_id, call.arguments))}-{call.name}"  # a RunState has brought it from another run
 
 
+class CallObserver(Protocol):
+    """Makes the steps of tools and checks for one run of a handler, and may watch what their work does."""
+
+    async def step(self, call: Place, wrapper: Any, function: Any, work: Callable[[Any], Awaitable[Stored]]) -> Stored:
+        """Runs work as the step of a call, and returns its result.
+
+        wrapper: the SDK's wrapper of the context. The work gets it, or a copy
+        function: the program's function that the work calls, or a tool's invoker
+        """
+
+
 @dataclasses.dataclass(frozen=True)
 class Place:
     """The block of durable(), or a run, a tool or a guardrail inside that block."""
 
     task: mesh.AsyncTask
     names: Names
+    observer: CallObserver
     name: str
     model_options: dict[str, Any]
     emits: bool

@@ -12,13 +12,13 @@ import agents
 from agents.run import AgentRunner, get_default_agent_runner, set_default_agent_runner
 
 import mesh
-from mesh._clients._task_calls import _own_worker
 
 from ._places import Names, Place, Run, digest, handler_place, inside, without_key
+from ._release05._contexts import ChangeObserver
 from ._seams import install
 from ._tools import check_agents
 
-_names: weakref.WeakKeyDictionary[mesh.AsyncTask, Names] = weakref.WeakKeyDictionary()
+_by_task: weakref.WeakKeyDictionary[mesh.AsyncTask, tuple[Names, ChangeObserver]] = weakref.WeakKeyDictionary()
 _lock = threading.Lock()  # workers may have several loops
 
 
@@ -37,20 +37,12 @@ def durable(task: mesh.AsyncTask, *, name: str = "", emit: bool = True, retries:
         install()
         if not isinstance(runner := get_default_agent_runner(), _Runner):
             set_default_agent_runner(_Runner(runner))
-        names = _names.setdefault(task, Names())
-    names.program.add_caller(sys._getframe(1))
-    names.program.handler = _handler_of(task)
+        names, observer = _by_task.setdefault(task, (Names(), ChangeObserver()))
+    observer.add_caller(task, sys._getframe(1))
     options = {"retries": retries, "backoff": backoff, "timeout": timeout}
     if outer := handler_place():
         name = ".".join(filter(None, (outer.name, name)))
-    return inside(Place(task, names, name, options, emit))
-
-
-def _handler_of(task: mesh.AsyncTask) -> object:
-    """Returns the function that the program has registered for a task's kind; None without a worker."""
-    worker: Any = _own_worker.get()
-    handler = worker and worker.kinds.get(task.kind)
-    return handler and handler._function
+    return inside(Place(task, names, observer, name, options, emit))
 
 
 class _Runner(AgentRunner):

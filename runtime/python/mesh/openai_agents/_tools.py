@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import copy
-import types
 from typing import Any, Callable, Iterator, TypeVar
 
 import agents
@@ -14,7 +13,6 @@ import mesh
 from ._outputs import output_in, stored_form
 from ._places import Stored, handler_place, inside, is_in_block
 from ._provider import ModelFailure
-from ._release05._contexts import step_with_context
 
 T = TypeVar("T")
 
@@ -157,15 +155,7 @@ async def invoke_tool(invoke: Callable[..., Any], *, function_tool: Any, context
         made.on_invoke_tool = on_invoke
         return await invoke(function_tool=made, context=context, arguments=arguments)
     with passing_control_flow():
-        stored = await step_with_context(call, context, _function_in(function_tool.on_invoke_tool), work)
+        stored = await call.observer.step(call, context, function_tool.on_invoke_tool, work)
     if "timeout" in stored:
         raise agents.ToolTimeoutError(*stored["timeout"])
     return output_in(stored, call.name)
-
-
-def _function_in(invoker: Any) -> Any:
-    """Returns the function that function_tool() has wrapped, or else the invoker itself."""
-    inner = getattr(invoker, "_invoke_tool_impl", None)
-    if isinstance(inner, types.FunctionType) and inner.__closure__ and "the_func" in inner.__code__.co_freevars:
-        return inner.__closure__[inner.__code__.co_freevars.index("the_func")].cell_contents
-    return invoker

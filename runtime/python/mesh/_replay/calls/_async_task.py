@@ -17,11 +17,18 @@ from ..._stored._entries import _EntryKind
 from ..flow._flow import _Flow
 from ..flow._pending import Pending
 from ..flow._signals import _Signal
-from ._awaiting import AsyncPending, _Driver
+from ._awaiting import AsyncPending, _AsyncDriver
 from ._base_task import _BaseTask
+from ._checkpoints import _Checkpoints
+from ._children import _child_id
+from ._chunks import _sparing
+from ._continuation import _continue_as_new
+from ._joins import _all_results
+from ._key_state import _KeyState
 from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _StepOptions
 from ._task import Task
+from ._timers import _next_sleep, _sleep, _start_timer
 from ._votes import Verdict
 
 if TYPE_CHECKING:
@@ -55,7 +62,7 @@ class _Rest:
     def __await__(self) -> Generator[Any, None, None]:
         if flow := self._flow:
             sending = flow.history.unsent.send_ahead()
-            with flow.sparing():
+            with _sparing(flow):
                 yield from (_uncut(sending) if flow.run.may_suspend() else sending).__await__()
 
 
@@ -75,10 +82,10 @@ class AsyncTask(_BaseTask):
 
     __module__ = _flat_name(__name__)
 
-    def __init__(self, flow: _Flow, driver: _Driver) -> None:
-        super().__init__(flow)
+    def __init__(self, flow: _Flow, key_state: _KeyState, checkpoints: _Checkpoints, driver: _AsyncDriver) -> None:
+        super().__init__(flow, key_state, checkpoints)
         self._driver = driver
-        self._plain = Task(flow)
+        self._plain = Task(flow, key_state, checkpoints)
         flow.wrap_request = functools.partial(AsyncRequest, self)
 
     async def _load_payload(self, is_needed: bool) -> None:
@@ -122,7 +129,7 @@ class AsyncTask(_BaseTask):
         if not _running_loop():
             self._plain.save_checkpoint(value)
             return _Rest()
-        self._flow.save_checkpoint(value)
+        self._checkpoints.save(value)
         return _Rest(self._flow)
 
     @overload
@@ -192,15 +199,15 @@ class AsyncTask(_BaseTask):
 
     def child_id(self, name: str) -> AsyncPending[str]:
         """Returns the id of a child that was started."""
-        return self._later(f"the id of child '{name}'", lambda: self._flow.child_id(name))
+        return self._later(f"the id of child '{name}'", lambda: _child_id(self._flow, name))
 
     def sleep(self, span: Seconds) -> AsyncPending[None]:
         """Waits without a slot, unlike asyncio.sleep(). Sleeps are known by their order."""
         def start() -> Pending[None]:
             with self._flow.call() as flow:
-                return flow.start_timer(flow.next_sleep(span), span)
+                return _start_timer(flow, _next_sleep(flow, span), span)
 
-        return self._later("a sleep", lambda: self._flow.sleep(span), start)
+        return self._later("a sleep", lambda: _sleep(self._flow, span), start)
 
     def timer(self, name: str, span: Seconds) -> AsyncPending[None]:
         """Starts a timer, for example as a time-out in first()."""
@@ -249,7 +256,7 @@ class AsyncTask(_BaseTask):
             if self._driver.is_main() or not started:
                 return (await self._plain._all(started)).get()
             self._flow.check_own(started)  # a branch has no certain number for its call
-            return (await self._flow.get_all(_EntryKind.ALL.entry(started[0]._entry()), started)).get()
+            return (await _all_results(self._flow, _EntryKind.ALL.entry(started[0]._entry()), started)).get()
 
         return self._later("all()", get)
 
@@ -280,6 +287,6 @@ class AsyncTask(_BaseTask):
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
         async def leave() -> NoReturn:
             self._driver.raise_failure_of_branch()
-            raise await self._plain._continue_as_new(payload)
+            raise await _continue_as_new(self._flow, payload)
 
         return self._later("continue_as_new()", leave)

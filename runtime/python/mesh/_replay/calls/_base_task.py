@@ -20,10 +20,12 @@ from ..._core._errors import _text_of
 from ..._core._modes import _finish
 from ..._core._values import _MAX_STATE_BYTES, Json
 from ..._http._routes import _tag_value
-from ..._release05._branches import _holding_cancels
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
+from ._checkpoints import _Checkpoints
+from ._key_state import _KeyState
+from ._versions import _has_version
 
 
 def _default_and_hint(default: Any, hint: Any) -> tuple[Any, Any]:
@@ -35,8 +37,10 @@ def _default_and_hint(default: Any, hint: Any) -> tuple[Any, Any]:
 class _BaseTask:
     """The part that Task and AsyncTask share."""
 
-    def __init__(self, flow: _Flow) -> None:
+    def __init__(self, flow: _Flow, key_state: _KeyState, checkpoints: _Checkpoints) -> None:
         self._flow = flow
+        self._key_state = key_state
+        self._checkpoints = checkpoints
         claimed = flow.run.claimed
         cancel = flow.history.entries.get(_EntryKind.CANCEL.entry())
         self.id: str = cancel.value.decode() if cancel else claimed["id"]
@@ -121,7 +125,7 @@ class _BaseTask:
             raise flow.run.wrong_version(_text_of(flow.unhandled))
         flow.cancels.shields += 1
         try:
-            with _holding_cancels():
+            with flow.host.holding_cancels():
                 yield
         finally:
             flow.cancels.shields -= 1
@@ -141,8 +145,8 @@ class _BaseTask:
         type: by default that of a default which is no plain JSON, such as a dataclass
         """
         default, hint = _default_and_hint(default, type)
-        with self._flow.call() as flow:
-            return flow.key_state.read(default, hint)
+        with self._flow.call():
+            return self._key_state.read(default, hint)
 
     def set_key_state(self, state: Any) -> None:
         """Sets the state of the task's key, of at most 256 KiB; None removes it.
@@ -151,17 +155,17 @@ class _BaseTask:
         A cancelled task stores it if its work is done, as docs/keys.md says.
         Fields of the stored state that its type does not know stay.
         """
-        with self._flow.call() as flow:
-            flow.key_state.write(state)
+        with self._flow.call():
+            self._key_state.write(state)
 
     def checkpoint(self, default: Any = None, *, type: Any = Any) -> Any:
         """Returns the value that the calling step has saved last, in any try, or else the default.
 
         The arguments are those of key_state().
         """
-        return self._flow.checkpoints.load(self._flow.own_try().step.name, *_default_and_hint(default, type))
+        return self._checkpoints.load(*_default_and_hint(default, type))
 
     def version(self, name: str) -> bool:
         """Returns False for a task that older code has taken beyond this point, and else True."""
         with self._flow.call() as flow:
-            return flow.version(_EntryKind.VERSION.entry(flow.names.checked(name)))
+            return _has_version(flow, _EntryKind.VERSION.entry(flow.names.checked(name)))

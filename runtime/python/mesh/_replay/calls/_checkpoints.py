@@ -9,11 +9,12 @@ from typing import Any
 from ..._codec._additions import _ADDITIONS_STEP, _changes_value, _split_additions
 from ..._codec._packing import _Place
 from ..._codec._tagger import _Undeclared
-from ..._core._errors import PermanentFailure, WrongVersion
+from ..._core._errors import PermanentFailure, WrongVersion, _Left
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
-from ..history._history import _History
-from ..history._run_values import _RunValues
+from ..flow._flow import _Flow
+from ..flow._tries import _current_try, _Try
+from ._chunks import _is_spared, _sparing
 
 
 class _Checkpoints:
@@ -24,13 +25,17 @@ class _Checkpoints:
 
     MAX_BYTES = 32 * 1024
 
-    def __init__(self, history: _History, values: _RunValues) -> None:
-        self._history = history
-        self._values = values
+    def __init__(self, flow: _Flow) -> None:
+        self._flow = flow
+        self._run = flow.run
+        self._history = flow.history
+        self._values = flow.values
         self._lock = threading.Lock()
         self._by_step: dict[str, str] | None = None
 
-    def load(self, step: str, default: Any, hint: Any) -> Any:
+    def load(self, default: Any, hint: Any) -> Any:
+        """Returns the checkpoint of the step whose work calls this."""
+        step = self._own_try().step.name
         with self._lock:
             text = self._of_open_steps().get(step)
         if text is None:
@@ -41,7 +46,29 @@ class _Checkpoints:
         except ValueError as error:
             raise WrongVersion(f"step '{step}' cannot use its checkpoint: {error}") from None
 
-    def save(self, step: str, value: Any) -> None:
+    def save(self, value: Any) -> None:
+        """Adds the checkpoint of the step whose work calls this."""
+        run, current = self._run, self._own_try()
+        if run.is_forked():
+            raise RuntimeError("a forked process cannot save a checkpoint; hand it to the worker's process")
+        if run.is_lost and _is_spared():
+            return
+        if run.is_lost or run.has_returned:
+            raise _Left()
+        with current.lock, _sparing(self._flow):
+            if current.is_over:
+                raise RuntimeError(f"step '{current.step.name}' has ended; save its checkpoint before its work returns")
+            self._add(current.step.name, value)
+
+    def _own_try(self) -> _Try:
+        """Returns the try whose work uses its checkpoint."""
+        current = _current_try.get()
+        if not (current and current.step._flow is self._flow):
+            raise self._run.refuse("the handler uses a checkpoint outside a step; use it in the step's work, and start"
+                                   " a thread of that work with contextvars.copy_context().run")
+        return current
+
+    def _add(self, step: str, value: Any) -> None:
         """Adds the request, which the caller then sends. Raises PermanentFailure for a value that cannot be stored."""
         history = self._history
         data = self._values.checked(value, _Place(f"the checkpoint of step '{step}'", is_own=True,

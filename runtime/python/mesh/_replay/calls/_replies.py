@@ -8,6 +8,7 @@ from ..._codec._packing import _Place
 from ..._core._errors import _flat_name
 from ..._core._values import _MAX_VALUE_BYTES
 from ..._stored._entries import _EntryKind
+from ..._stored._old_releases import _Feature
 from ..flow._flow import _Flow
 from ..flow._signals import _Signal
 
@@ -30,7 +31,7 @@ class Request:
     async def _send(self, value: Any) -> None:
         flow, place = self._flow, _Place(f"the reply to '{self._signal}'", self._reply, _MAX_VALUE_BYTES)
         is_sent = _EntryKind.REPLY.entry(self._signal) in flow.history
-        await flow.reply(self._signal, b"" if is_sent else flow.values.write(value, place))
+        await _store_reply(flow, self._signal, b"" if is_sent else flow.values.write(value, place))
 
 
 class _PendingRequest(_Signal):
@@ -38,3 +39,20 @@ class _PendingRequest(_Signal):
 
     def _read(self, stored: bytes) -> Any:
         return self._flow.wrap_request(Request(self._flow, self._entry(), super()._read(stored), self._reply))
+
+
+async def _store_reply(flow: _Flow, signal: str, data: bytes) -> None:
+    entry = _EntryKind.REPLY.entry(signal)
+    flow.run.require(_Feature.NOTES, f"the handler replies to '{signal}'")
+    if entry in flow.names.used:
+        raise flow.run.refuse(f"the handler replies to '{signal}' twice; reply once to each request")
+    flow.cancels.replay(entry)
+    flow.history.meet(entry)
+    is_new = entry not in flow.history
+    if is_new:
+        flow.begin_new(entry)
+        flow.history.add_state()  # the caller may read it right after the reply
+        flow.history.store(entry, data)
+    flow.names.used.add(entry)
+    if is_new:
+        await flow.host.perform(flow.history.flush())

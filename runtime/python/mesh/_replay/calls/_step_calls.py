@@ -13,8 +13,6 @@ from ..._codec._classes import _UNSET
 from ..._codec._hints import _signature_of
 from ..._core._values import Json, Seconds, T, _seconds
 from ..._http._interceptors import _Around
-from ..._release05._fingerprints import _fingerprint
-from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature, _LooseAnnotation
 from ..flow._flow import _Flow
 from ..flow._tries import _result_hint, _Step
@@ -55,9 +53,7 @@ def _start_step(flow: _Flow, name: str, work: Callable[..., Any], args: tuple[An
             _signature_of(work, False).bind_partial(**keywords)  # finds a misspelt option
     flow.cancels.check_may_start()
     hint = _result_hint(work, flow.rules.trusts_annotations) if returns is _UNSET else returns
-    is_exact = flow.rules.is_strict or is_at_most_once
-    fingerprint = _fingerprint((work, *args, *sorted(keywords.items()))) if flow.wants_fingerprint(is_exact) else None
-    entry = flow.names.unique(_EntryKind.STEP, name, fingerprint, is_exact)
+    entry = flow.names.of_step(name, work, args, keywords, is_at_most_once)
     step = _Step(flow, entry, functools.partial(work, *args, **keywords), retries, (first, longest), hint)
     if returns is _UNSET and not flow.rules.trusts_annotations:
         step.loose = _LooseAnnotation(entry, work, hint, flow.run.acts_as_0_4)

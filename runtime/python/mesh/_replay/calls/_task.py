@@ -10,22 +10,24 @@ from uuid import UUID, uuid4
 
 from ..._codec._classes import _UNSET
 from ..._codec._kinds import _WINNER_KIND, Kind, P, R, Signal
-from ..._codec._packing import _Place
-from ..._core._errors import _flat_name, _Left
-from ..._core._values import _MAX_VALUE_BYTES, Seconds, T, _dump, _field
+from ..._core._errors import _flat_name
+from ..._core._values import Seconds, T
 from ..._core._waiting import _Outcome
-from ..._http._routes import _task_fields
 from ..._http._streams import _MAX_CHUNK_BYTES
-from ..._release05._fingerprints import _fingerprint
-from ..._stored._entries import _EntryKind, _signal_entry
+from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature
 from ..flow._pending import Pending
 from ..flow._signals import _Signal
 from ..flow._tries import _Step
 from ..flow._turns import _MAX_AWAITED
 from ._base_task import _BaseTask
+from ._children import _child_id, _start_child
+from ._chunks import _emit_chunk, _sparing
+from ._continuation import _continue_as_new
+from ._joins import _all_results, _first_of
 from ._replies import Request, _PendingRequest
 from ._step_calls import _Later, _start_step, _StepOptions
+from ._timers import _comes_in_time, _sleep, _start_timer
 from ._votes import _VOTE_KIND, Verdict, _PendingVote, _vote_payload
 
 if TYPE_CHECKING:
@@ -71,15 +73,15 @@ class Task(_BaseTask):
         if len(data) > _MAX_CHUNK_BYTES:
             raise self._flow.run.refuse(f"a chunk has {len(data)} bytes, more than {_MAX_CHUNK_BYTES}; split it")
         if data:
-            self._flow.emit(data)
+            _emit_chunk(self._flow, data)
 
     def save_checkpoint(self, value: Any) -> None:
         """Stores how far the calling step has come, for checkpoint() in its next try. Returns when a majority has it.
 
         The checkpoints of a task's open steps may have 32 KiB together.
         """
-        self._flow.save_checkpoint(value)
-        with self._flow.sparing():
+        self._checkpoints.save(value)
+        with _sparing(self._flow):
             self._flow.run.block(self._flow.history.unsent.send_ahead())
 
     @overload
@@ -185,20 +187,7 @@ class Task(_BaseTask):
         For a child with a key, ID:name is a proxy that ends as the real task does.
         """
         with self._flow.call() as flow:
-            arguments, is_exact = (getattr(kind, "name", kind), payload), flow.rules.is_strict
-            fingerprint = _fingerprint(arguments, is_copied=True) if flow.wants_fingerprint(is_exact) else None
-            entry = flow.names.unique(_EntryKind.CHILD, name, fingerprint, is_exact)
-            place = _Place(f"the payload of child '{name}'", getattr(kind, "payload", Any))
-            is_started = _EntryKind.START.entry(entry) in flow.history
-            data = b"" if is_started else flow.values.write(payload, place, getattr(kind, "strict", False))
-            try:
-                fields = _task_fields(kind, fields)
-            except (TypeError, ValueError) as error:
-                raise flow.run.refuse(f"child '{name}' is invalid: {error}") from None
-            flow.run.encode(f"a field of child '{name}'", fields, _dump, _MAX_VALUE_BYTES)
-            kind, hint = (kind.name, kind.result) if isinstance(kind, Kind) else (kind, Any)
-            flow.start_child(entry, {**fields, "kind": kind}, detached, data)
-            return Pending(flow, entry, hint)
+            return _start_child(flow, name, kind, payload, detached, fields)
 
     @overload
     def winner(self, kind: Kind[Any, R], task_id: str) -> R: ...
@@ -241,17 +230,17 @@ class Task(_BaseTask):
 
     def child_id(self, name: str) -> str:
         """Returns the id of a child that was started. It is ID:name, unless another task has that id."""
-        return self._flow.block(self._flow.child_id, name)
+        return self._flow.block(_child_id, self._flow, name)
 
     def sleep(self, span: Seconds) -> None:
         """Waits without a thread or a slot. Sleeps are known by their order."""
-        self._flow.block(self._flow.sleep, span)
+        self._flow.block(_sleep, self._flow, span)
 
     def timer(self, name: str, span: Seconds) -> Pending[None]:
         """Starts a timer, for example as a time-out in first()."""
         with self._flow.call() as flow:
-            flow.names.pauses += 1
-            return flow.start_timer(flow.names.unique(_EntryKind.TIMER, name), span)
+            flow.names.note_pause()
+            return _start_timer(flow, flow.names.unique(_EntryKind.TIMER, name), span)
 
     @overload
     def signal(self, name: Signal[T], timeout: Seconds | None = None) -> T: ...
@@ -265,14 +254,14 @@ class Task(_BaseTask):
 
     def _next(self, kind: type[_Signal], name: Signal[Any] | str) -> _Signal:
         flow = self._flow
-        flow.names.pauses += 1
+        flow.names.note_pause()
         if isinstance(name, Signal):
             return kind(flow, flow.signals, name.name, name.value, name.reply)
         return kind(flow, flow.signals, flow.names.checked(name))
 
     async def _take(self, kind: type[_Signal], name: Signal[Any] | str, timeout: Seconds | None) -> Any:
         flow, pending = self._flow, self._next(kind, name)
-        if timeout is not None and not await flow.comes_in_time(pending, timeout):
+        if timeout is not None and not await _comes_in_time(flow, pending, timeout):
             raise TimeoutError(f"the signal '{pending._name}' has not come in time")
         return (await flow.get(pending)).get()
 
@@ -310,7 +299,7 @@ class Task(_BaseTask):
 
     async def _all(self, listed: list[Pending[Any]]) -> _Outcome:
         self._flow.check_own(listed)
-        return await self._flow.get_all(self._flow.names.next(_EntryKind.ALL), listed)
+        return await _all_results(self._flow, self._flow.names.next(_EntryKind.ALL), listed)
 
     def first(self, name: str, pending: Iterable[Pending[Any]]) -> Pending[Any]:
         """Waits until one of up to 100 has ended in any way, and returns it. The others go on."""
@@ -321,7 +310,7 @@ class Task(_BaseTask):
         flow.check_own(listed)
         if not 1 <= len(listed) <= _MAX_AWAITED:
             raise flow.run.refuse(f"'{name}' waits for the first of {len(listed)}; give it 1 to {_MAX_AWAITED}")
-        return await flow.first(flow.names.unique(_EntryKind.FIRST, name), listed)
+        return await _first_of(flow, flow.names.unique(_EntryKind.FIRST, name), listed)
 
     def give_up(self, pending: Pending[Any]) -> None:
         """Keeps a step, such as a loser of first(), from starting or being retried until it is awaited again.
@@ -336,12 +325,4 @@ class Task(_BaseTask):
 
     def continue_as_new(self, payload: Any = None) -> NoReturn:
         """Starts the task afresh under its id. The state and the signals not yet taken stay."""
-        raise self._flow.block(self._continue_as_new, payload)
-
-    async def _continue_as_new(self, payload: Any) -> _Left:
-        flow = self._flow
-        data = flow.values.write(payload, _Place("the new payload", flow.payload_type))
-        await flow.prepare_continuation()
-        data = await flow.host.perform(flow.run.upload_aside("the new payload", data))
-        taken = [_signal_entry(*it) for it in flow.signals.taken.items()]
-        return flow.run.leave({"continueAsNew": {**_field("payload", data), "taken": taken}})
+        raise self._flow.block(_continue_as_new, self._flow, payload)

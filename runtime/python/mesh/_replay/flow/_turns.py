@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Awaitable, Callable
+import contextlib
+from typing import Any, Awaitable, Callable, ContextManager
 
 from ..._core._values import Json, T
 from ..._http._large import _reference_in
@@ -36,7 +37,7 @@ class _Wait:
 
 
 class _Host:
-    """Does what takes time for a plain handler, by blocking its thread. _LoopHost does it for an async one."""
+    """Does what takes time for a plain handler, by blocking its thread. A subclass does it for an async one."""
 
     FIRST_POLL = 0.02
     LONGEST_POLL = 0.5
@@ -63,6 +64,10 @@ class _Host:
     async def perform(self, request: Awaitable[T]) -> T:
         """Awaits a request that a call of the handler makes."""
         return await request
+
+    def holding_cancels(self) -> ContextManager[None]:
+        """Returns a block that keeps the cancels of asyncio away from its caller."""
+        return contextlib.nullcontext()
 
     def may_park(self) -> bool:
         """Returns whether all of the handler stands still while the run waits."""

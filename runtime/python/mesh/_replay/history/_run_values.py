@@ -17,7 +17,7 @@ from ..._codec._losses import _differences, _Loss, _masked
 from ..._codec._packing import _first_losses, _own_type, _pack, _Packed, _Place
 from ..._codec._tagger import _Undeclared
 from ..._codec._typed import _Converter
-from ..._codec._unknown_fields import _log_kept_fields, _UnknownFields
+from ..._codec._unknown_fields import _log_kept_fields, _PartMatcher, _UnknownFields
 from ..._core._errors import PermanentFailure
 from ..._core._values import _MAX_VALUE_BYTES, Json, _check_size, _explaining_json
 from ..._stored._failures import _freeze
@@ -38,7 +38,7 @@ class _RunValues:
 
     KEY_STATE = "the state of the key"
 
-    def __init__(self, history: _History, is_strict: bool) -> None:
+    def __init__(self, history: _History, is_strict: bool, match_parts: _PartMatcher) -> None:
         self.warn = _Warnings(history).add
         self.choices = _Choices(history)
         self._history = history
@@ -47,7 +47,8 @@ class _RunValues:
         self._is_plain = history.run.acts_as_0_4 and not is_strict  # whether values are bare JSON, without a warning
         self.has_additions = history.run.has(_Feature.ADDITIONS) and not self._is_plain
         self._obstacle = "" if history.run.has(_Feature.ADDITIONS) else _UPGRADE
-        self._unknown_fields = _UnknownFields()
+        self._match_parts = match_parts
+        self._unknown_fields = _UnknownFields(match_parts)
         self._states_set = 0
 
     def write(self, value: Any, place: _Place, is_strict: bool = False) -> bytes:
@@ -102,7 +103,7 @@ class _RunValues:
             raise self._run.wrong_version(". And ".join(it.describe(place.name) for it in _first_losses(merged.doubts)))
         if not isinstance(state, bytes) and _has_foreign_additions(stored):
             if not (defaults or any(_differences(state, old))) and (
-                    merged.data == _UnknownFields().merge(old, stored, old, data, hint).data):
+                    merged.data == _UnknownFields(self._match_parts).merge(old, stored, old, data, hint).data):
                 return stored
             losses.append(_FOREIGN_TYPES)
         obstacle = self._obstacle or ("make the state smaller" if len(merged.data) > place.max_bytes else "")

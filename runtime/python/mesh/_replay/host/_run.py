@@ -13,7 +13,6 @@ import time
 from datetime import datetime, timezone
 from typing import Any, Awaitable, Callable, Coroutine, Iterator, NamedTuple
 
-from ..._clients._client import Client
 from ..._core._background import _running_loop, _shared, _start_thread, _Threads
 from ..._core._blocks import _block
 from ..._core._errors import MeshError, PermanentFailure, _Left, _log
@@ -22,7 +21,7 @@ from ..._core._values import _MAX_VALUE_BYTES, Json, T, _bytes_of, _checked, _fi
 from ..._core._waiting import _awaited_outcome, _call_on, _Outcome, _outcome_of, _settle
 from ..._http._large import _load_large, _needs_reference, _store_large
 from ..._http._routes import _path
-from ..._http._transport import _Answer, _Call, _Peers
+from ..._http._transport import _Answer, _Call, _Peers, _Transport
 from ..._stored._entries import _EntryKind
 from ..._stored._old_releases import _Feature, _features_of
 from ._leases import _LeaseKeeper
@@ -69,7 +68,7 @@ class _Run:
     HAS_PARALLEL_STEPS = True
     LOGS_FAILURES = True
 
-    def __init__(self, client: Client, claimed: Json, keeper: _LeaseKeeper, asked_at: float) -> None:
+    def __init__(self, client: _Transport, claimed: Json, keeper: _LeaseKeeper, asked_at: float) -> None:
         self.client = client
         self.claimed = claimed
         self.id: str = claimed["id"]

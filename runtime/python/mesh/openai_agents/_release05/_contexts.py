@@ -9,49 +9,76 @@ import copy
 import dataclasses
 import json
 import sys
+import types
 from typing import Any, Awaitable, Callable
 
 import agents
 from agents.usage import deserialize_usage, serialize_usage
 
 import mesh
+from mesh._clients._task_calls import _own_worker
 
-from .._outputs import as_json, from_json
 from .._places import Place, Stored
 from ._changes import NotRepeatable, Part, is_changed, parts_of
-from ._groups import Member
+from ._forms import as_json, from_json
+from ._groups import Groups, Member
 
 _COUNTS = ("requests", "input_tokens", "output_tokens", "total_tokens")
 _NOTE = "mesh_changes"  # a field of a step's result, or an attribute of its exception
 
 
-async def step_with_context(call: Place, wrapper: Any, function: Any,
-                            work: Callable[[Any], Awaitable[Stored]]) -> Stored:
-    """Runs work as a step on the run's own data. Returns when the steps that share these data have ended, too.
+class ChangeObserver:
+    """The CallObserver that finds the changes of steps, and makes them again in a replay."""
 
-    function: the program's function that work calls
-    work: gets a copy of the SDK's wrapper, which has a usage of its own
-    Raises PermanentFailure for a change that a replay cannot repeat.
-    """
-    member = Member(call.names, call.name, {"context": wrapper.context, "function": function,
-                                            "agent": getattr(wrapper, "agent", None), "approvals": wrapper._approvals})
-    found = [it.value for it in member.group.data.parts.values() if issubclass(type(it.value), agents.AgentBase)]
-    at_call = _fields_of_agents(found)
-    try:
-        result = dict(await call.step(lambda: _try(call, member, wrapper, found, work)))
-    except BaseException as error:
-        await _leave(call, member, _note_in(error), error)
-        raise
-    await _leave(call, member, result.pop(_NOTE, None), None)
-    for field in result.pop("agents", []):
-        if not (member.has_run or field in _changed_fields(at_call, found)):
-            raise _failure(call, NotRepeatable(field), "its result is stored")
-    if added := result.pop("usage", None):
-        usage = deserialize_usage(added)
-        entries = [*wrapper.usage.request_usage_entries, *usage.request_usage_entries]
-        wrapper.usage.add(usage)
-        wrapper.usage.request_usage_entries[:] = entries  # add() makes up an entry for a single request
-    return result
+    def __init__(self) -> None:
+        self._groups = Groups()
+
+    def add_caller(self, task: mesh.AsyncTask, frame: types.FrameType) -> None:
+        """Learns of the code that calls durable(), whose objects may outlast the run."""
+        self._groups.program.add_caller(frame)
+        self._groups.program.handler = _handler_of(task)
+
+    async def step(self, call: Place, wrapper: Any, function: Any, work: Callable[[Any], Awaitable[Stored]]) -> Stored:
+        """Runs work as a step on the run's own data. Returns when the steps that share these data have ended, too.
+
+        work: gets a copy of the SDK's wrapper, which has a usage of its own
+        Raises PermanentFailure for a change that a replay cannot repeat.
+        """
+        member = Member(self._groups, call.name, {
+            "context": wrapper.context, "function": _function_in(function),
+            "agent": getattr(wrapper, "agent", None), "approvals": wrapper._approvals})
+        found = [it.value for it in member.group.data.parts.values() if issubclass(type(it.value), agents.AgentBase)]
+        at_call = _fields_of_agents(found)
+        try:
+            result = dict(await call.step(lambda: _try(call, member, wrapper, found, work)))
+        except BaseException as error:
+            await _leave(call, member, _note_in(error), error)
+            raise
+        await _leave(call, member, result.pop(_NOTE, None), None)
+        for field in result.pop("agents", []):
+            if not (member.has_run or field in _changed_fields(at_call, found)):
+                raise _failure(call, NotRepeatable(field), "its result is stored")
+        if added := result.pop("usage", None):
+            usage = deserialize_usage(added)
+            entries = [*wrapper.usage.request_usage_entries, *usage.request_usage_entries]
+            wrapper.usage.add(usage)
+            wrapper.usage.request_usage_entries[:] = entries  # add() makes up an entry for a single request
+        return result
+
+
+def _handler_of(task: mesh.AsyncTask) -> object:
+    """Returns the function that the program has registered for a task's kind; None without a worker."""
+    worker: Any = _own_worker.get()
+    handler = worker and worker.kinds.get(task.kind)
+    return handler and handler._function
+
+
+def _function_in(invoker: Any) -> Any:
+    """Returns the function that function_tool() has wrapped, or else the invoker itself."""
+    inner = getattr(invoker, "_invoke_tool_impl", None)
+    if isinstance(inner, types.FunctionType) and inner.__closure__ and "the_func" in inner.__code__.co_freevars:
+        return inner.__closure__[inner.__code__.co_freevars.index("the_func")].cell_contents
+    return invoker
 
 
 async def _try(call: Place, member: Member, wrapper: Any, found: list[Any],
@@ -70,7 +97,7 @@ async def _try(call: Place, member: Member, wrapper: Any, found: list[Any],
         member.is_running = False
         try:
             for part in variables:
-                if is_changed(call.names.program, part):
+                if is_changed(member.group.data.program, part):
                     raise NotRepeatable(f"the value of the ContextVar '{part.path[0]}', which is not in the context")
             member.note = member.group.note()
         except NotRepeatable as error:

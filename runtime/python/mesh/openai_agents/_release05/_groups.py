@@ -9,21 +9,31 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from .._places import Names, Stored
+from .._places import Stored
 from ._changes import NotRepeatable, Part, Snapshot, parts_of, text_of
+from ._data import Program
+
+
+class Groups:
+    """The groups of one run of a handler."""
+
+    def __init__(self) -> None:
+        self.program = Program()
+        self.open: list[Group] = []
+        self.notes = 0  # the highest number of a group's note
 
 
 class Group:
     """All runs of a handler form the same groups, because its calls begin and end in the same order."""
 
-    def __init__(self, names: Names) -> None:
-        self._names = names
-        self.data = Snapshot(names.program)
+    def __init__(self, groups: Groups) -> None:
+        self._groups = groups
+        self.data = Snapshot(groups.program)
         self.members: list[Member] = []
         self.failure: Exception | None = None
 
     def absorb(self, other: Group) -> None:
-        self._names.groups.remove(other)
+        self._groups.open.remove(other)
         self.data.roots.update(other.data.roots)
         self.data.parts.update(other.data.parts)
         self.data.bases.update(other.data.bases)
@@ -36,9 +46,9 @@ class Group:
         changed = self.data.changed()
         if not (changed or any(it.note for it in self.members)):
             return None
-        self._names.notes += 1
+        self._groups.notes += 1
         is_last = not any(it.is_running for it in self.members)
-        return {"number": self._names.notes, "steps": [it.name for it in self.members],
+        return {"number": self._groups.notes, "steps": [it.name for it in self.members],
                 "changes": self.data.changes() if is_last else None}
 
     def _latest(self) -> list[tuple[Member, Stored]]:
@@ -76,21 +86,21 @@ class Member:
     roots: the step's data by their roles. The approvals join no steps, since all tools of a run have them
     """
 
-    def __init__(self, names: Names, name: str, roots: dict[str, Any]) -> None:
-        self.name, self.group = name, Group(names)
+    def __init__(self, groups: Groups, name: str, roots: dict[str, Any]) -> None:
+        self.name, self.group = name, Group(groups)
         self.note: Stored | None = None
         self.is_running = self.has_run = self.is_applied = self.has_left = False
         self._release: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.released = asyncio.shield(self._release)  # the mesh takes a bare future or a package's event for a lookup
-        self._names = names
+        self._groups = groups
         self.group.members.append(self)
         for role, root in roots.items():
             self._add(role, root)
-        names.groups.append(self.group)
+        groups.open.append(self.group)
 
     def _add(self, role: str, root: Any) -> None:
         def is_known(key: int) -> bool:
-            for other in list(self._names.groups) if role != "approvals" else ():
+            for other in list(self._groups.open) if role != "approvals" else ():
                 if (part := other.data.parts.get(key)) and part.may_change():
                     self.group.absorb(other)
             return key in data.parts
@@ -106,9 +116,9 @@ class Member:
         self.group.members.sort(key=lambda it: it is self)  # the calls return in the order of their ends
         if note and not self.has_run:
             self.note = note
-            self._names.notes = max(self._names.notes, note["number"])
+            self._groups.notes = max(self._groups.notes, note["number"])
         if is_last := all(it.has_left for it in self.group.members):
-            self._names.groups.remove(self.group)
+            self._groups.open.remove(self.group)
             for member in self.group.members:
                 member._release.set_result(None)
         return is_last

@@ -1,0 +1,137 @@
+"""Decides whether a handler's exception leads to a retry, and which failures of steps that retry finds."""
+
+from __future__ import annotations
+
+from typing import Callable
+
+from .._core._errors import PermanentFailure, WrongVersion, _describe, _Left, _members_of, _text_of, _with_causes
+from .._core._values import Json
+from .._http._transport import OutcomeUnknown
+from .._stored._entries import _EntryKind, _kind_of, _starts_pause
+from .._stored._failures import _freeze
+from .._stored._old_releases import _Feature
+from .flow._flow import _Flow
+from .flow._tries import _Step
+from .host._run import _storing
+
+
+class _AttemptFailure:
+    """The failure of one run's attempt, if it comes to one."""
+
+    MAX_FAILURE_BYTES = 8 * 1024
+
+    def __init__(self, flow: _Flow) -> None:
+        self.flow = flow
+        self.run = flow.run
+        self.history = flow.history
+        self.has_undone = False
+        self.thrown: BaseException | None = None
+
+    async def end_with(self, error: BaseException) -> Json:
+        """Returns the report for the handler's exception, after the working steps. Raises _Left for another end."""
+        self._keep_final_failures()
+        self.run.check_goes_on()
+        chain = _with_causes(error)
+        failed = self._steps_behind(chain)
+        self.flow.steps.stacks.log(f"task '{self.run.id}' has failed", error, failed[0].name if failed else "")
+        if self.run.is_forked():
+            raise _Left() from error
+        await self.flow.drain()
+        self.run.check_goes_on()
+        end, self.thrown = self._failed(error, failed, self._undo), error
+        may_keep = self.run.has(_Feature.KEPT_FAILURES) and not (end.get("permanent") or end.get("wrongVersion"))
+        self.flow.steps.drop_unseen_failures(lambda failure: may_keep and all(it is not failure for it in chain))
+        self.run.check_goes_on()
+        if end.get("permanent") and self._must_block_key(chain):
+            end["permanent"] = False
+            self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
+        elif not (end.get("permanent") or end.get("wrongVersion")):
+            if self._is_dead_end(chain) and self.run.has(_Feature.LAST_ATTEMPTS) and not self.run.acts_as_0_4:
+                self.history.unsent.add(_storing(_EntryKind.LAST_ATTEMPT.entry()))
+            else:
+                self._warn_of_repeats(failed)
+        return end
+
+    def foresee(self, error: BaseException) -> Json:
+        """Returns the report to which an exception will lead, and changes nothing."""
+        chain = _with_causes(error)
+        end = self._failed(error, self._steps_behind(chain), self._undoable)
+        return {**end, "permanent": False} if self._must_block_key(chain) else end
+
+    def add_notes(self, policy: str) -> None:
+        """Adds the kind's retries to a failure, and for a child its exception."""
+        run, unsent = self.run, self.history.unsent
+        unsent.add(_storing(_EntryKind.POLICY.entry(), policy.encode()))
+        if isinstance(self.thrown, Exception) and (":" in run.id or self.history.key_state() is not None):
+            for keeps_library_objects in (self.flow.values.has_additions, False):
+                note = b"%d %s" % (run.token, _freeze(self.thrown, False, keeps_library_objects))
+                if len(note) <= self.MAX_FAILURE_BYTES:
+                    unsent.add(_storing(_EntryKind.LAST_FAILURE.entry(), note))
+                    return
+
+    def _keep_final_failures(self) -> None:
+        """Keeps permanent failures of steps as after an exception of the handler, if a call has failed the attempt."""
+        run, end = self.run, self.run.end or {}
+        is_retried = "error" in end and not (run.is_lost or end.get("permanent") or end.get("wrongVersion"))
+        if is_retried and run.has_run_step and run.has(_Feature.KEPT_FAILURES):
+            self.flow.steps.keep_final_failures()
+
+    def _steps_behind(self, chain: list[BaseException]) -> list[_Step]:
+        """Returns the steps whose failures are among some exceptions."""
+        stored = self.flow.failures.stored
+        return [step for step in self.flow.steps.all
+                if any(it is stored.get(step.name) or (step.failure and it is step.failure.error) for it in chain)]
+
+    def _must_block_key(self, chain: list[BaseException]) -> bool:
+        """Returns whether the state of the task's key may lack an effect. A permanent failure would pass the key on."""
+        return (self.run.has(_Feature.UNKNOWN_OUTCOMES) and bool(self.run.claimed.get("serialKey"))
+                and any(isinstance(it, OutcomeUnknown) for it in chain)
+                and (not self.run.acts_as_0_4 or any(it.is_at_most_once for it in self.flow.steps.all)))
+
+    def _is_dead_end(self, chain: list[BaseException]) -> bool:
+        """Returns whether each retry would only meet the same failed child."""
+        return any(map(self.flow.failures.is_of_child, chain)) and not self.flow.knows_attempt
+
+    def _warn_of_repeats(self, failed: list[_Step]) -> None:
+        policy = self.flow.rules.policy
+        may_retry = policy.retries > 0 if policy else _EntryKind.STACK.entry() in self.history
+        for step in failed if may_retry else ():
+            if step.names_no_retries:
+                self.flow.values.warn(f"step '{step.name}' has 0 retries, but each retry of its task runs it again;"
+                                      " give it final_failure=True or at_most_once=True")
+
+    def _failed(self, error: BaseException, failed: list[_Step], undo: Callable[[list[str]], object]) -> Json:
+        chain = _with_causes(error)
+        again = [name for name, stored in self.flow.failures.stored.items() if any(it is stored for it in chain)]
+        if again and not self.history.is_replayed():  # other code has caught this failure, and gone on
+            return {"error": self.history.left_out("fails"), "wrongVersion": True}
+        error = next((it for it in _members_of(error) if isinstance(it, (WrongVersion, PermanentFailure))), error)
+        if isinstance(error, WrongVersion) or any(it is self.flow.unhandled for it in chain):
+            return {"error": _text_of(error), "wrongVersion": True}
+        if isinstance(error, PermanentFailure):
+            return {"error": _text_of(error), "permanent": True}
+        if any(it.is_final for it in failed):
+            return {"error": _describe(error), "permanent": True}
+        return {"error": _describe(error), "permanent": bool(again) and not undo(again)}
+
+    def _undoable(self, names: list[str]) -> tuple[str, list[str]] | None:
+        """Returns the first of some failed steps and the entries since, if the handler has done nothing but pause."""
+        history = self.history
+        step = min(names, key=lambda it: history.position(_EntryKind.FAILED.entry(it)))
+        failed_at = history.position(_EntryKind.FAILED.entry(step))
+        since = [name for name, entry in history.entries.items()
+                 if entry.position >= failed_at and _kind_of(name).is_by_handler and not _starts_pause(name)]
+        has_only_failed = all(_EntryKind.FAILED.wraps(it, _EntryKind.STEP) for it in since)
+        may_undo = self.run.has(_Feature.UNDO) and not self.flow.signals.marks and has_only_failed
+        return (step, since) if may_undo else None
+
+    def _undo(self, names: list[str]) -> bool:
+        """Removes stored failures that end the attempt, where that is possible."""
+        history = self.history
+        if undoable := self._undoable(names):
+            step, since = undoable
+            for name in since:
+                del history.entries[name]
+            history.unsent.add(_storing(_EntryKind.UNDO.entry(), step.encode()))
+            history.awaited, self.has_undone = [step], True
+        return self.has_undone

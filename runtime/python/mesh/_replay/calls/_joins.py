@@ -1,0 +1,78 @@
+"""The waits for all of several outcomes, or for the first."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..._core._waiting import _Outcome, _outcome_of
+from ..._stored._entries import _kind_of, _WaitNote
+from ..flow._flow import _Flow
+from ..flow._pending import Pending
+from ..flow._signals import _Signal
+from ..flow._tries import _Step
+from ..flow._turns import _Wait
+from ..history._history import _OLD_WAY
+
+
+async def _all_results(flow: _Flow, call: str, awaited: list[Pending[Any]]) -> _Outcome:
+    await _await_all(flow, call, awaited)
+    for pending in awaited:
+        if (failure := _outcome_of(flow.raise_failure, pending)).error is not None:
+            return failure
+    return _Outcome([(await flow.result_of(it)).get() for it in awaited])
+
+
+async def _all_outcomes(flow: _Flow, call: str, awaited: list[Pending[Any]]) -> list[_Outcome]:
+    await _await_all(flow, call, awaited)
+    failures = [_outcome_of(flow.raise_failure, it) for it in awaited]
+    return [await flow.result_of(it) if failure.error is None else failure
+            for it, failure in zip(awaited, failures)]
+
+
+async def _await_all(flow: _Flow, call: str, awaited: list[Pending[Any]]) -> None:
+    for pending in awaited:
+        flow.cancels.check_may_await(pending)
+    for pending in awaited:
+        pending._take()
+        if isinstance(pending, _Step):
+            flow.steps.want(pending)
+    if awaited:
+        await flow.host.wait(_Wait(call, awaited, flow.cancels.shields, needs_all=True))
+        flow.unhandled = None
+    for pending in awaited:
+        flow.failure_of(pending)
+
+
+async def _first_of(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> Pending[Any]:
+    flow.cancels.check_may_start()
+    if entry in flow.history:
+        await flow.host.wait(_Wait(entry, awaited, flow.cancels.shields))
+        flow.history.meet_call(entry)
+    else:
+        await _decide_race(flow, entry, awaited)
+    stored = flow.history.text(entry)
+    winner = next((it for it in awaited if it._entry() == stored), None)
+    if winner is None:
+        raise flow.run.wrong_version(f"in an earlier run, '{stored}' came first at '{entry}',"
+                                     f" where the handler no longer waits for it; {_OLD_WAY}")
+    winner._take()
+    for step in awaited:
+        if isinstance(step, _Step):
+            if step.is_given_up:
+                flow.steps.want(step)  # as the run did that has waited here
+            step.is_wanted = step is winner
+    flow.cancels.known.add(winner)
+    flow.names.note_outcome(stored)
+    return winner
+
+
+async def _decide_race(flow: _Flow, entry: str, awaited: list[Pending[Any]]) -> None:
+    await flow.host.wait(_Wait(entry, awaited, flow.cancels.shields))
+    flow.unhandled = None
+    position, index = flow.turns.earliest(awaited) or (-1, 0)
+    flow.history.reach(position)
+    winner = awaited[index]._entry()
+    flow.history.store(entry, winner.encode())
+    signals = [it._entry() for it in awaited if isinstance(it, _Signal)]
+    if _kind_of(winner).is_timer and signals:
+        flow.timed_out = _WaitNote(awaited=[winner, *signals], lapsed=entry)

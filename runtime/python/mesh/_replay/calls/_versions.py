@@ -1,0 +1,17 @@
+"""The marks that tell the tasks of older code from newer ones."""
+
+from __future__ import annotations
+
+from ..flow._flow import _Flow
+
+
+def _has_version(flow: _Flow, mark: str) -> bool:
+    history = flow.history
+    if mark not in flow.versions:
+        flow.cancels.replay(mark)
+        history.meet_call(mark)
+        if mark not in history and history.is_at_end():
+            flow.begin_new(mark)
+            history.store(mark)
+        flow.versions[mark] = mark in history
+    return flow.versions[mark]
