@@ -21,9 +21,10 @@ import agents
 import pydantic
 from agents import function_tool
 
+import internals
 import mesh
 from mesh.openai_agents import durable
-from mesh.openai_agents._release05 import _data
+from mesh.openai_agents._release05 import _changes, _data
 from openai_agents_cases import Case, Number, calling, plain, streamed
 from scripted_openai import Answer
 from test_processes import until
@@ -128,6 +129,11 @@ class Contexts(Case):
                                   ("'context.0', a StringIO", lambda: [io.StringIO()], lambda it: it[0].write("a"))):
             with self.assertRaisesRegex(mesh.NotCompleted, f"{why}.*has already run.*each effect into"):
                 self.changed(make, repr, change)
+
+    def test_the_cause_of_such_a_failure_keeps_the_name_that_release_0_5_has_stored(self) -> None:
+        name = "mesh.openai_agents._changes:NotRepeatable"
+        self.assertEqual(name, internals._class_name(_changes.NotRepeatable))
+        self.assertIs(_changes.NotRepeatable, internals._find_class(name))
 
     def test_a_replay_leaves_data_that_outlast_the_run(self) -> None:
         def sell(context: agents.RunContextWrapper[Any]) -> None:

@@ -33,7 +33,7 @@ KIT_ORDER = [f"mesh/testing/{it}" for it in ("_record", "_keys", "_ledger", "_re
 HOMES = {"_async_task": "AsyncRequest AsyncTask", "_awaiting": "AsyncPending", "_client": "AsyncClient Client",
          "_errors": "_Left", "_handles": "AsyncHandle Handle", "_json_forms": "_OrderedFrozenSet _OrderedSet",
          "_interceptors": "Interceptor NewTask TaskRun _Interceptors", "_kinds": "Kind Signal", "_locks": "Lock",
-         "_memory": "AsyncMemory Change Entry Memory", "_old_releases": "_Compat", "_passes": "Pass",
+         "_memory": "AsyncMemory Change Entry Memory", "_passes": "Pass",
          "_pending": "Pending", "_replies": "Request", "_streams": "StreamEvent", "_task": "Task",
          "_transport": "_NotSent", "_tries": "_GivenUp", "_typed": "_Misfit _Written", "_votes": "Verdict",
          "_worker": "Worker"}

@@ -6,12 +6,7 @@ import contextlib
 from typing import Any, Awaitable, Callable, ContextManager
 
 from .._codec._packing import _Place
-from .._core._errors import (
-    PermanentFailure,
-    WrongVersion,
-    _is_cancel,
-    _Left,
-)
+from .._core._errors import PermanentFailure, WrongVersion, _is_cancel, _Left
 from .._core._values import Json, _field
 from .._core._waiting import _Outcome
 from .._http._interceptors import TaskRun, _Around

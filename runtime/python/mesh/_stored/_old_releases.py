@@ -17,7 +17,7 @@ from .._codec._hints import _function_in
 from .._codec._kinds import Kind
 from .._codec._losses import _masked
 from .._codec._typed import _Converter
-from .._core._errors import _MAX_TEXT, _flat_name, _log, _text_of
+from .._core._errors import _MAX_TEXT, _log, _text_of
 from .._core._values import _MAX_VALUE_BYTES, Json, _dump
 from ._entries import _EntryKind
 from ._freezer import _CUTS, _dump_failure, _Freezer
@@ -92,8 +92,6 @@ def _warn_of_ignored_policy(kind: Kind[Any, Any]) -> None:
 
 class _Compat(enum.Enum):
     """The release whose behaviour a program gets where two releases contradict each other."""
-
-    __module__ = _flat_name(__name__)
 
     UNSET = ""  # like 0.5, but the mesh is told nothing
     RELEASE_0_4 = "0.4"
