@@ -17,7 +17,7 @@ final class Caching {
   private final SplittableRandom random;
   private final int runs;
 
-  Caching(Play.Plan plan) {
+  Caching(Plan plan) {
     random = new SplittableRandom(31 * plan.seed() + plan.disturbances().keySet().hashCode());
     runs = RUNS[random.nextInt(RUNS.length)];
     cache =

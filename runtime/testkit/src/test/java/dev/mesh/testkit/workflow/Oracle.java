@@ -34,13 +34,13 @@ import java.util.stream.Collectors;
  */
 final class Oracle {
   private final Story story;
-  private final Play.Plan plan;
+  private final Plan plan;
   private final Promises promises;
 
   /** Whether the mesh has the rules that peers of 0.3 lack. */
   private final boolean hasNotes;
 
-  Oracle(Story story, Play.Plan plan) {
+  Oracle(Story story, Plan plan) {
     this.story = story;
     this.plan = plan;
     this.promises = new Promises(plan);

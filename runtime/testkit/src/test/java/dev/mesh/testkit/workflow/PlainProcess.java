@@ -44,7 +44,7 @@ final class PlainProcess {
   private record Start(Op op, long millis, boolean isShielded, boolean isAfterCancel) {}
 
   private final Story story;
-  private final Play.Plan plan;
+  private final Plan plan;
   private final Promises promises;
   private final Run run;
   private final Map<String, Integer> taken;
@@ -64,7 +64,7 @@ final class PlainProcess {
   /** The latest call, if it has waited for a signal and timed out. */
   private Optional<Saw> timeOut = Optional.empty();
 
-  PlainProcess(Story story, Play.Plan plan, Run run, Map<String, Integer> taken) {
+  PlainProcess(Story story, Plan plan, Run run, Map<String, Integer> taken) {
     this.story = story;
     this.plan = plan;
     this.promises = new Promises(plan);

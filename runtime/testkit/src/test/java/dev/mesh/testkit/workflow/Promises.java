@@ -5,7 +5,7 @@ import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.testkit.workflow.Op.Flag;
 
 /** The manual's promises to the handlers of a play, with or without a typed kind. */
-record Promises(Play.Plan plan) {
+record Promises(Plan plan) {
   boolean isCancelSticky() {
     return plan.typed().isPresent() || plan.isSticky();
   }

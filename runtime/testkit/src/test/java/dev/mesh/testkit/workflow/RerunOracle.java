@@ -16,7 +16,7 @@ import java.util.Set;
 /**
  * Checks that an operator's rerun repeats its step and all later ones, once, and no earlier one.
  */
-record RerunOracle(Story story, Play.Plan plan, Rerun rerun) {
+record RerunOracle(Story story, Plan plan, Rerun rerun) {
   void check() {
     List<Work> chosen = worksBefore(rerun.step());
     // A step that starts at most once has its place before the steps that start with it.

@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.tasks.data.Compat;
-import dev.mesh.testkit.workflow.Play.Disturbance;
-import dev.mesh.testkit.workflow.Play.Plan;
 import dev.mesh.testkit.workflow.Programs.Deploy;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -107,10 +105,10 @@ class WorkflowSimulationTest {
         .anyMatch(it -> it.op().op() == Op.Verb.DRAW)) {
       drawn.add("drawn");
     }
-    if (play.cached > play.resumed) {
+    if (play.tracker.cached > play.tracker.resumed) {
       drawn.add("cached");
     }
-    if (play.resumed > 0) {
+    if (play.tracker.resumed > 0) {
       drawn.add("kept");
     }
     if (play.replays.hasWarned()) {
@@ -155,16 +153,16 @@ class WorkflowSimulationTest {
         point =
             random.nextInt(3) == 0
                 ? point + 1 + random.nextInt(6)
-                : random.nextInt(plays.get(0).points());
+                : random.nextInt(plays.get(0).disturber.points());
         disturbances.put(point, Programs.oneOf(ACCIDENTS, random));
       }
       deploy.ifPresent(
           any ->
               disturbances.put(
-                  random.nextInt(plays.get(0).points()),
+                  random.nextInt(plays.get(0).disturber.points()),
                   random.nextBoolean() ? Disturbance.DEPLOY : Disturbance.CRASH_AND_DEPLOY));
       if (i >= FIRST_RERUN) { // the last point comes after the end of the task
-        int points = plays.get(0).points();
+        int points = plays.get(0).disturber.points();
         disturbances.put(
             random.nextInt(3) == 0 ? points - 1 : random.nextInt(points), Disturbance.RERUN);
       }
