@@ -187,7 +187,11 @@ public enum Behaviour {
   // ---- level 4, release 0.6
 
   /** A kind can keep the rules of release 0.4. Before, the level decides for all kinds. */
-  COMPAT_KINDS(LEVEL_4);
+  COMPAT_KINDS(LEVEL_4),
+  /** Bids tell the slots and the processor load. Before, no work moves from hot to cold. */
+  LOAD_IN_BIDS(LEVEL_4),
+  /** A leader shows its workers and their bids, and drains programs. Before, that is refused. */
+  WORKER_VIEWS(LEVEL_4);
 
   private final int level;
 

@@ -1,14 +1,18 @@
 package dev.mesh.protocols.placement;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
- * Chooses the peer with the highest score: a weighted sum of capability match, free capacity, past
- * performance and free resources. Past performance is the peer's reputation times the score of its
- * {@link Performance} for the task's kind.
+ * Chooses the worker with the highest score: a weighted sum of capability match, free capacity,
+ * past performance and free resources. Peers and programs outside the mesh get the same score.
  */
 public final class Auction implements PlacementRule {
+  /** Scores that differ by no more than this are a tie, so that noise starves no worker. */
+  private static final double TIE = 0.01;
+
   private final AuctionWeights weights;
 
   public Auction(AuctionWeights weights) {
@@ -17,8 +21,27 @@ public final class Auction implements PlacementRule {
 
   @Override
   public <B extends Bidder> Optional<B> choose(String taskId, List<Candidate<B>> candidates) {
+    return choose(taskId, candidates, Candidate::hasRoom);
+  }
+
+  /** Chooses among workers that will ask for the task once they are told of it. */
+  public <B extends Bidder> Optional<B> chooseRegardlessOfRoom(
+      String taskId, List<Candidate<B>> candidates) {
+    return choose(taskId, candidates, any -> true);
+  }
+
+  private <B extends Bidder> Optional<B> choose(
+      String taskId, List<Candidate<B>> candidates, Predicate<Candidate<B>> takesPart) {
     double fastestMillis = fastestMillis(candidates);
-    return Highest.of(taskId, candidates, it -> score(it, fastestMillis));
+    return Highest.of(taskId, candidates, takesPart, TIE, it -> score(it, fastestMillis).total());
+  }
+
+  /** Returns the score of each candidate, whether or not it has room. */
+  public List<Score> scores(List<? extends Candidate<?>> candidates) {
+    double fastestMillis = fastestMillis(candidates);
+    List<Score> scores = new ArrayList<>(candidates.size());
+    candidates.forEach(it -> scores.add(score(it, fastestMillis)));
+    return scores;
   }
 
   private static double fastestMillis(List<? extends Candidate<?>> candidates) {
@@ -29,12 +52,12 @@ public final class Auction implements PlacementRule {
     return fastest;
   }
 
-  /** Returns the score of a candidate, 0 to 1. */
-  double score(Candidate<?> candidate, double fastestMillis) {
+  Score score(Candidate<?> candidate, double fastestMillis) {
     Bidder bidder = candidate.bidder();
-    return weights.capability() * candidate.match()
-        + weights.capacity() * bidder.freeCapacity(candidate.kind())
-        + weights.performance() * bidder.reputation() * candidate.performance().score(fastestMillis)
-        + weights.resources() * bidder.resources();
+    return new Score(
+        weights.capability() * candidate.match(),
+        weights.capacity() * bidder.freeCapacity(candidate.kind()),
+        weights.performance() * bidder.pastPerformance(candidate.kind(), fastestMillis),
+        weights.resources() * bidder.resources());
   }
 }

@@ -19,6 +19,10 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
   /** The maximum number of kinds that {@link #whyNone} lists. */
   private static final int MAX_NAMED = 20;
 
+  boolean hasRoom() {
+    return bidder.hasRoom(kind);
+  }
+
   Performance performance() {
     return bidder.performance(kind);
   }
@@ -28,7 +32,7 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
       Collection<B> bidders, Requirement requirement) {
     List<Candidate<B>> able = new ArrayList<>();
     for (B bidder : bidders) {
-      if (isEligible(bidder, requirement) && !bidder.isDraining(requirement.kind())) {
+      if (bidder.mayRun(requirement) && !bidder.isDraining(requirement.kind())) {
         able.add(new Candidate<>(bidder, requirement.kind(), match(bidder, requirement).score()));
       }
     }
@@ -36,18 +40,12 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
     return able;
   }
 
-  private static boolean isEligible(Bidder bidder, Requirement requirement) {
-    return bidder.kinds().contains(requirement.kind())
-        && match(bidder, requirement).isEligible()
-        && !requirement.avoided().contains(bidder.peer().value());
-  }
-
   /** Names the bidders that could run a task, when none of them offers a slot. */
   private static Optional<String> whyNoSlots(
       Collection<? extends Bidder> bidders, Requirement requirement) {
     List<String> able =
         bidders.stream()
-            .filter(it -> isEligible(it, requirement))
+            .filter(it -> it.mayRun(requirement))
             .map(it -> it.peer().value())
             .sorted()
             .toList();
@@ -80,7 +78,7 @@ public record Candidate<B extends Bidder>(B bidder, String kind, double match) {
         bidders.stream().filter(it -> it.kinds().contains(requirement.kind())).toList();
     if (handlers.isEmpty()) {
       return WaitCode.NO_HANDLER;
-    } else if (handlers.stream().anyMatch(it -> isEligible(it, requirement))) {
+    } else if (handlers.stream().anyMatch(it -> it.mayRun(requirement))) {
       return WaitCode.NO_SLOTS;
     }
     return handlers.stream().anyMatch(it -> match(it, requirement).isEligible())

@@ -20,6 +20,8 @@ public final class CapabilityPlacement implements PlacementRule {
     return Highest.of(
         taskId,
         candidates,
+        Candidate::hasRoom,
+        /* tie= */ 0,
         candidate ->
             candidate.match() + CAPACITY_SHARE * candidate.bidder().freeCapacity(candidate.kind()));
   }

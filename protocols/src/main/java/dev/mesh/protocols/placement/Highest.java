@@ -3,35 +3,49 @@ package dev.mesh.protocols.placement;
 import dev.mesh.protocols.StableHash;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
-/** Chooses the candidate with the highest score among those with room. */
+/** Chooses the candidate with the highest score. */
 final class Highest {
   private Highest() {}
 
   /**
-   * Chooses a candidate. If scores are equal, the lower hash of task id and peer id wins, so that
-   * ties spread over the peers.
+   * Chooses a candidate. In a tie, the better capability match wins, then the earlier {@link
+   * Bidder#turn}, and then the lower hash of task id and name.
+   *
+   * @param tie how far a score may lie below the highest one, and still be tied with it
    */
   static <B extends Bidder> Optional<B> of(
-      String taskId, List<Candidate<B>> candidates, ToDoubleFunction<Candidate<B>> score) {
-    B best = null;
+      String taskId,
+      List<Candidate<B>> candidates,
+      Predicate<Candidate<B>> takesPart,
+      double tie,
+      ToDoubleFunction<Candidate<B>> score) {
+    double[] scores = new double[candidates.size()];
     double highest = 0;
-    for (Candidate<B> candidate : candidates) {
-      if (candidate.bidder().hasRoom(candidate.kind())) {
-        double reached = score.applyAsDouble(candidate);
-        if (best == null
-            || reached > highest
-            || (reached == highest && precedes(taskId, candidate.bidder(), best))) {
-          best = candidate.bidder();
-          highest = reached;
-        }
+    for (int i = 0; i < scores.length; i++) {
+      Candidate<B> it = candidates.get(i);
+      scores[i] = takesPart.test(it) ? score.applyAsDouble(it) : Double.NEGATIVE_INFINITY;
+      highest = Math.max(highest, scores[i]);
+    }
+    Candidate<B> best = null;
+    for (int i = 0; i < scores.length; i++) {
+      if (scores[i] >= highest - tie
+          && (best == null || precedes(taskId, candidates.get(i), best))) {
+        best = candidates.get(i);
       }
     }
-    return Optional.ofNullable(best);
+    return best == null ? Optional.empty() : Optional.of(best.bidder());
   }
 
-  private static boolean precedes(String taskId, Bidder one, Bidder other) {
-    return StableHash.of(taskId, one.peer().value()) < StableHash.of(taskId, other.peer().value());
+  private static boolean precedes(String taskId, Candidate<?> one, Candidate<?> other) {
+    if (one.match() != other.match()) {
+      return one.match() > other.match();
+    } else if (one.bidder().turn() != other.bidder().turn()) {
+      return one.bidder().turn() < other.bidder().turn();
+    }
+    return StableHash.of(taskId, one.bidder().peer().value())
+        < StableHash.of(taskId, other.bidder().peer().value());
   }
 }

@@ -40,7 +40,7 @@ public record Performance(double successRate, OptionalDouble runMillis) {
   }
 
   /** Returns the success rate times the speed relative to the fastest peer, 0 to 1. */
-  double score(double fastestMillis) {
+  public double score(double fastestMillis) {
     return runMillis.isEmpty()
         ? successRate
         : successRate * (fastestMillis + NOISE_MILLIS) / (runMillis.getAsDouble() + NOISE_MILLIS);

@@ -9,7 +9,9 @@ public enum WaitCode {
   /** No worker with a handler has the task's capabilities. */
   NO_CAPABILITY,
   /** Every peer that can run the task is draining, or its handlers hang or wait. */
-  NO_SLOTS;
+  NO_SLOTS,
+  /** Only programs outside the mesh can run the task, and none takes it now. Needs level 4. */
+  BUSY_WORKERS;
 
   /** Finds the code in the words of a peer that sends none, as release 0.3 does. */
   public static WaitCode ofReleasedText(String why) {

@@ -118,7 +118,7 @@ class PlacementTest {
   void scoreIsTheWeightedSum() {
     Peer half =
         new Peer(new PeerId("a"), Set.of("resize"), Set.of(), true, 0.5, 0.25, 0.1, Map.of());
-    double score = AUCTION.score(new Candidate<>(half, "resize", 0.75), 0);
+    double score = AUCTION.score(new Candidate<>(half, "resize", 0.75), 0).total();
     assertEquals(0.4 * 0.75 + 0.3 * 0.5 + 0.2 * 0.25 + 0.1 * 0.1, score, 1e-12);
   }
 
@@ -156,11 +156,11 @@ class PlacementTest {
     assertEquals(
         able.stream()
             .filter(it -> it.bidder().hasRoom(""))
-            .mapToDouble(it -> AUCTION.score(it, 0))
+            .mapToDouble(it -> AUCTION.score(it, 0).total())
             .max(),
         winner.stream()
             .flatMap(it -> able.stream().filter(candidate -> candidate.bidder().equals(it)))
-            .mapToDouble(it -> AUCTION.score(it, 0))
+            .mapToDouble(it -> AUCTION.score(it, 0).total())
             .max());
   }
 

@@ -109,7 +109,7 @@ class FloorsTest {
                 it ->
                     it.getOwner()
                         .getPackageName()
-                        .matches(".*\\.(desk|calls|dispatch|books|heads)"))
+                        .matches(".*\\.(desk|calls|dispatch|bids|books|heads)"))
             .map(JavaCodeUnit::getFullName)
             .sorted()
             .toList());

@@ -15,6 +15,7 @@ import java.time.Duration;
  * @param maxBackoffMillis the longest pause before a retry
  * @param lostAfterMillis how long a peer may be absent before its tasks move to other workers; the
  *     tasks move at once if the peer is confirmed failed
+ * @param learnsFromFailures whether failing workers rest, and retries prefer other workers
  */
 public record DeskSettings(
     long maxOpenBytes,
@@ -24,9 +25,32 @@ public record DeskSettings(
     long maxEndedBytes,
     long minBackoffMillis,
     long maxBackoffMillis,
-    long lostAfterMillis) {
+    long lostAfterMillis,
+    boolean learnsFromFailures) {
   /** Gives the open tasks half of the disk space that they could take. */
   public static final long BY_DISK = 0;
+
+  /** Creates the settings of a desk that learns from failures. */
+  public DeskSettings(
+      long maxOpenBytes,
+      long maxHeldBytes,
+      long retentionMillis,
+      long failedRetentionMillis,
+      long maxEndedBytes,
+      long minBackoffMillis,
+      long maxBackoffMillis,
+      long lostAfterMillis) {
+    this(
+        maxOpenBytes,
+        maxHeldBytes,
+        retentionMillis,
+        failedRetentionMillis,
+        maxEndedBytes,
+        minBackoffMillis,
+        maxBackoffMillis,
+        lostAfterMillis,
+        true);
+  }
 
   public Backoff backoff() {
     return new Backoff(Duration.ofMillis(minBackoffMillis), Duration.ofMillis(maxBackoffMillis));

@@ -282,7 +282,8 @@ public final class LedgerCalls {
       forget(number);
       return true;
     } else if (open != null
-        && open.call instanceof WorkerCall.Claim it
+        && (open.call instanceof WorkerCall.Bid bid ? bid.claim() : open.call)
+            instanceof WorkerCall.Claim it
         && it.repeated()
         && answer.tasks().isEmpty()) {
       emptyClaims.put(number, it.worker());

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.calls;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.tasks.bids.Markets;
 import dev.mesh.protocols.tasks.books.AnswerQueue;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.books.Drafts;
@@ -44,7 +45,7 @@ import java.util.function.BiConsumer;
  *   <li>whether a new task is accepted: {@link Submissions}; keys: {@link KeyCalls};
  *   <li>signals, histories and the results of programs: {@link WorkflowCalls};
  *   <li>large values: {@link Uploads}; streams and replies: {@link Readers};
- *   <li>repairs: {@link OperatorCalls}; counts: {@link KindReport};
+ *   <li>repairs: {@link OperatorCalls}; counts: {@link KindReport}; workers: {@link WorkerCalls};
  *   <li>letters between ledgers: {@link MailSender}.
  * </ul>
  */
@@ -68,6 +69,8 @@ public final class CallHandler {
   private final Claims claims;
   private final WorkflowCalls workflows;
   private final KeyCalls keys;
+  private final WorkerCalls workers;
+  private final Markets markets;
   private final OperatorCalls operators;
   private final Uploads uploads;
   private final Readers readers;
@@ -92,6 +95,8 @@ public final class CallHandler {
     this.submissions = new Submissions(books, dispatch, waiters, replies);
     this.workflows = new WorkflowCalls(books, dispatch, replies, submissions, this::receive);
     this.operators = new OperatorCalls(books, dispatch, replies, submissions);
+    this.markets = dispatch.markets();
+    this.workers = new WorkerCalls(books, dispatch);
     this.keys = new KeyCalls(books, replies);
     this.uploads = new Uploads(books);
     this.readers = new Readers(books, replies);
@@ -120,9 +125,20 @@ public final class CallHandler {
     on(Call.OnBehalf.class, this::onBehalf);
     on(ContentCall.Signal.class, workflows::signal);
     on(WorkerCall.ReadSteps.class, workflows::read);
-    on(WorkerCall.Claim.class, (caller, it) -> claims.add(caller, it, timeAfter(it.waitMillis())));
-    on(WorkerCall.Withdraw.class, (caller, it) -> claims.withdraw(caller, it, awards));
-    on(WorkerCall.ListReady.class, (caller, it) -> answers.send(caller, claims.listReady(it)));
+    on(
+        WorkerCall.Claim.class,
+        (caller, it) ->
+            claims.add(caller, it, WorkerCall.Load.UNKNOWN, timeAfter(it.waitMillis())));
+    on(
+        WorkerCall.Bid.class,
+        (caller, it) -> claims.add(caller, it.claim(), it.load(), timeAfter(it.waitMillis())));
+    on(WorkerCall.GetWorkers.class, workers::list);
+    on(WorkerCall.GetBids.class, workers::getBids);
+    on(WorkerCall.SetDrained.class, workers::setDrained);
+    on(WorkerCall.Withdraw.class, workers::withdraw);
+    on(
+        WorkerCall.ListReady.class,
+        (caller, it) -> answers.send(caller, new ReadyLists(state, queue).listReady(it)));
     on(WorkerCall.Assign.class, this::assign);
     on(
         WorkerCall.Progress.class,
@@ -202,7 +218,7 @@ public final class CallHandler {
   public void tick(long now) {
     groupWaiters.tick(now);
     cleanupWaiters.tick(now);
-    claims.assign(now);
+
     overdue.fire(now, id -> open(id).ifPresent(it -> waiters.answerOverdue(replies.view(it), now)));
     readers.tick(now);
   }
@@ -429,7 +445,7 @@ public final class CallHandler {
     draft.entry.add(new Change.Pause(call.kind(), call.paused()));
     draft.then(
         verdict -> {
-          queue.updateWorkers();
+          markets.update();
           if (verdict == Verdict.DONE) {
             answers.send(caller, new Answer.Paused(call.number(), state.paused()));
           } else {

@@ -3,14 +3,15 @@ package dev.mesh.protocols.tasks.calls;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.activity.KindActivity;
 import dev.mesh.protocols.tasks.activity.KindWorker;
+import dev.mesh.protocols.tasks.activity.Minute;
+import dev.mesh.protocols.tasks.bids.ProgramBids;
+import dev.mesh.protocols.tasks.bids.WorkerAccount;
+import dev.mesh.protocols.tasks.bids.WorkerAccounts;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.books.DiskShares;
 import dev.mesh.protocols.tasks.books.Forgetting;
 import dev.mesh.protocols.tasks.dispatch.Awards;
-import dev.mesh.protocols.tasks.dispatch.Claims;
 import dev.mesh.protocols.tasks.dispatch.Dispatch;
-import dev.mesh.protocols.tasks.dispatch.WorkerAccount;
-import dev.mesh.protocols.tasks.dispatch.WorkerAccounts;
 import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer;
@@ -46,7 +47,7 @@ final class KindReport {
   private final Forgetting forgetting;
   private final Awards awards;
   private final WorkerAccounts peers;
-  private final Claims claims;
+  private final ProgramBids programs;
 
   KindReport(Books books, Dispatch dispatch, Forgetting forgetting) {
     this.state = books.state();
@@ -54,8 +55,8 @@ final class KindReport {
     this.shares = books.shares();
     this.forgetting = forgetting;
     this.awards = dispatch.awards();
-    this.peers = dispatch.workers();
-    this.claims = dispatch.claims();
+    this.peers = dispatch.markets().peers();
+    this.programs = dispatch.markets().programs();
   }
 
   Answer.Counted answer(ListCall.GetCounts call, Stamp now) {
@@ -106,8 +107,10 @@ final class KindReport {
       taken.removeIf(peer::isDraining);
       add.accept(new KindWorker(peer.peer().value(), false, 0), taken);
     }
-    claims.forEachProgram(
-        now.steady(), (name, kinds) -> add.accept(new KindWorker(name, true, 0), kinds));
+    programs
+        .all()
+        .filter(it -> it.silentMillis() <= Minute.MILLIS)
+        .forEach(it -> add.accept(new KindWorker(it.peer().value(), true, 0), it.kinds()));
     for (TaskRecord task : state.heldTasks()) {
       WorkerId holder = task.award().orElseThrow().worker();
       add.accept(

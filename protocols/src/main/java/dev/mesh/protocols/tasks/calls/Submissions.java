@@ -11,10 +11,9 @@ import dev.mesh.protocols.tasks.books.Drafts.Draft;
 import dev.mesh.protocols.tasks.books.ValueReferences;
 import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.protocols.tasks.dispatch.AttemptTimeouts;
-import dev.mesh.protocols.tasks.dispatch.Claims;
 import dev.mesh.protocols.tasks.dispatch.Dispatch;
 import dev.mesh.protocols.tasks.dispatch.TaskQueue;
-import dev.mesh.protocols.tasks.dispatch.WorkerAccount;
+import dev.mesh.protocols.tasks.dispatch.Winner;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.Change;
@@ -60,7 +59,6 @@ final class Submissions {
   private final LedgerState state;
   private final Waiters waiters;
   private final Replies replies;
-  private final Claims claims;
 
   /** How often each id is submitted in entries that are not committed yet. */
   private final Map<String, Integer> uncommitted = new HashMap<>();
@@ -75,7 +73,7 @@ final class Submissions {
   private final Set<Sender> inOrder = new LinkedHashSet<>();
 
   Submissions(Books books, Dispatch dispatch, Waiters waiters, Replies replies) {
-    this.claims = dispatch.claims();
+
     this.ledger = books.ledger();
     this.clock = books.clock();
     this.queues = books.queues();
@@ -238,18 +236,19 @@ final class Submissions {
         key.isEmpty()
             || (joining.merge(key.get(), 1, Integer::sum) == 1
                 && state.keys().head(key.get()).isEmpty());
-    Optional<WorkerAccount> winner = mayStart ? queue.choose(call.id(), spec) : Optional.empty();
-    winner.ifPresent(it -> it.pledge(kind));
+    Optional<Winner> winner =
+        mayStart
+            ? queue.choose(
+                call.id(),
+                spec,
+                bytes + LargeValue.lengthBehind(call.content().payload()),
+                !isKnown && !unplaced.containsKey(kind))
+            : Optional.empty();
     shares.addUncommitted(kind, spec.tenant(), bytes);
     int stateBytes =
         key.filter(any -> mayStart).map(it -> state.keys().state(it).length()).orElse(0);
     Draft draft = drafts.latest(Drafts.workOfAdding(call.content()) + stateBytes);
-    Optional<Claims.Winner> program =
-        mayStart && winner.isEmpty() && !isKnown && !unplaced.containsKey(kind)
-            ? claims.choose(spec, bytes + LargeValue.lengthBehind(call.content().payload()), draft)
-            : Optional.empty();
-    Optional<WorkerId> worker =
-        winner.map(WorkerAccount::id).or(() -> program.map(Claims.Winner::worker));
+    Optional<WorkerId> worker = winner.map(Winner::worker);
     if (worker.isEmpty() && mayStart) {
       unplaced.merge(kind, 1, Integer::sum);
     }
@@ -260,16 +259,15 @@ final class Submissions {
           key.ifPresent(
               it -> joining.computeIfPresent(it, (same, count) -> count == 1 ? null : count - 1));
           shares.addUncommitted(kind, spec.tenant(), -bytes);
-          winner.ifPresent(it -> it.release(kind));
           Optional<TaskRecord> awarded =
               verdict == Verdict.DONE && worker.isPresent()
                   ? state.heldTask(call.id()).map(TaskRow::record)
                   : Optional.empty();
           if (winner.isPresent()) {
-            awarded.map(state::awardOf).ifPresent(winner.get()::award);
-          } else if (program.isPresent()) {
-            awarded.ifPresent(it -> timeouts.started(it.id(), clock.wall()));
-            program.get().committed().accept(awarded);
+            awarded
+                .filter(any -> worker.get().isOutside())
+                .ifPresent(it -> timeouts.started(it.id(), clock.wall()));
+            winner.get().committed().accept(awarded);
           } else if (mayStart) {
             unplaced.computeIfPresent(kind, (any, count) -> count == 1 ? null : count - 1);
           }

@@ -6,6 +6,9 @@ import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.MeshSeal;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.bids.WorkerAccount;
+import dev.mesh.protocols.tasks.bids.WorkerAccounts;
+import dev.mesh.protocols.tasks.bids.WorkerLiveness;
 import dev.mesh.protocols.tasks.books.AnswerQueue;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.books.DeskSettings;
@@ -17,9 +20,6 @@ import dev.mesh.protocols.tasks.calls.CallHandler;
 import dev.mesh.protocols.tasks.dispatch.Awards;
 import dev.mesh.protocols.tasks.dispatch.Dispatch;
 import dev.mesh.protocols.tasks.dispatch.EndedRuns;
-import dev.mesh.protocols.tasks.dispatch.WorkerAccount;
-import dev.mesh.protocols.tasks.dispatch.WorkerAccounts;
-import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.heads.Queues;
 import dev.mesh.protocols.tasks.ledger.Letter;
@@ -50,11 +50,12 @@ import java.util.Set;
  * runs the follow-up action of each change, such as an answer to the caller or an order to a
  * worker.
  *
- * <p>The rules lie on the three floors below, and the first class of each has its map:
+ * <p>The rules lie on the floors below, and the first class of each has its map:
  *
  * <ul>
  *   <li>what a call does: {@link CallHandler};
  *   <li>which worker gets a task, and what follows its run: {@link Dispatch};
+ *   <li>the workers, their scores and their rests: {@link dev.mesh.protocols.tasks.bids.Market};
  *   <li>entries, space and retention: {@link Books}.
  * </ul>
  *
@@ -123,7 +124,7 @@ public final class Desk {
     clock = books.clock();
     drafts = books.drafts();
     dispatch = Dispatch.open(books, ring, random);
-    workers = dispatch.workers();
+    workers = dispatch.markets().peers();
     forgetting = new Forgetting(books);
     calls = new CallHandler(books, dispatch, forgetting);
   }
@@ -155,7 +156,7 @@ public final class Desk {
    */
   public void updateSeal(MeshSeal.Stage stage) {
     if (books.pauses().updateSeal(stage)) {
-      dispatch.queue().updateWorkers();
+      dispatch.markets().update();
     }
   }
 
@@ -176,6 +177,7 @@ public final class Desk {
     clock.advance(time);
     long now = clock.steady();
     dispatch.queue().tick(now);
+    dispatch.queue().assign();
     calls.tick(now);
     if (isMeshSealed()) {
       return Optional.empty();
@@ -189,9 +191,10 @@ public final class Desk {
       latestPresent = present;
       checkAt = now + (changed ? Awards.STOPPED_AFTER_MILLIS : CHECK_INTERVAL_MILLIS);
       if (workers.updatePresent(present)) {
-        dispatch.queue().updateWorkers();
+        dispatch.markets().update();
       }
       books.queues().dropEmpty();
+      dispatch.markets().tidy();
       workers.present().forEach(WorkerAccount::checkSilence);
       Set<String> inUse = dispatch.awards().check(present, now);
       return Optional.of(new Sessions(inUse, dispatch.claims().takeUnusedSessions(inUse)));
@@ -210,6 +213,7 @@ public final class Desk {
    */
   public void forgetOld(Moment time) {
     clock.advance(time);
+    dispatch.markets().tidy();
     if (!isMeshSealed()) {
       forgetting.run();
     }
@@ -245,7 +249,7 @@ public final class Desk {
       return Optional.empty();
     }
     dispatch.chores().run();
-    dispatch.assign(clock.steady());
+    dispatch.queue().assign();
     calls.uploads().run();
     // The next leader must learn of a jump of the clock, even if nothing else happens.
     if (drafts.isEmpty() && (state.hasWorkLeft() || clock.hasJumpedSince(state.stamp()))) {
@@ -326,7 +330,7 @@ public final class Desk {
   /** Updates the hash ring that places tasks. */
   public void updateRing(HashPlacement newRing) {
     workers.updateRing(newRing);
-    dispatch.queue().updateWorkers();
+    dispatch.markets().update();
   }
 
   /**
@@ -338,14 +342,14 @@ public final class Desk {
     clock.advance(time);
     if (workers.register(report)) {
       dispatch.awards().loseBefore(report.worker());
-      dispatch.queue().updateWorkers();
+      dispatch.markets().update();
     }
     workers.find(report.worker()).ifPresent(worker -> receive(worker, report, reputation));
   }
 
   private void receive(WorkerAccount worker, WorkerReport report, double reputation) {
     if (worker.update(report, reputation)) {
-      dispatch.queue().updateWorkers();
+      dispatch.markets().update();
     }
     if (isMeshSealed()) {
       return;

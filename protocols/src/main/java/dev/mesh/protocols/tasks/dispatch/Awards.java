@@ -3,6 +3,9 @@ package dev.mesh.protocols.tasks.dispatch;
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.bids.WorkerAccount;
+import dev.mesh.protocols.tasks.bids.WorkerAccounts;
+import dev.mesh.protocols.tasks.bids.WorkerLiveness;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.books.Drafts;
 import dev.mesh.protocols.tasks.books.Endings;
@@ -14,6 +17,7 @@ import dev.mesh.protocols.tasks.ledger.TaskRecord.Award;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.End;
 import dev.mesh.protocols.tasks.ledger.TaskRecord.Status;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Running;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
@@ -264,6 +268,18 @@ public final class Awards {
       then.run();
     } else {
       giveBack(task.id(), award.token(), false, why, then);
+    }
+  }
+
+  /** Takes back the tasks of a claim that its program has never seen. No worker counts as lost. */
+  public void withdraw(WorkerCall.Withdraw call) {
+    String why = "worker %s left before it got the task".formatted(call.worker().peer());
+    for (String id : call.tasks()) {
+      state
+          .heldTask(id)
+          .flatMap(task -> task.record().award())
+          .filter(award -> award.worker().equals(call.worker()))
+          .ifPresent(award -> giveBack(id, award.token(), false, why));
     }
   }
 

@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.dispatch;
 
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.tasks.bids.Markets;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -10,8 +11,8 @@ import dev.mesh.protocols.tasks.spec.WorkerId;
  * The parts of a desk that bring tasks and workers together.
  *
  * <ul>
- *   <li>which worker gets a task: {@link WaitingTasks}, or {@link Claims} for programs outside the
- *       mesh;
+ *   <li>which worker gets a task: {@link TaskQueue}, which asks the {@link Markets};
+ *   <li>the requests of programs outside the mesh: {@link Claims};
  *   <li>which worker has cached a history: {@link WorkerCaches}, {@link Reservations};
  *   <li>several tasks of a key in one commit: {@link KeyBatches};
  *   <li>what follows a run: {@link Results}; when a run has taken too long: {@link
@@ -21,7 +22,7 @@ import dev.mesh.protocols.tasks.spec.WorkerId;
  * </ul>
  */
 public record Dispatch(
-    WorkerAccounts workers,
+    Markets markets,
     TaskQueue queue,
     Claims claims,
     Awards awards,
@@ -30,22 +31,25 @@ public record Dispatch(
     Chores chores) {
 
   public static Dispatch open(Books books, HashPlacement ring, RandomSource random) {
-    WorkerAccounts workers = new WorkerAccounts(ring);
+    Markets markets = new Markets(books, ring);
+    WorkerCaches caches = new WorkerCaches(books.state());
+    books
+        .state()
+        .listenToTasks(
+            (before, after) -> {
+              caches.changed(before, after);
+              if (after.isEmpty() || !after.get().record().isHeld()) {
+                markets.programs().release(before.id());
+              }
+            });
     KeyBatches batches = new KeyBatches(books);
     AttemptTimeouts timeouts = new AttemptTimeouts(books);
-    TaskQueue queue = new TaskQueue(books, workers, batches, timeouts);
-    Claims claims = new Claims(books, queue, workers);
-    Awards awards = new Awards(books, queue, workers, timeouts);
-    Results results = new Results(books, workers, queue.caches(), batches, claims, random);
+    Claims claims = new Claims(books, markets, caches, batches);
+    TaskQueue queue = new TaskQueue(books, markets, claims, caches, batches, timeouts);
+    Awards awards = new Awards(books, queue, markets.peers(), timeouts);
+    Results results = new Results(books, markets, queue, batches, random);
     return new Dispatch(
-        workers, queue, claims, awards, results, timeouts, new Chores(books, awards, claims));
-  }
-
-  /** Awards the tasks that are due to the workers that have room. */
-  public void assign(long now) {
-    claims.assignAheadOfPeers();
-    queue.assign();
-    claims.assign(now);
+        markets, queue, claims, awards, results, timeouts, new Chores(books, awards, claims));
   }
 
   /** Stops the runs whose time is over, and those whose parents were stopped. */
@@ -57,6 +61,7 @@ public record Dispatch(
   private void fail(WorkerId holder, Result failure) {
     results.write(
         failure,
-        verdict -> workers.find(holder).ifPresent(it -> it.revoke(failure.id(), failure.token())));
+        verdict ->
+            markets.peers().find(holder).ifPresent(it -> it.revoke(failure.id(), failure.token())));
   }
 }

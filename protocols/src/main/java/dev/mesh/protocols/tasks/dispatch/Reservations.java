@@ -1,13 +1,14 @@
 package dev.mesh.protocols.tasks.dispatch;
 
+import dev.mesh.protocols.tasks.bids.Contender;
+import dev.mesh.protocols.tasks.bids.Market;
+import dev.mesh.protocols.tasks.bids.Markets;
 import dev.mesh.protocols.tasks.heads.LineHeads;
 import dev.mesh.protocols.tasks.spec.WorkerId;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 
 /**
  * Lets a task that is due wait for the worker that has cached its history, while other workers pass
@@ -45,30 +46,24 @@ final class Reservations {
 
   private final WorkerCaches caches;
   private final LineHeads lines;
-  private final Predicate<WorkerId> isPresentPeer;
+  private final Markets markets;
 
   // By the names of the workers.
   private final Map<String, Queue> queues = new LinkedHashMap<>();
-  private final Map<String, Long> askedAt = new HashMap<>();
 
-  Reservations(WorkerCaches caches, LineHeads lines, Predicate<WorkerId> isPresentPeer) {
+  Reservations(WorkerCaches caches, LineHeads lines, Markets markets) {
     this.caches = caches;
     this.lines = lines;
-    this.isPresentPeer = isPresentPeer;
-  }
-
-  /** Notes that a program asks for tasks. */
-  void asks(WorkerId program, long now) {
-    askedAt.put(WorkerCaches.nameOf(program), now);
+    this.markets = markets;
   }
 
   /** Takes a task out of its line if it should wait for another worker, and returns whether so. */
-  boolean keepFrom(WorkerId worker, String id, long now) {
+  boolean keepFrom(Contender winner, Market market, String id, long now) {
     Optional<WorkerCaches.Holder> holder =
         caches
             .holderOf(id)
-            .filter(it -> !WorkerCaches.nameOf(it.worker()).equals(WorkerCaches.nameOf(worker)))
-            .filter(it -> lives(it.worker(), it.isKept(), now));
+            .filter(it -> !winner.is(it.worker()) && !market.bidsOf(it.worker(), id).isEmpty())
+            .filter(it -> lives(it.worker(), it.isKept()));
     holder.ifPresent(
         it -> {
           long millis =
@@ -82,16 +77,16 @@ final class Reservations {
     return holder.isPresent();
   }
 
-  private boolean lives(WorkerId worker, boolean isKept, long now) {
-    Long asked = askedAt.get(WorkerCaches.nameOf(worker));
+  private boolean lives(WorkerId worker, boolean isKept) {
+    long silence = isKept ? KEPT_MILLIS : SILENCE_MILLIS;
     return worker.isOutside()
-        ? asked != null && now - asked < (isKept ? KEPT_MILLIS : SILENCE_MILLIS)
-        : isPresentPeer.test(worker);
+        ? markets.programs().of(worker).stream().anyMatch(it -> it.silentMillis() < silence)
+        : markets.peers().present().stream().anyMatch(it -> it.is(worker));
   }
 
-  /** Returns the peers for which tasks wait. */
-  List<WorkerId> peers() {
-    return queues.values().stream().map(it -> it.worker).filter(it -> !it.isOutside()).toList();
+  /** Returns the workers for which tasks wait. */
+  List<WorkerId> workers() {
+    return queues.isEmpty() ? List.of() : queues.values().stream().map(it -> it.worker).toList();
   }
 
   /** Returns the tasks that wait for a worker, oldest first. */
@@ -126,7 +121,7 @@ final class Reservations {
   }
 
   void tick(long now) {
-    askedAt.values().removeIf(at -> now - at >= KEPT_MILLIS);
+
     for (Queue queue : List.copyOf(queues.values())) {
       queue.tasks.entrySet().stream()
           .filter(it -> isOver(queue, it.getValue(), now))
@@ -138,6 +133,6 @@ final class Reservations {
 
   private boolean isOver(Queue queue, Reservation task, long now) {
     long until = task.isKept() ? queue.movedAt + KEPT_MILLIS : task.until();
-    return until <= now || !lives(queue.worker, task.isKept(), now);
+    return until <= now || !lives(queue.worker, task.isKept());
   }
 }

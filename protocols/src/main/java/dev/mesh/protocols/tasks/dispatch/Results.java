@@ -5,6 +5,10 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.RandomSource;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.bids.Contender;
+import dev.mesh.protocols.tasks.bids.Markets;
+import dev.mesh.protocols.tasks.bids.WorkerAccount;
+import dev.mesh.protocols.tasks.bids.WorkerAccounts;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.books.ChildRoom;
 import dev.mesh.protocols.tasks.books.DeskSettings;
@@ -74,7 +78,8 @@ public final class Results {
   private final ValueReferences references;
   private final TaskListener listener;
   private final WorkerAccounts workers;
-  private final Claims claims;
+  private final TaskQueue queue;
+  private final Markets markets;
   private final WorkerCaches caches;
   private final KeyBatches batches;
   private final LedgerState state;
@@ -86,21 +91,16 @@ public final class Results {
   /** The latest result of each task that is not committed yet. A copy of it is dropped. */
   private final Map<String, Result> uncommitted = new HashMap<>();
 
-  Results(
-      Books books,
-      WorkerAccounts workers,
-      WorkerCaches caches,
-      KeyBatches batches,
-      Claims claims,
-      RandomSource random) {
+  Results(Books books, Markets markets, TaskQueue queue, KeyBatches batches, RandomSource random) {
     this.clock = books.clock();
     this.drafts = books.drafts();
     this.endings = books.endings();
     this.references = books.references();
     this.listener = books.listener();
-    this.workers = workers;
-    this.claims = claims;
-    this.caches = caches;
+    this.markets = markets;
+    this.workers = markets.peers();
+    this.queue = queue;
+    this.caches = queue.caches();
     this.batches = batches;
     this.state = books.state();
     this.settings = books.settings();
@@ -193,13 +193,24 @@ public final class Results {
               Bytes.utf8(missing.get())),
           any -> then.run(Verdict.STALE));
     } else if (result.commands().isEmpty()) {
-      conclude(task, result, then);
+      conclude(task, result, learning(task, result, then));
     } else {
-      writeWithCommands(task, result, then);
+      writeWithCommands(task, result, learning(task, result, then));
     }
     if (task != null && task.isHead() && result.outcome() == Outcome.SUCCESS && missing.isEmpty()) {
-      batches.write(task, report).ifPresent(it -> claims.awardNext(it, task.bytes()));
+      batches.write(task, report).ifPresent(it -> queue.awardNext(it, task.bytes()));
     }
+  }
+
+  /** Returns an action that first learns from a result, if that result counts. */
+  private AfterCommit learning(TaskRow task, Result result, AfterCommit then) {
+    Optional<Contender> worker = markets.holderOf(task.record());
+    return verdict -> {
+      if (verdict == Verdict.DONE && worker.isPresent()) {
+        markets.learning().reported(worker.get(), task, result);
+      }
+      then.run(verdict);
+    };
   }
 
   /**

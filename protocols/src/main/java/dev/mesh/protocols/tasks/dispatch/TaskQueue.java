@@ -1,9 +1,17 @@
 package dev.mesh.protocols.tasks.dispatch;
 
-import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.activity.BidView;
+import dev.mesh.protocols.tasks.bids.Contender;
+import dev.mesh.protocols.tasks.bids.Market;
+import dev.mesh.protocols.tasks.bids.Markets;
+import dev.mesh.protocols.tasks.bids.OpenClaim;
+import dev.mesh.protocols.tasks.bids.ProgramBid;
+import dev.mesh.protocols.tasks.bids.WaitReasons;
+import dev.mesh.protocols.tasks.bids.WorkerAccount;
 import dev.mesh.protocols.tasks.books.Books;
 import dev.mesh.protocols.tasks.books.Drafts;
 import dev.mesh.protocols.tasks.books.Drafts.Draft;
@@ -15,8 +23,6 @@ import dev.mesh.protocols.tasks.ledger.Change;
 import dev.mesh.protocols.tasks.ledger.LedgerEntry.Verdict;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;
 import dev.mesh.protocols.tasks.messages.Answer.TaskView;
-import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
-import dev.mesh.protocols.tasks.messages.WorkerCall.Claim;
 import dev.mesh.protocols.tasks.messages.WorkerCall.Wanted;
 import dev.mesh.protocols.tasks.spec.Line;
 import dev.mesh.protocols.tasks.spec.Place;
@@ -25,16 +31,18 @@ import dev.mesh.protocols.tasks.spec.TaskSpec;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
  * Awards the tasks that no worker holds. The state knows which tasks are due ({@link TaskRow#turn})
- * and refuses an award that comes too early; {@link WaitingTasks} chooses the worker.
+ * and refuses an award that comes too early; the {@link Market} chooses the worker. Each
+ * requirement has lines of its own, so a task that no worker can run blocks no other. The order of
+ * the tasks is that of {@link LineHeads#serve}.
  */
 public final class TaskQueue {
   /** The pause before a returned task is awarded again, in ms. */
@@ -43,16 +51,21 @@ public final class TaskQueue {
   /** How many of the tasks that wait for one worker are looked at for each entry. */
   private static final int MAX_RESERVED_AT_ONCE = 200;
 
+  /** How many retries that hold out for other workers are passed over for each entry. */
+  private static final int MAX_PASSED_OVER = 100;
+
   private final LedgerClock clock;
   private final Drafts drafts;
   private final Pauses pauses;
-  private final WorkerAccounts workers;
+
   private final AttemptTimeouts timeouts;
   private final KeyBatches batches;
   private final LedgerState state;
   private final long maxHeldBytes;
   private final LineHeads lines;
-  private final WaitingTasks waiting;
+  private final Markets markets;
+  private final WaitReasons reasons;
+  private final Claims claims;
   private final Timers returned = new Timers();
   private final WorkerCaches caches;
   private final Reservations reservations;
@@ -63,27 +76,31 @@ public final class TaskQueue {
   /** The size of the tasks whose awards are not committed yet. */
   private long awardingBytes;
 
-  TaskQueue(Books books, WorkerAccounts workers, KeyBatches batches, AttemptTimeouts timeouts) {
+  TaskQueue(
+      Books books,
+      Markets markets,
+      Claims claims,
+      WorkerCaches caches,
+      KeyBatches batches,
+      AttemptTimeouts timeouts) {
     this.clock = books.clock();
     this.drafts = books.drafts();
     this.pauses = books.pauses();
-    this.workers = workers;
+
     this.timeouts = timeouts;
     this.batches = batches;
     this.state = books.state();
     this.maxHeldBytes = books.settings().maxHeldBytes() / books.ledger().count();
     this.lines = books.queues().of(Line.Purpose.WORKER);
-    this.waiting = new WaitingTasks(lines, workers.ring(), pauses::isPaused, pauses::whyPaused);
-    this.caches = new WorkerCaches(state);
-    this.reservations = new Reservations(caches, lines, it -> presentPeer(it).isPresent());
+    this.markets = markets;
+    this.reasons = new WaitReasons(books, markets);
+    this.claims = claims;
+    this.caches = caches;
+    this.reservations = new Reservations(caches, lines, markets);
   }
 
   public WorkerCaches caches() {
     return caches;
-  }
-
-  private Optional<WorkerAccount> presentPeer(WorkerId worker) {
-    return workers.findPresent(worker.peer()).filter(it -> it.id().equals(worker));
   }
 
   /** Keeps a task that is being returned from its next award, until {@link #resumeSoon}. */
@@ -103,11 +120,7 @@ public final class TaskQueue {
 
   public void ended(TaskRecord task) {
     pinned.remove(task.id());
-  }
-
-  /** Matches the waiting tasks with workers again, because other workers may take them now. */
-  public void updateWorkers() {
-    waiting.updateWorkers(workers.present(), workers.ring());
+    markets.learning().forget(task.id());
   }
 
   /** Returns whether the heap of the replicas has room for one more held task. */
@@ -115,9 +128,23 @@ public final class TaskQueue {
     return state.heldBytes() + awardingBytes < maxHeldBytes;
   }
 
-  /** Chooses the worker of a new task. Returns empty if the task has to wait for anything. */
-  public Optional<WorkerAccount> choose(String id, TaskSpec spec) {
-    return mayStart(spec) ? waiting.choose(id, spec.requirement()) : Optional.empty();
+  /**
+   * Chooses the worker of a task that is not in a line yet. Returns empty if the task has to wait
+   * for anything, such as earlier tasks for the same workers.
+   *
+   * @param bytes the approximate size of the award
+   * @param isForPrograms false if the task must first go into its line before a program may get it
+   */
+  public Optional<Winner> choose(String id, TaskSpec spec, long bytes, boolean isForPrograms) {
+    Market market = markets.of(spec.requirement());
+    if (!mayStart(spec)
+        || lines.hasDue(spec.requirement(), market.isByHash() ? HashPlacement.shardOf(id) : 0)) {
+      return Optional.empty();
+    }
+    return market
+        .choose(id)
+        .filter(it -> it instanceof WorkerAccount || (isForPrograms && !hasTaskFor(it)))
+        .map(it -> sell(market, id, it, bytes, BidView.Fate.WON));
   }
 
   private boolean mayStart(TaskSpec spec) {
@@ -127,79 +154,114 @@ public final class TaskQueue {
         && hasRoom();
   }
 
-  /** Returns whether a claim may have a new task, and no other task waits for that claim. */
-  boolean isNextFor(Claim claim, TaskSpec spec) {
-    String kind = Requirement.kindOf(spec.requirement());
-    return claim.wanted().kinds().contains(kind)
-        && claim.wanted().task().isEmpty()
-        && mayStart(spec)
-        && !pauses.isPaused(kind)
-        && accepts(claim, Requirement.fromBytes(spec.requirement()))
-        && nextFor(claim).isEmpty();
-  }
-
-  private static boolean isAvoided(Claim claim, Requirement requirement) {
-    return TaskRow.Unfit.isAmong(requirement.avoided(), claim.worker());
-  }
-
-  private static boolean accepts(Claim claim, Requirement requirement) {
-    return claim.wanted().accepts(requirement) && !isAvoided(claim, requirement);
+  private boolean hasTaskFor(Contender program) {
+    return !lines.due(it -> markets.of(it).has(program)).isEmpty()
+        || reservations.workers().stream().anyMatch(program::is);
   }
 
   /**
-   * Returns whether a task that has not started should leave its worker: another worker could start
-   * it at once, or too many tasks wait at its current worker.
+   * Returns whether a task that has not started should leave its peer: too many tasks wait there,
+   * or another worker could start it at once. A task stays with its cached history, unless that
+   * peer is hot or rests.
    */
   boolean shouldRecall(TaskRow task, WorkerAccount holder) {
+    Market market = markets.of(task.requirement());
+    boolean staysWithCache =
+        caches.isFromCache(task.id()) && !market.bidsOf(holder.id(), task.id()).isEmpty();
     return !pinned.contains(task.id())
         && (holder.isOverbooked(task.kind())
-            || (!caches.isFromCache(task.id())
-                && waiting.canStartElsewhere(task.requirement(), holder)));
+            || (!staysWithCache && market.canStartElsewhere(task.id(), holder)));
   }
 
-  /** Awards tasks to workers that have room. */
-  void assign() {
-    assignReserved();
-    waiting.assign(
-        (task, winner) -> {
-          boolean hasRoom = hasRoom();
-          if (hasRoom
-              && !reservations.keepFrom(winner.id(), task.position().id(), clock.steady())) {
-            award(task, winner, true, () -> {});
-          }
-          return hasRoom;
-        });
-    assignReserved();
+  /** Awards tasks to workers that have room, and answers the claims whose wait is over. */
+  public void assign() {
+    claims.byId().forEach(this::assignById);
+    reservations.workers().forEach(this::assignReserved);
+    List<String> passedOver = new ArrayList<>(0);
+    lines.serve(it -> markets.of(it).isOpen(), task -> hasRoom() && offer(task, passedOver));
+    passedOver.forEach(lines::release);
+    reservations.workers().forEach(this::assignReserved);
+    claims.settle();
   }
 
-  private void assignReserved() {
-    for (WorkerId id : reservations.peers()) {
-      presentPeer(id).ifPresent(this::assignReserved);
+  /** Offers the head of a line to its workers, and returns whether the next task may follow. */
+  private boolean offer(Place task, List<String> passedOver) {
+    String id = task.position().id();
+    Market market = markets.of(task.line().requirement());
+    Optional<Contender> winner = market.choose(id).or(() -> market.chooseWatcher(id));
+    if (winner.isPresent()) {
+      return reservations.keepFrom(winner.get(), market, id, clock.steady())
+          || awardOrWake(task, winner.get(), BidView.Fate.WON);
+    } else if (market.isOpen()
+        && markets.learning().holdsOut(id)
+        && passedOver.size() < MAX_PASSED_OVER) {
+      lines.withhold(id);
+      passedOver.add(id);
+      return true;
     }
+    return false;
   }
 
-  private void assignReserved(WorkerAccount peer) {
-    for (String id : reservations.of(peer.id(), MAX_RESERVED_AT_ONCE)) {
-      Optional<Place> place = reserved(id, it -> waiting.mayRun(peer, it));
-      if (place.isPresent()
-          && hasRoom()
-          && peer.hasRoom(Requirement.kindOf(place.get().line().requirement()))) {
-        award(place.get(), peer, true, () -> {});
+  /** Awards a task if the worker has room, and returns whether so. Wakes a program that watches. */
+  private boolean awardOrWake(Place task, Contender worker, BidView.Fate how) {
+    Market market = markets.of(task.line().requirement());
+    Position position = task.position();
+    if (worker.hasRoom(market.requirement().kind())) {
+      award(position, sell(market, position.id(), worker, bytesFor(worker, position), how), true);
+      return true;
+    } else if (worker instanceof ProgramBid it) {
+      claims.wake(it);
+    }
+    return false;
+  }
+
+  /** Awards the tasks that wait for one worker, and gives up those that it should not have. */
+  private void assignReserved(WorkerId worker) {
+    for (String id : reservations.of(worker, MAX_RESERVED_AT_ONCE)) {
+      Optional<Place> place =
+          waitingTask(id)
+              .filter(it -> state.hasPermitFor(it, clock.steady()))
+              .flatMap(TaskRow::turn)
+              .filter(it -> it.isDue(clock.stamp()));
+      List<Contender> bids =
+          place.map(it -> markets.of(it.line().requirement()).bidsOf(worker, id)).orElse(List.of());
+      if (bids.isEmpty()) {
+        reservations.giveUp(id);
+      } else if (!awardToAny(place.get(), bids) && worker.isOutside()) {
+        return; // only a peer may still have room for another kind
       }
     }
   }
 
-  /** Returns the place of a reserved task, or gives the task up if its worker cannot have it. */
-  private Optional<Place> reserved(String id, Predicate<Bytes> isForWorker) {
-    Optional<Place> place =
-        waitingTask(id)
-            .filter(it -> !pauses.isPaused(it.kind()) && state.hasPermitFor(it, clock.steady()))
-            .flatMap(TaskRow::turn)
-            .filter(it -> it.isDue(clock.stamp()) && isForWorker.test(it.line().requirement()));
-    if (place.isEmpty()) {
-      reservations.giveUp(id);
+  private boolean awardToAny(Place task, List<Contender> bids) {
+    for (Contender bid : bids) {
+      if (hasRoom() && awardOrWake(task, bid, BidView.Fate.CACHED)) {
+        return true;
+      }
     }
-    return place;
+    return false;
+  }
+
+  /** Serves a claim for one task, whatever the program's capabilities and its record are. */
+  private void assignById(OpenClaim open) {
+    Optional<Place> place =
+        open.claim
+            .wanted()
+            .task()
+            .flatMap(this::waitingTask)
+            .filter(it -> !pauses.isPaused(it.kind()) && !it.kind().equals(Wanted.VOTE_KIND))
+            .filter(this::mayGetPermits)
+            .filter(
+                it ->
+                    !TaskRow.Unfit.isAmong(
+                        Requirement.fromBytes(it.requirement()).avoided(), open.claim.worker()))
+            .flatMap(it -> it.isBehindInLane() ? it.ownTurn() : it.turn())
+            .filter(it -> it.isDue(clock.stamp()));
+    if (place.isPresent() && hasRoom() && !open.isWatch()) {
+      Position task = place.get().position();
+      markets.assigned(task.id());
+      award(task, claims.pledge(open, bytesFor(open.bid, task)), !place.get().line().isFair());
+    }
   }
 
   /**
@@ -216,7 +278,7 @@ public final class TaskQueue {
       return Optional.empty();
     }
     Optional<WorkerAccount> worker =
-        workers.findPresent(peer).filter(it -> it.kinds().contains(task.kind()));
+        markets.peers().findPresent(peer).filter(it -> it.kinds().contains(task.kind()));
     if (worker.isEmpty()) {
       return Optional.of(
           "the peer is away, or has no handler for kind '%s'".formatted(task.kind()));
@@ -226,52 +288,85 @@ public final class TaskQueue {
       return view(task).why();
     }
     pinned.add(id);
-    award(task.ownTurn().orElseThrow(), worker.get(), task.spec().tenant().isEmpty(), then);
+    markets.assigned(id);
+    Winner winner = pledge(worker.get(), task.kind());
+    award(
+        task.ownTurn().orElseThrow().position(),
+        new Winner(winner.worker(), winner.committed().andThen(any -> then.run())),
+        task.spec().tenant().isEmpty());
     return Optional.empty();
   }
 
-  Optional<TaskRow> waitingTask(String id) {
+  private Optional<TaskRow> waitingTask(String id) {
     return state
         .findBrief(id)
         .filter(it -> it.record().isOpen() && !it.record().isHeld())
         .filter(any -> !lines.isWithheld(id) || reservations.has(id));
   }
 
-  void award(Place task, WorkerAccount winner, boolean isInTurn, Runnable then) {
-    String kind = Requirement.kindOf(task.line().requirement());
-    winner.pledge(kind);
-    award(
-        task.position(),
-        winner.id(),
-        isInTurn,
+  /**
+   * Awards the next task of a key in the entry that ends the key's head, which saves one commit for
+   * each task. The state refuses the award if that end does not count.
+   */
+  void awardNext(String id, int stateBytes) {
+    Optional<TaskRow> next = waitingTask(id);
+    Optional<Position> position = next.flatMap(TaskRow::ownTurn).map(Place::position);
+    if (position.isPresent()) {
+      long bytes = next.get().record().largeBytes() + position.get().bytes() + stateBytes;
+      choose(id, next.get().spec(), bytes, true).ifPresent(it -> award(position.get(), it, true));
+    }
+  }
+
+  private Winner sell(Market market, String id, Contender worker, long bytes, BidView.Fate how) {
+    markets.sold(market, id, worker, how);
+    return worker instanceof ProgramBid program
+        ? claims.pledge(program.claimWithRoom().orElseThrow(), bytes)
+        : pledge((WorkerAccount) worker, market.requirement().kind());
+  }
+
+  private Winner pledge(WorkerAccount peer, String kind) {
+    peer.pledge(kind);
+    return new Winner(
+        peer.id(),
         awarded -> {
-          winner.release(kind);
+          peer.release(kind);
           awarded
               .map(caches::awardOf)
-              .map(it -> withBatch(it, KeyBatches.MAX_BYTES))
-              .ifPresent(winner::award);
-          then.run();
+              .map(it -> batches.offer(it, KeyBatches.MAX_BYTES))
+              .ifPresent(peer::award);
         });
+  }
+
+  /** Returns the approximate size of an award. A program may get the large values with it. */
+  private long bytesFor(Contender worker, Position task) {
+    long large =
+        worker instanceof ProgramBid && state.attachments().values().mayHaveAny()
+            ? state.openTask(task.id()).map(TaskRecord::largeBytes).orElse(0L)
+            : 0;
+    return large
+        + task.bytes()
+        - caches
+            .holderOf(task.id())
+            .filter(it -> worker.is(it.worker()))
+            .map(WorkerCaches.Holder::savedBytes)
+            .orElse(0);
   }
 
   /**
    * Records in the log that a task is awarded to a worker.
    *
    * @param isInTurn false for a tenant's task that was chosen by its id
-   * @param then the action to run when the award is committed. Its argument is the task, or empty
-   *     if the state has refused the award
    */
-  void award(
-      Position task, WorkerId winner, boolean isInTurn, Consumer<Optional<TaskRecord>> then) {
+  private void award(Position task, Winner winner, boolean isInTurn) {
     reservations.take(task.id(), clock.steady());
     lines.withhold(task.id());
     awardingBytes += task.bytes();
     Runnable refund = lines.countStart(task.id());
     Draft draft = drafts.latestForAward(task);
     if (isInTurn) {
-      draft.entry.add(new Change.Award(task.id(), winner));
+      draft.entry.add(new Change.Award(task.id(), winner.worker()));
     } else {
-      draft.entry.add(new Change.Award(task.id(), winner, false));
+      draft.entry.add(new Change.Award(task.id(), winner.worker(), false));
     }
     draft.then(
         verdict -> {
@@ -279,71 +374,17 @@ public final class TaskQueue {
           awardingBytes -= task.bytes();
           if (verdict != Verdict.DONE) {
             refund.run();
-          } else if (winner.isOutside()) {
+          } else if (winner.worker().isOutside()) {
             timeouts.started(task.id(), clock.wall());
           }
-          then.accept(
-              state
-                  .heldTask(task.id())
-                  .map(TaskRow::record)
-                  .filter(any -> verdict == Verdict.DONE));
+          winner
+              .committed()
+              .accept(
+                  state
+                      .heldTask(task.id())
+                      .map(TaskRow::record)
+                      .filter(any -> verdict == Verdict.DONE));
         });
-  }
-
-  /** See {@link KeyBatches#offer}. */
-  AwardedTask withBatch(AwardedTask award, long maxBytes) {
-    return batches.offer(award, maxBytes);
-  }
-
-  /** Returns the first due task that a peer can run, also if all such peers are busy. */
-  Optional<Place> firstForPeers() {
-    return waiting.firstForPeers();
-  }
-
-  /** Returns the next task for a program outside the mesh. */
-  Optional<Place> nextFor(Claim claim) {
-    Wanted wanted = claim.wanted();
-    if (!hasRoom()) {
-      return Optional.empty();
-    } else if (wanted.task().isPresent()) {
-      return waitingTask(wanted.task().get())
-          .filter(it -> !pauses.isPaused(it.kind()) && !it.kind().equals(Wanted.VOTE_KIND))
-          .filter(this::mayGetPermits)
-          .filter(it -> !isAvoided(claim, Requirement.fromBytes(it.requirement())))
-          .flatMap(it -> it.isBehindInLane() ? it.ownTurn() : it.turn())
-          .filter(it -> it.isDue(clock.stamp()));
-    }
-    for (List<String> own = reservations.of(claim.worker(), 1);
-        !own.isEmpty();
-        own = reservations.of(claim.worker(), 1)) {
-      Optional<Place> place = reserved(own.get(0), it -> accepts(claim, Requirement.fromBytes(it)));
-      if (place.isPresent()) {
-        return place;
-      }
-    }
-    while (true) {
-      Optional<Place> first = lines.firstOf(due(it -> accepts(claim, it), 1));
-      if (first.isEmpty()
-          || !reservations.keepFrom(claim.worker(), first.get().position().id(), clock.steady())) {
-        return first;
-      }
-    }
-  }
-
-  /** Notes that a program asks for tasks now, so that its cached tasks may wait for it. */
-  void asks(Claim claim) {
-    reservations.asks(claim.worker(), clock.steady());
-  }
-
-  /** Returns the approximate size of a task's award to a program. */
-  long bytesFor(Claim claim, Position task) {
-    String name = WorkerCaches.nameOf(claim.worker());
-    return (long) task.bytes()
-        - caches
-            .holderOf(task.id())
-            .filter(it -> WorkerCaches.nameOf(it.worker()).equals(name))
-            .map(WorkerCaches.Holder::savedBytes)
-            .orElse(0);
   }
 
   private boolean mayGetPermits(TaskRow task) {
@@ -352,23 +393,24 @@ public final class TaskQueue {
         || (task.isBehindInLane() && state.needsOtherLedger(task));
   }
 
-  /** Returns whether a task is served before another one. */
-  boolean isAhead(Place task, Place other) {
-    return !task.equals(other) && lines.firstOf(List.of(task, other)).equals(Optional.of(task));
-  }
-
   /** Returns the first tasks of each line that wait only for a worker. */
-  List<Place> due(Predicate<Requirement> isWanted, int limit) {
-    return waiting.due(isWanted, limit);
+  public List<Place> due(Predicate<Requirement> isWanted, int limit) {
+    return lines.due(
+        bytes -> {
+          Requirement requirement = markets.of(bytes).requirement();
+          return isWanted.test(requirement) && !pauses.isPaused(requirement.kind());
+        },
+        limit);
   }
 
   /** Returns the view of a task without a worker, with the reason why it waits. */
   public TaskView view(TaskRow task) {
     Optional<String> obstacle = Obstacles.of(task, state, clock.stamp());
-    WaitCode code = waiting.code(task.requirement());
+    WaitReasons.Why ofWorkers = reasons.of(task.id(), task.requirement());
+    WaitCode code = ofWorkers.code();
     String why;
     if (obstacle.isEmpty() || code == WaitCode.NO_SLOTS) {
-      why = obstacle.map(it -> it + "; ").orElse("") + waiting.why(task.id(), task.requirement());
+      why = obstacle.map(it -> it + "; ").orElse("") + ofWorkers.text();
     } else {
       why = obstacle.get();
       code = WaitCode.OTHER;

@@ -75,7 +75,6 @@ public final class WorkerCaches {
 
   WorkerCaches(LedgerState state) {
     this.state = state;
-    state.listenToTasks(this::changed);
   }
 
   /** Returns a name that all claims of one program share, and no other worker has. */
@@ -177,7 +176,8 @@ public final class WorkerCaches {
     }
   }
 
-  private void changed(TaskRow before, Optional<TaskRow> after) {
+  /** Follows a task that an entry has replaced or removed. */
+  void changed(TaskRow before, Optional<TaskRow> after) {
     Copy copy = copies.get(before.id());
     if (copy != null
         && !after.map(it -> mayKeep(copy, before.record(), it.record())).orElse(false)) {

@@ -254,6 +254,10 @@ public sealed interface Change {
   @Code(58)
   record SetCompat(String kind, Compat compat) implements Nameless {}
 
+  /** Drains a program outside the mesh, or ends that. Needs level 4. */
+  @Code(59)
+  record SetDrained(String worker, boolean isDrained) implements Nameless {}
+
   /** Carries out an operator's repair, once for each {@code call}. */
   @Code(43)
   record RepairTask(String id, String call, Repair repair) implements OfTask {}

@@ -2,7 +2,11 @@ package dev.mesh.protocols.tasks.messages;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.activity.BidView;
+import dev.mesh.protocols.tasks.activity.Demand;
 import dev.mesh.protocols.tasks.activity.KindActivity;
+import dev.mesh.protocols.tasks.activity.WorkerName;
+import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.data.KindRetention;
 import dev.mesh.protocols.tasks.data.RepairPlan;
 import dev.mesh.protocols.tasks.data.StreamEvent;
@@ -282,6 +286,42 @@ public sealed interface Answer {
   /** The kinds that keep the rules of release 0.4, in alphabetical order. */
   @Code(53)
   record CompatKinds(long call, List<String> kinds) implements Answer {}
+
+  /**
+   * The workers and the demand for them.
+   *
+   * @param drains the names that are drained, also those of programs that have gone
+   * @param isCut whether some workers or demands did not fit; those in trouble are left out last
+   */
+  @Code(54)
+  record Workers(
+      long call, List<WorkerView> workers, List<Demand> demands, List<String> drains, boolean isCut)
+      implements Answer {
+    /** Merges the answers of all ledgers, and sorts the lists by name. */
+    public static Workers merge(List<Workers> parts) {
+      SortedMap<WorkerName, WorkerView> workers = new TreeMap<>();
+      SortedMap<String, Demand> demands = new TreeMap<>();
+      for (Workers part : parts) {
+        part.workers.forEach(it -> workers.merge(it.id(), it, WorkerView::plus));
+        part.demands.forEach(it -> demands.merge(it.key(), it, Demand::plus));
+      }
+      return new Workers(
+          0,
+          List.copyOf(workers.values()),
+          List.copyOf(demands.values()),
+          parts.stream().flatMap(it -> it.drains.stream()).distinct().sorted().toList(),
+          parts.stream().anyMatch(Workers::isCut));
+    }
+  }
+
+  /**
+   * The best bids for a task: the present ones if it waits, and otherwise those of its latest
+   * award. There are none if the leader does not remember that award, or if it had no auction.
+   *
+   * @param bidders the number of all bids
+   */
+  @Code(55)
+  record Bids(long call, List<BidView> bids, int bidders) implements Answer {}
 
   @Code(37)
   record Planned(long call, RepairPlan plan) implements Answer {}

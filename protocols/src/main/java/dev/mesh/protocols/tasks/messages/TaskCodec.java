@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.messages;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.directory.Behaviour;
+import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.data.Tags;
@@ -59,6 +60,7 @@ public final class TaskCodec {
   private static final int HAS_BID = 1;
 
   private static final int HAS_OWN_SLOTS = 2;
+  private static final int HAS_CPU = 4;
 
   private TaskCodec() {}
 
@@ -210,7 +212,15 @@ public final class TaskCodec {
     report.worker().writeTo(out);
     Map<String, Room> ownRoom = report.bid().map(StandingBid::ownRoom).orElse(Map.of());
     boolean hasOwnSlots = !ownRoom.isEmpty() || !report.heldInOwnSlots().isEmpty();
-    out.u8((report.bid().isPresent() ? HAS_BID : 0) | (hasOwnSlots ? HAS_OWN_SLOTS : 0));
+    int cpuPercent = report.bid().map(StandingBid::cpuPercent).orElse(Heat.UNKNOWN_PERCENT);
+    boolean hasCpu = cpuPercent != Heat.UNKNOWN_PERCENT;
+    out.u8(
+        (report.bid().isPresent() ? HAS_BID : 0)
+            | (hasOwnSlots ? HAS_OWN_SLOTS : 0)
+            | (hasCpu ? HAS_CPU : 0));
+    if (hasCpu) {
+      out.u8(cpuPercent);
+    }
     if (hasOwnSlots) {
       out.list(
           report.heldInOwnSlots().entrySet(), (it, to) -> to.text(it.getKey()).i32(it.getValue()));
@@ -231,6 +241,7 @@ public final class TaskCodec {
   public static WorkerReport readReport(BinaryReader in) {
     WorkerId worker = WorkerId.readFrom(in);
     int parts = in.u8();
+    int cpuPercent = (parts & HAS_CPU) != 0 ? in.u8() : Heat.UNKNOWN_PERCENT;
     Map<String, Integer> heldInOwnSlots = new HashMap<>();
     Map<String, Room> ownRoom = new HashMap<>();
     if ((parts & HAS_OWN_SLOTS) != 0) {
@@ -240,7 +251,7 @@ public final class TaskCodec {
           .forEach(it -> ownRoom.put(it.getKey(), it.getValue()));
     }
     Optional<StandingBid> bid =
-        (parts & HAS_BID) != 0 ? Optional.of(readBid(in, ownRoom)) : Optional.empty();
+        (parts & HAS_BID) != 0 ? Optional.of(readBid(in, ownRoom, cpuPercent)) : Optional.empty();
     int held = in.i32();
     long awardsSeen = in.i64();
     List<Result> results = in.list(RESULT.reader());
@@ -260,7 +271,7 @@ public final class TaskCodec {
     out.list(bid.shards(), (shard, to) -> to.i32(shard));
   }
 
-  private static StandingBid readBid(BinaryReader in, Map<String, Room> ownRoom) {
+  private static StandingBid readBid(BinaryReader in, Map<String, Room> ownRoom, int cpuPercent) {
     long number = in.i64();
     int slots = in.i32();
     int queue = in.i32();
@@ -280,7 +291,8 @@ public final class TaskCodec {
         resources,
         performance,
         Set.copyOf(in.list(BinaryReader::i32)),
-        ownRoom);
+        ownRoom,
+        cpuPercent);
   }
 
   public static void write(Orders orders, BinaryWriter out) {

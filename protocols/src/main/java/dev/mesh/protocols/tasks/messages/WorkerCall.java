@@ -2,6 +2,7 @@ package dev.mesh.protocols.tasks.messages;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.CapabilityMatch;
+import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.tasks.forms.Code;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
@@ -123,4 +124,53 @@ public sealed interface WorkerCall extends Call {
       return finish.number();
     }
   }
+
+  /**
+   * A {@link Claim} of a program that tells its load. A bare claim is a bid with the defaults. This
+   * call and the next three need level 4.
+   */
+  @Code(69)
+  record Bid(Claim claim, Load load) implements WorkerCall, Change {
+    @Override
+    public long number() {
+      return claim.number();
+    }
+
+    @Override
+    public long waitMillis() {
+      return claim.waitMillis();
+    }
+
+    @Override
+    public Call afterWaiting(long millis) {
+      return new Bid((Claim) claim.afterWaiting(millis), load);
+    }
+  }
+
+  /**
+   * What a program says about itself.
+   *
+   * @param slots the tasks that it runs at once; 0 lets the leader infer them from the claims
+   * @param cpuPercent the load of its machine, or {@link Heat#UNKNOWN_PERCENT}
+   */
+  record Load(int slots, int cpuPercent) {
+    public static final Load UNKNOWN = new Load(0, Heat.UNKNOWN_PERCENT);
+  }
+
+  /** Asks for the workers, and for the work that there is for them. */
+  @Code(70)
+  record GetWorkers(long number) implements WorkerCall, Read {}
+
+  /** Asks for the bids for a task. */
+  @Code(71)
+  record GetBids(long number, String id) implements WorkerCall, Read {}
+
+  /**
+   * Drains a program, or ends that. The answer is {@link Answer.Taken}.
+   *
+   * @param worker {@code NAME} for all programs of that name, or {@code NAME@INSTANCE}
+   */
+  @Code(72)
+  record SetDrained(long number, String worker, boolean isDrained)
+      implements WorkerCall, SealedChange {}
 }

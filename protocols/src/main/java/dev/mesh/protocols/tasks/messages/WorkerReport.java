@@ -3,6 +3,7 @@ package dev.mesh.protocols.tasks.messages;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.history.Continuation;
 import dev.mesh.protocols.tasks.history.History;
@@ -72,6 +73,7 @@ public record WorkerReport(
    * @param shards the shards of hash placement that the peer hosts
    * @param ownRoom the kinds that do not use {@code slots} and {@code queue}; from feature level 2
    *     on
+   * @param cpuPercent the load of the machine; {@link Heat#UNKNOWN_PERCENT} below feature level 4
    */
   public record StandingBid(
       long number,
@@ -82,7 +84,8 @@ public record WorkerReport(
       double resources,
       Map<String, Performance> performance,
       Set<Integer> shards,
-      Map<String, Room> ownRoom) {
+      Map<String, Room> ownRoom,
+      int cpuPercent) {
     public StandingBid {
       kinds = Set.copyOf(kinds);
       capabilities = Set.copyOf(capabilities);
@@ -105,7 +108,17 @@ public record WorkerReport(
         int queue,
         double resources,
         Map<String, Performance> performance) {
-      this(number, kinds, capabilities, slots, queue, resources, performance, Set.of(), Map.of());
+      this(
+          number,
+          kinds,
+          capabilities,
+          slots,
+          queue,
+          resources,
+          performance,
+          Set.of(),
+          Map.of(),
+          Heat.UNKNOWN_PERCENT);
     }
   }
 

@@ -137,7 +137,9 @@ public enum Table {
   /** By id and number: the segments of a long history. */
   SEGMENTS(90),
   /** By name: the kinds that keep the rules of release 0.4. This table needs level 4. */
-  COMPAT_KINDS(91);
+  COMPAT_KINDS(91),
+  /** By name: the programs that get no new tasks. This table needs level 4. */
+  DRAINS(92);
 
   private final byte code;
 

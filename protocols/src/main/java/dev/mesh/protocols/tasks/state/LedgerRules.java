@@ -113,6 +113,7 @@ final class LedgerRules {
         .always(Change.BoundResults.class, it -> state.shared.setBound(it.bytes()))
         .on(Change.SetRetention.class, this::setRetention)
         .on(Change.SetCompat.class, this::setCompat)
+        .on(Change.SetDrained.class, this::setDrained)
         .on(Change.DropArchived.class, it -> doneIf(state.kept.drop(it.id(), it.order())))
         .on(Change.DropFailed.class, this::dropFailed)
         .on(
@@ -534,6 +535,14 @@ final class LedgerRules {
   }
 
   // ---- retention
+
+  private Verdict setDrained(Change.SetDrained change) {
+    if (change.isDrained()) {
+      return state.drains.add(change.worker()) ? Verdict.DONE : Verdict.TOO_MANY;
+    }
+    state.drains.remove(change.worker());
+    return Verdict.DONE;
+  }
 
   private Verdict setCompat(Change.SetCompat change) {
     return state.compat.set(change.kind(), change.compat()) ? Verdict.DONE : Verdict.TOO_MANY;

@@ -29,6 +29,7 @@ import dev.mesh.protocols.tasks.spec.Place;
 import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.table.CompatKinds;
 import dev.mesh.protocols.tasks.table.CurrentEntry;
+import dev.mesh.protocols.tasks.table.Drains;
 import dev.mesh.protocols.tasks.table.Failures;
 import dev.mesh.protocols.tasks.table.KindTable;
 import dev.mesh.protocols.tasks.table.Lines;
@@ -110,6 +111,7 @@ public final class LedgerState {
   final LedgerBounds bounds;
   final BufferedRows rows;
   final CompatKinds compat;
+  final Drains drains;
   final Lines lines;
   final TaskTable table;
   final StoredTasks tasks;
@@ -174,6 +176,7 @@ public final class LedgerState {
             bounds.pageWeight());
     rows.get(LEVEL).ifPresent(it -> entry.raiseLevel(new BinaryReader(it).i32()));
     compat = new CompatKinds(rows, entry);
+    drains = new Drains(rows);
     lines = new Lines(rows);
     table = new TaskTable(rows, lines, entry, cacheBytes);
     kinds.load(rows);
@@ -388,6 +391,10 @@ public final class LedgerState {
 
   public CompatKinds compat() {
     return compat;
+  }
+
+  public Drains drains() {
+    return drains;
   }
 
   public KeptTasks kept() {

@@ -52,6 +52,7 @@ public final class Redistribution {
     state.entry.begin(state.stamp(), ledger);
     state.raiseLevel((int) greatest(LedgerState::level));
     sources.forEach(it -> state.compat.copy(it.compat));
+    sources.forEach(it -> it.drains.all().forEach(state.drains::add));
     copyDroppedIds();
     copyPages();
     sources.forEach(it -> state.kept.copy(it.kept, it.stamp().offset(), target::storeIfDue));

@@ -1,5 +1,6 @@
 package dev.mesh.protocols.tasks.worker;
 
+import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Room;
@@ -16,6 +17,7 @@ final class Offer {
   private final SlotPool shared;
   private final Map<String, SlotPool> own = new HashMap<>();
   private boolean isOpen = true;
+  private int cpuPercent = Heat.UNKNOWN_PERCENT;
   private StandingBid bid;
 
   /**
@@ -53,7 +55,8 @@ final class Offer {
                 resources,
                 byKind,
                 shards,
-                ownRoom);
+                ownRoom,
+                cpuPercent);
     if (!numbered.apply(bid.number()).equals(bid)) {
       bid = numbered.apply(bid.number() + 1);
     }
@@ -70,6 +73,11 @@ final class Offer {
     own.keySet().retainAll(slots.keySet());
     slots.forEach(
         (kind, count) -> own.computeIfAbsent(kind, any -> SlotPool.ofKind()).slots = count);
+    update(bid.kinds(), bid.capabilities(), isOpen, bid.resources());
+  }
+
+  void updateCpu(int percent) {
+    cpuPercent = percent;
     update(bid.kinds(), bid.capabilities(), isOpen, bid.resources());
   }
 

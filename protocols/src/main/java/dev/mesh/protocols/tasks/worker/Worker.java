@@ -87,6 +87,11 @@ public final class Worker {
     offer.updateOwnSlots(slots);
   }
 
+  /** Tells the load of the machine's processors in the standing bid. Needs feature level 4. */
+  public void updateCpu(int percent) {
+    offer.updateCpu(percent);
+  }
+
   /** Names the shards of hash placement that this peer hosts in the standing bid. */
   public void updateShards(Set<Integer> hosted) {
     offer.updateShards(hosted);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.placement.WaitCode;
 import dev.mesh.protocols.tasks.data.Repair;
 import dev.mesh.protocols.tasks.data.RepairPlan;
@@ -257,9 +258,17 @@ class EveryCallTest {
     try {
       return type.getDeclaredConstructor(
               Arrays.stream(fields).map(RecordComponent::getType).toArray(Class<?>[]::new))
-          .newInstance(Arrays.stream(fields).map(it -> filled(it.getGenericType())).toArray());
+          .newInstance(Arrays.stream(fields).map(this::filledField).toArray());
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("cannot fill " + type, e);
     }
+  }
+
+  /** A peer's bid tells its processor load only from level 4 on. */
+  private Object filledField(RecordComponent field) {
+    boolean isCpuOfPeer =
+        field.getDeclaringRecord() == WorkerReport.StandingBid.class
+            && field.getName().equals("cpuPercent");
+    return isCpuOfPeer ? Heat.UNKNOWN_PERCENT : filled(field.getGenericType());
   }
 }

@@ -10,8 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.bids.WorkerAccount;
 import dev.mesh.protocols.tasks.dispatch.Awards;
-import dev.mesh.protocols.tasks.dispatch.WorkerAccount;
+import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.history.History;
 import dev.mesh.protocols.tasks.history.History.Wait;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
@@ -27,6 +28,8 @@ import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.messages.WorkerReport.StandingBid;
 import dev.mesh.protocols.tasks.spec.Limit;
+import dev.mesh.protocols.tasks.spec.Moment;
+import dev.mesh.protocols.tasks.spec.Stamp;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -304,8 +307,10 @@ class HeldTasksTest {
   @Test
   void aWorkerHasRoomForItsSlotsAndItsQueue() {
     StandingBid bid =
-        new StandingBid(1, Set.of("work"), Set.of("gpu"), 2, 1, 0.3, Map.of(), Set.of(7), Map.of());
-    WorkerAccount worker = new WorkerAccount(A, bid);
+        new StandingBid(
+            1, Set.of("work"), Set.of("gpu"), 2, 1, 0.3, Map.of(), Set.of(7), Map.of(), 50);
+    WorkerAccount worker =
+        new WorkerAccount(A, bid, new LedgerClock(Stamp.ZERO, new Moment(0, 0)), () -> 0);
     List<String> states = new ArrayList<>();
     for (int held = 0; held < 4; held++) {
       assertFalse(

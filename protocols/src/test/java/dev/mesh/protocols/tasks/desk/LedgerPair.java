@@ -9,7 +9,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Build;
 import dev.mesh.protocols.directory.Ring;
 import dev.mesh.protocols.placement.HashPlacement;
-import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
+import dev.mesh.protocols.tasks.bids.WorkerLiveness;
 import dev.mesh.protocols.tasks.history.LedgerBounds;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;

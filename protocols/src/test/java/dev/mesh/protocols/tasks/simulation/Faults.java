@@ -2,7 +2,7 @@ package dev.mesh.protocols.tasks.simulation;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.simulation.SeededRandom;
-import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
+import dev.mesh.protocols.tasks.bids.WorkerLiveness;
 import dev.mesh.protocols.tasks.rows.MemoryRows;
 import dev.mesh.protocols.tasks.simulation.Coverage.Situation;
 import dev.mesh.protocols.tasks.simulation.Scenario.Feature;

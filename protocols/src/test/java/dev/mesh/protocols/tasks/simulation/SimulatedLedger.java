@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.bids.WorkerLiveness;
 import dev.mesh.protocols.tasks.desk.Desk;
-import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
 import dev.mesh.protocols.tasks.ledger.KeyView;
 import dev.mesh.protocols.tasks.ledger.Letter;
 import dev.mesh.protocols.tasks.ledger.TaskRecord;

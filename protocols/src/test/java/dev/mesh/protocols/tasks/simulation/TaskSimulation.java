@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.simulation.SeededRandom;
-import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
+import dev.mesh.protocols.tasks.bids.WorkerLiveness;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.rows.Key;

@@ -6,7 +6,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.discovery.ClusterView;
 import dev.mesh.protocols.heartbeat.FailureDetector.Health;
 import dev.mesh.protocols.partition.PartitionJudge;
-import dev.mesh.protocols.tasks.dispatch.WorkerLiveness;
+import dev.mesh.protocols.tasks.bids.WorkerLiveness;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -474,4 +474,9 @@ public final class MeshTasks
   public CompletionStage<List<RetentionRule>> retentions() {
     return new RetentionCalls(ledgers).get();
   }
+
+  /** Returns the calls that show and drain workers. */
+  public WorkerAdmin workers() {
+    return new WorkerAdmin(ledgers);
+  }
 }

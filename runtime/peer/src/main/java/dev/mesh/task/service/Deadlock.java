@@ -106,7 +106,7 @@ public final class Deadlock {
     } else if (task.phase() == Phase.QUEUED) {
       return switch (task.waitCode()) {
         case NO_SLOTS -> Prospect.STARVED;
-        case NO_HANDLER -> Prospect.INDEPENDENT;
+        case NO_HANDLER, BUSY_WORKERS -> Prospect.INDEPENDENT;
         case NO_CAPABILITY, OTHER -> Prospect.UNCERTAIN;
       };
     }

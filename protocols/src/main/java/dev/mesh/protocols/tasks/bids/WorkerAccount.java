@@ -1,8 +1,9 @@
-package dev.mesh.protocols.tasks.dispatch;
+package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.PeerId;
-import dev.mesh.protocols.placement.Bidder;
 import dev.mesh.protocols.placement.Performance;
+import dev.mesh.protocols.tasks.activity.WorkerName;
+import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.messages.Orders;
 import dev.mesh.protocols.tasks.messages.Orders.AwardId;
 import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
@@ -17,16 +18,21 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
- * The state of one worker as the leader of the ledger sees it, and the next orders for that worker.
+ * The state of one peer's worker as the leader of the ledger sees it, and the next orders for that
+ * worker.
  */
-public final class WorkerAccount implements Bidder {
+public final class WorkerAccount extends Contender {
   /** A worker that seems full is asked for a report after so many checks without one. */
   private static final int MAX_SILENT_CHECKS = 5;
 
   private final WorkerId id;
+  private final LongSupplier turns;
+  private long turn;
   private StandingBid bid;
   private double reputation;
 
@@ -58,7 +64,9 @@ public final class WorkerAccount implements Bidder {
   private int silentChecks;
   private boolean needsReport;
 
-  public WorkerAccount(WorkerId id, StandingBid bid) {
+  public WorkerAccount(WorkerId id, StandingBid bid, LedgerClock clock, LongSupplier turns) {
+    super(new TrackRecord(WorkerName.of(id.peer(), Optional.empty(), false)), clock);
+    this.turns = turns;
     this.id = id;
     this.bid = bid;
   }
@@ -113,6 +121,7 @@ public final class WorkerAccount implements Bidder {
    * refused.
    */
   public void pledge(String kind) {
+    turn = turns.getAsLong();
     coming++;
     comingByKind.merge(kind, 1, Integer::sum);
   }
@@ -129,19 +138,19 @@ public final class WorkerAccount implements Bidder {
     awards.add(task);
   }
 
-  void confirm(String task, long token) {
+  public void confirm(String task, long token) {
     confirmed.add(new AwardId(task, token));
   }
 
-  void stored(StepId report) {
+  public void stored(StepId report) {
     stored.add(report);
   }
 
-  void revoke(String task, long token) {
+  public void revoke(String task, long token) {
     revoked.add(new AwardId(task, token));
   }
 
-  void recall(String task, long token) {
+  public void recall(String task, long token) {
     recalled.add(new AwardId(task, token));
   }
 
@@ -171,7 +180,7 @@ public final class WorkerAccount implements Bidder {
     return orders;
   }
 
-  /** Returns whether the worker could start a task at once. */
+  @Override
   public boolean hasFreeSlot(String kind) {
     return load(kind) < bid.roomFor(kind).slots();
   }
@@ -181,7 +190,7 @@ public final class WorkerAccount implements Bidder {
    * long tasks follow short ones. The waiting tasks should go back to the ledger's queue, where
    * priorities count.
    */
-  boolean isOverbooked(String kind) {
+  public boolean isOverbooked(String kind) {
     Room room = bid.roomFor(kind);
     return room.queue() == 0 && heldWith(kind) > 2 * room.slots();
   }
@@ -253,7 +262,42 @@ public final class WorkerAccount implements Bidder {
   }
 
   @Override
-  public Performance performance(String kind) {
+  Performance toldPerformance(String kind) {
     return bid.performance().getOrDefault(kind, Performance.UNTRIED);
+  }
+
+  @Override
+  public long turn() {
+    return turn;
+  }
+
+  @Override
+  public boolean is(WorkerId worker) {
+    return id.equals(worker);
+  }
+
+  @Override
+  boolean isExpected() {
+    return false;
+  }
+
+  @Override
+  boolean wasActiveWithin(long millis) {
+    return true; // only present peers bid
+  }
+
+  @Override
+  int slots(String kind) {
+    return bid.roomFor(kind).slots();
+  }
+
+  /** Returns the shared slots and those of single kinds together. */
+  int allSlots() {
+    return bid.slots() + bid.ownRoom().values().stream().mapToInt(Room::slots).sum();
+  }
+
+  @Override
+  int cpuPercent() {
+    return bid.cpuPercent();
   }
 }

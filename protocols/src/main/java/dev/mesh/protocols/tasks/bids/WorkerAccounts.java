@@ -1,9 +1,10 @@
-package dev.mesh.protocols.tasks.dispatch;
+package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.messages.Orders;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -13,9 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /**
- * The workers that have reported to this leader. Only workers that are {@link #present} get tasks.
+ * The peers that have reported to this leader. Only workers that are {@link #present} get tasks.
  */
 public final class WorkerAccounts {
   private final Map<PeerId, WorkerAccount> accounts = new TreeMap<>();
@@ -28,12 +30,17 @@ public final class WorkerAccounts {
 
   private HashPlacement ring;
 
-  WorkerAccounts(HashPlacement ring) {
+  private final LedgerClock clock;
+  private final LongSupplier turns;
+
+  WorkerAccounts(HashPlacement ring, LedgerClock clock, LongSupplier turns) {
+    this.clock = clock;
+    this.turns = turns;
     this.ring = ring;
   }
 
   /** Returns the hash ring of all peers, which places tasks by hash. */
-  HashPlacement ring() {
+  public HashPlacement ring() {
     return ring;
   }
 
@@ -41,16 +48,16 @@ public final class WorkerAccounts {
     ring = latest;
   }
 
-  Optional<WorkerAccount> findPresent(PeerId peer) {
+  public Optional<WorkerAccount> findPresent(PeerId peer) {
     return present.stream().filter(worker -> worker.peer().equals(peer)).findFirst();
   }
 
-  boolean hasWorkerFor(Requirement requirement) {
+  public boolean hasWorkerFor(Requirement requirement) {
     return !Candidate.among(present, requirement).isEmpty();
   }
 
   /** Returns whether a peer of the mesh is away, or has not made its bid to this leader yet. */
-  boolean missesPeer() {
+  public boolean missesPeer() {
     return present.size() < ring.peers();
   }
 
@@ -77,7 +84,7 @@ public final class WorkerAccounts {
       requests.put(peer, Orders.askingForBid(report.worker()));
       return false;
     }
-    WorkerAccount added = new WorkerAccount(report.worker(), report.bid().get());
+    WorkerAccount added = new WorkerAccount(report.worker(), report.bid().get(), clock, turns);
     accounts.put(peer, added);
     List<WorkerAccount> all = new ArrayList<>(present);
     all.remove(known);

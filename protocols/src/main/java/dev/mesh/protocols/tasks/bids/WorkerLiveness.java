@@ -1,4 +1,4 @@
-package dev.mesh.protocols.tasks.dispatch;
+package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -25,11 +25,11 @@ public record WorkerLiveness(
     return worker.incarnation() >= live.getOrDefault(worker.peer(), Long.MAX_VALUE);
   }
 
-  boolean hasFailed(WorkerId worker) {
+  public boolean hasFailed(WorkerId worker) {
     return isIn(failed, worker);
   }
 
-  boolean hasStopped(WorkerId worker) {
+  public boolean hasStopped(WorkerId worker) {
     return isIn(stopped, worker);
   }
 

@@ -1,0 +1,76 @@
+package dev.mesh.protocols.tasks.bids;
+
+import dev.mesh.protocols.placement.Bidder;
+import dev.mesh.protocols.placement.Performance;
+import dev.mesh.protocols.reputation.Reputation;
+import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import java.util.Optional;
+
+/**
+ * A worker in the auctions of one leader: a peer with its standing bid, or a program with its
+ * claims. Both sorts have the same score, and the same record of their tries.
+ */
+public abstract sealed class Contender implements Bidder permits WorkerAccount, ProgramBid {
+  /** A program without a claim and without tasks still counts as present for so long. */
+  private static final long PRESENT_MILLIS = 5_000;
+
+  final TrackRecord record;
+  final LedgerClock clock;
+
+  Contender(TrackRecord record, LedgerClock clock) {
+    this.record = record;
+    this.clock = clock;
+  }
+
+  /** Returns whether an award to this id is one to this worker. */
+  public abstract boolean is(WorkerId worker);
+
+  /** Returns whether the worker could start a task at once. */
+  abstract boolean hasFreeSlot(String kind);
+
+  /** Returns whether the worker has a free slot for which it will ask in a moment. */
+  abstract boolean isExpected();
+
+  /** Returns whether the worker holds or awaits tasks, or has done so within this time. */
+  abstract boolean wasActiveWithin(long millis);
+
+  abstract int slots(String kind);
+
+  abstract int cpuPercent();
+
+  /** Returns what the worker itself says of its past runs. */
+  abstract Performance toldPerformance(String kind);
+
+  final boolean isPresent() {
+    return wasActiveWithin(PRESENT_MILLIS);
+  }
+
+  final Optional<Rest> rest(String kind) {
+    return record.find(kind).flatMap(KindRecord::rest);
+  }
+
+  /** Returns whether the worker can stand in for one that rests. */
+  final boolean isSound(String kind) {
+    return isPresent() && record.find(kind).map(KindRecord::isSound).orElse(true);
+  }
+
+  @Override
+  public final Performance performance(String kind) {
+    Optional<KindRecord> seen = record.find(kind);
+    return seen.isPresent() ? seen.get().performance() : toldPerformance(kind);
+  }
+
+  /**
+   * Prefers what this leader has seen to hearsay. Until the first try, a bad reputation lowers the
+   * score. A good one does not raise it, because new workers would then get no task.
+   */
+  @Override
+  public final double pastPerformance(String kind, double fastestMillis) {
+    double score = performance(kind).score(fastestMillis);
+    Optional<KindRecord> seen = record.find(kind);
+    return seen.isPresent()
+        ? 1 - seen.get().freshness(clock.steady()) * (1 - score)
+        : Math.min(1, reputation() / Reputation.NEUTRAL) * score;
+  }
+}

@@ -1,0 +1,254 @@
+package dev.mesh.protocols.tasks.bids;
+
+import dev.mesh.protocols.placement.Auction;
+import dev.mesh.protocols.placement.AuctionWeights;
+import dev.mesh.protocols.placement.Candidate;
+import dev.mesh.protocols.placement.CapabilityPlacement;
+import dev.mesh.protocols.placement.HashPlacement;
+import dev.mesh.protocols.placement.Heat;
+import dev.mesh.protocols.placement.PlacementRule;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.placement.Score;
+import dev.mesh.protocols.tasks.activity.BidView;
+import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The workers that may run the tasks with one requirement, and the choice among them. These rules
+ * narrow the field in turn, each only if a worker is left:
+ *
+ * <ol>
+ *   <li>A worker that rests gets only probes, see {@link KindRecord} and {@link Rest}.
+ *   <li>A retry avoids the workers at which its task has failed, see {@link Learning}.
+ *   <li>A hot machine gives way to a cold one with a free slot, see {@link Heat}.
+ *   <li>A worse match of capabilities gives way to a program that is about to ask.
+ * </ol>
+ *
+ * <p>The task's placement then chooses, usually by the {@link Auction}. No rule applies to
+ * placement by hash.
+ */
+public final class Market {
+  private static final Auction AUCTION = new Auction(AuctionWeights.DEFAULT);
+  private static final PlacementRule CAPABILITY = new CapabilityPlacement();
+
+  /** A retry waits only for a program that was active so recently. */
+  private static final long RETRY_SILENCE_MILLIS = 1_000;
+
+  private final Requirement requirement;
+  private final String kind;
+  private final List<Candidate<Contender>> all;
+  private final List<Candidate<Contender>> peers;
+  private final List<Candidate<Contender>> programs;
+  private final HashPlacement ring;
+  private final Learning learning;
+  private final LedgerClock clock;
+
+  Market(
+      Requirement requirement,
+      List<Contender> workers,
+      HashPlacement ring,
+      Learning learning,
+      LedgerClock clock) {
+    this.requirement = requirement;
+    this.kind = requirement.kind();
+    this.all = Candidate.among(workers, requirement);
+    this.peers = only(all, it -> it instanceof WorkerAccount);
+    this.programs = only(all, it -> it instanceof ProgramBid);
+    this.ring = ring;
+    this.learning = learning;
+    this.clock = clock;
+  }
+
+  public Requirement requirement() {
+    return requirement;
+  }
+
+  List<Candidate<Contender>> candidates() {
+    return all;
+  }
+
+  public boolean isByHash() {
+    return requirement.way() == Requirement.Way.HASH;
+  }
+
+  Optional<Contender> ownerByHash(String id) {
+    return ring.owner(id, peers);
+  }
+
+  public boolean has(Contender worker) {
+    return any(all, it -> it == worker);
+  }
+
+  /** Returns whether any worker takes a task now, or in a moment. */
+  public boolean isOpen() {
+    return any(all, this::isAvailable);
+  }
+
+  private boolean isAvailable(Contender worker) {
+    return worker.hasRoom(kind) || worker.isExpected();
+  }
+
+  /** Returns the worker that should get a task; empty if the task should wait. */
+  public Optional<Contender> choose(String id) {
+    return switch (requirement.way()) {
+      case AUCTION -> AUCTION.choose(id, field(id));
+      case CAPABILITY -> CAPABILITY.choose(id, field(id));
+      case HASH -> ring.choose(id, peers).or(() -> AUCTION.choose(id, programs));
+    };
+  }
+
+  /** Returns the best of the programs that only watch, for a task that no worker takes now. */
+  public Optional<ProgramBid> chooseWatcher(String id) {
+    List<Candidate<Contender>> watchers =
+        only(field(id), it -> it instanceof ProgramBid bid && bid.watch().isPresent());
+    return AUCTION.chooseRegardlessOfRoom(id, watchers).map(ProgramBid.class::cast);
+  }
+
+  /**
+   * Returns the bids of a worker that has cached a task's history, unless the task should leave it.
+   */
+  public List<Contender> bidsOf(WorkerId holder, String id) {
+    return field(id).stream().map(Candidate::bidder).filter(it -> it.is(holder)).toList();
+  }
+
+  /** Returns whether a worker other than {@code holder} should and could start a task at once. */
+  public boolean canStartElsewhere(String id, Contender holder) {
+    return !isByHash() && any(field(id), it -> it != holder && it.hasFreeSlot(kind));
+  }
+
+  // ---- the rules
+
+  private List<Candidate<Contender>> field(String id) {
+    if (isByHash()) {
+      return programs;
+    } else if (all.size() <= 1) {
+      return all;
+    }
+    Optional<FailedTries> failures = learning.failuresOf(id);
+    List<Candidate<Contender>> field = withoutResting(failures.isEmpty());
+    if (failures.isPresent()) {
+      field = withoutFailed(field, failures.get());
+    }
+    return withoutWorseThanExpected(withoutHot(field));
+  }
+
+  /**
+   * @param mayProbe false for a retry, which may be the last one of its task
+   */
+  private List<Candidate<Contender>> withoutResting(boolean mayProbe) {
+    if (!any(all, it -> it.rest(kind).isPresent()) || !any(all, it -> it.isSound(kind))) {
+      return all;
+    }
+    List<Candidate<Contender>> working = only(all, it -> it.rest(kind).isEmpty());
+    double match = bestMatch(working, this::isAvailable);
+    List<Candidate<Contender>> probes =
+        all.stream()
+            .filter(
+                it ->
+                    mayProbe
+                        && it.match() >= match
+                        && isAvailable(it.bidder())
+                        && isProbeDue(it.bidder()))
+            .toList();
+    return probes.isEmpty() ? working : probes;
+  }
+
+  private boolean isProbeDue(Contender worker) {
+    return worker.rest(kind).filter(it -> it.isProbeDue(clock.steady())).isPresent();
+  }
+
+  private List<Candidate<Contender>> withoutFailed(
+      List<Candidate<Contender>> field, FailedTries failures) {
+    List<Candidate<Contender>> untried =
+        only(field, it -> !failures.has(it) && it.wasActiveWithin(RETRY_SILENCE_MILLIS));
+    return any(untried, it -> isAvailable(it) || failures.mayWait(clock.steady()))
+        ? untried
+        : field;
+  }
+
+  private List<Candidate<Contender>> withoutHot(List<Candidate<Contender>> field) {
+    if (!any(field, Market::isHot)) {
+      return field;
+    }
+    double match =
+        bestMatch(
+            field,
+            it ->
+                Heat.of(it.cpuPercent()) == Heat.COLD && (it.hasFreeSlot(kind) || it.isExpected()));
+    return field.stream().filter(it -> !isHot(it.bidder()) || it.match() > match).toList();
+  }
+
+  private static boolean isHot(Contender worker) {
+    return Heat.of(worker.cpuPercent()) == Heat.HOT;
+  }
+
+  private List<Candidate<Contender>> withoutWorseThanExpected(List<Candidate<Contender>> field) {
+    if (requirement.capabilities().isEmpty()) {
+      return field;
+    }
+    double match = bestMatch(field, it -> it.isExpected() && !it.hasRoom(kind));
+    return field.stream().filter(it -> it.match() >= match).toList();
+  }
+
+  /** Returns the best match of some workers; -1 if there are none. */
+  private static double bestMatch(List<Candidate<Contender>> field, Predicate<Contender> test) {
+    return field.stream()
+        .filter(it -> test.test(it.bidder()))
+        .mapToDouble(Candidate::match)
+        .max()
+        .orElse(-1);
+  }
+
+  private static List<Candidate<Contender>> only(
+      List<Candidate<Contender>> field, Predicate<Contender> test) {
+    return field.stream().filter(it -> test.test(it.bidder())).toList();
+  }
+
+  private static boolean any(List<Candidate<Contender>> field, Predicate<Contender> test) {
+    for (Candidate<Contender> it : field) {
+      if (test.test(it.bidder())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  // ---- for people
+
+  /** Returns all bids for a task. The winner, if there is one, has the fate {@code won}. */
+  List<BidView> bids(String id, Optional<Contender> winner, BidView.Fate won) {
+    List<Candidate<Contender>> field = isByHash() ? all : field(id);
+    List<Score> scores = AUCTION.scores(all);
+    List<BidView> bids = new ArrayList<>(all.size());
+    for (int i = 0, next = 0; i < all.size(); i++) {
+      Contender worker = all.get(i).bidder();
+      boolean isInField = next < field.size() && field.get(next).bidder() == worker;
+      next += isInField ? 1 : 0;
+      if (!(worker instanceof ProgramBid it && it.hasLeft())) {
+        bids.add(
+            new BidView(
+                worker.record.name,
+                scores.get(i),
+                winner.orElse(null) == worker ? won : fateOf(worker, id, isInField)));
+      }
+    }
+    return bids;
+  }
+
+  private BidView.Fate fateOf(Contender worker, String id, boolean isInField) {
+    if (!isInField && worker.rest(kind).isPresent()) {
+      return BidView.Fate.RESTING;
+    } else if (!isInField && learning.failuresOf(id).filter(it -> it.has(worker)).isPresent()) {
+      return BidView.Fate.FAILED_HERE;
+    } else if (!isInField
+        && isHot(worker)
+        && any(all, it -> Heat.of(it.cpuPercent()) == Heat.COLD)) {
+      return BidView.Fate.HOT;
+    }
+    return isAvailable(worker) ? BidView.Fate.FREE : BidView.Fate.BUSY;
+  }
+}

@@ -1,0 +1,142 @@
+package dev.mesh.protocols.tasks.bids;
+
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.activity.Minute;
+import dev.mesh.protocols.tasks.activity.WorkerName;
+import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The programs outside the mesh that hold tasks, or have asked this leader in the last minute. */
+public final class ProgramBids {
+  /**
+   * Beyond so many bids without a claim or a task, those that were silent longest are forgotten.
+   */
+  private static final int MAX_IDLE = 1_000;
+
+  /**
+   * The offer of a program that only takes tasks by their ids, or has not asked this leader yet.
+   */
+  private static final WorkerCall.Wanted NOTHING =
+      new WorkerCall.Wanted(Set.of(), Set.of(), Optional.empty(), 0);
+
+  private record Program(TrackRecord record, Map<WorkerCall.Wanted, ProgramBid> bids) {}
+
+  private final LedgerState state;
+  private final LedgerClock clock;
+  private final LongSupplier turns;
+  private final Runnable onChange;
+
+  /** The programs by their names and sessions; the ids have no incarnation. */
+  private final Map<WorkerId, Program> programs = new LinkedHashMap<>();
+
+  /** The holder of each task that a program has. */
+  private final Map<String, ProgramBid> holders = new HashMap<>();
+
+  /**
+   * @param onChange runs when a bid has come or gone
+   */
+  ProgramBids(LedgerState state, LedgerClock clock, LongSupplier turns, Runnable onChange) {
+    this.state = state;
+    this.clock = clock;
+    this.turns = turns;
+    this.onChange = onChange;
+    for (TaskRecord task : state.heldTasks()) {
+      WorkerId holder = task.award().orElseThrow().worker();
+      if (holder.isOutside()) {
+        holds(bidOf(new WorkerId(holder.peer(), 0, holder.session()), NOTHING), task.id());
+      }
+    }
+  }
+
+  /** Adds a claim to the bid of its program. */
+  public OpenClaim open(PeerId caller, WorkerCall.Claim claim, WorkerCall.Load load, long until) {
+    WorkerCall.Wanted wanted = claim.wanted();
+    ProgramBid bid =
+        bidOf(
+            new WorkerId(
+                claim.worker().peer(),
+                0,
+                claim.ownsSession() ? Optional.empty() : claim.worker().session()),
+            wanted.task().isPresent()
+                ? NOTHING
+                : new WorkerCall.Wanted(
+                    wanted.kinds(), wanted.capabilities(), Optional.empty(), 0));
+    OpenClaim open = new OpenClaim(caller, claim, bid, until, turns.getAsLong());
+    bid.update(load);
+    bid.add(open);
+    return open;
+  }
+
+  private ProgramBid bidOf(WorkerId id, WorkerCall.Wanted offer) {
+    Program program =
+        programs.computeIfAbsent(
+            id,
+            any ->
+                new Program(
+                    new TrackRecord(WorkerName.of(id.peer(), id.session(), true)),
+                    new LinkedHashMap<>(2)));
+    if (!program.bids().containsKey(offer)) {
+      program.bids().put(offer, new ProgramBid(id, offer, program.record(), state.drains(), clock));
+      onChange.run();
+    }
+    return program.bids().get(offer);
+  }
+
+  /** Notes a committed award. */
+  public void holds(ProgramBid bid, String task) {
+    release(task);
+    holders.put(task, bid);
+    bid.addHeld(1);
+  }
+
+  /** Notes that no program holds a task any more. */
+  public void release(String task) {
+    ProgramBid holder = holders.remove(task);
+    if (holder != null) {
+      holder.addHeld(-1);
+    }
+  }
+
+  Optional<ProgramBid> holderOf(String task) {
+    return Optional.ofNullable(holders.get(task));
+  }
+
+  /** Returns the bids of the program with this name and session. */
+  public Collection<ProgramBid> of(WorkerId worker) {
+    Program program = programs.get(new WorkerId(worker.peer(), 0, worker.session()));
+    return program == null ? List.of() : program.bids().values();
+  }
+
+  public Stream<ProgramBid> all() {
+    return programs.values().stream().flatMap(it -> it.bids().values().stream());
+  }
+
+  void forgetSilent() {
+    Set<ProgramBid> kept =
+        all()
+            .filter(it -> it.isIdle() && it.silentMillis() <= Minute.MILLIS)
+            .sorted(Comparator.comparingLong(ProgramBid::silentMillis))
+            .limit(MAX_IDLE)
+            .collect(Collectors.toSet());
+    for (Program program : programs.values()) {
+      if (program.bids().values().removeIf(it -> it.isIdle() && !kept.contains(it))) {
+        onChange.run();
+      }
+    }
+    programs.values().removeIf(it -> it.bids().isEmpty());
+  }
+}

@@ -1,0 +1,182 @@
+package dev.mesh.protocols.tasks.bids;
+
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.placement.Candidate;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.activity.Demand;
+import dev.mesh.protocols.tasks.activity.Minute;
+import dev.mesh.protocols.tasks.activity.WorkerView;
+import dev.mesh.protocols.tasks.books.Books;
+import dev.mesh.protocols.tasks.books.Pauses;
+import dev.mesh.protocols.tasks.heads.LedgerClock;
+import dev.mesh.protocols.tasks.heads.LineHeads;
+import dev.mesh.protocols.tasks.ledger.TaskRecord;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.spec.Line;
+import dev.mesh.protocols.tasks.spec.Place;
+import dev.mesh.protocols.tasks.state.LedgerState;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+
+/** Answers {@link WorkerCall.GetWorkers}. */
+public final class WorkerViews {
+  /** The most bytes of workers, and again of demands, in one answer. */
+  private static final int MAX_BYTES = 300 * 1024;
+
+  /** The due tasks that one answer counts. The lines share this number. */
+  private static final int MAX_COUNTED = 10_000;
+
+  private final LedgerState state;
+  private final LedgerClock clock;
+  private final Pauses pauses;
+  private final LineHeads lines;
+  private final Markets markets;
+  private final WaitReasons reasons;
+
+  public WorkerViews(Books books, Markets markets) {
+    this.state = books.state();
+    this.clock = books.clock();
+    this.pauses = books.pauses();
+    this.lines = books.queues().of(Line.Purpose.WORKER);
+    this.markets = markets;
+    this.reasons = new WaitReasons(books, markets);
+  }
+
+  public Answer.Workers answer(WorkerCall.GetWorkers call) {
+    markets.tidy();
+    List<WorkerView> workers = workers();
+    List<Demand> demands = demands();
+    workers.sort(
+        Comparator.comparing(
+            it ->
+                it.kinds().stream().allMatch(kind -> kind.health() == WorkerView.Health.WORKING)));
+    demands.sort(Comparator.comparingLong(it -> -it.oldestWaitMillis()));
+    boolean isCut = cut(workers, WorkerView::bytes);
+    isCut |= cut(demands, Demand::bytes);
+    return new Answer.Workers(call.number(), workers, demands, state.drains().all(), isCut);
+  }
+
+  private static <T> boolean cut(List<T> all, ToIntFunction<T> size) {
+    long bytes = 0;
+    for (int i = 0; i < all.size(); i++) {
+      bytes += size.applyAsInt(all.get(i));
+      if (bytes > MAX_BYTES) {
+        all.subList(i, all.size()).clear();
+        return true;
+      }
+    }
+    return false;
+  }
+
+  // ---- workers
+
+  private List<WorkerView> workers() {
+    Map<TrackRecord, Map<String, Integer>> running = new HashMap<>();
+    for (TaskRecord task : state.heldTasks()) {
+      markets
+          .holderOf(task)
+          .ifPresent(
+              it ->
+                  running
+                      .computeIfAbsent(it.record, any -> new HashMap<>())
+                      .merge(task.content().readKind(), 1, Integer::sum));
+    }
+    List<WorkerView> views = new ArrayList<>();
+    markets
+        .workers()
+        .collect(Collectors.groupingBy(it -> it.record, LinkedHashMap::new, Collectors.toList()))
+        .forEach(
+            (record, bids) ->
+                views.add(view(record, bids, running.getOrDefault(record, Map.of()))));
+    return views;
+  }
+
+  private WorkerView view(TrackRecord record, List<Contender> bids, Map<String, Integer> running) {
+    SortedSet<String> kinds = new TreeSet<>(running.keySet());
+    bids.forEach(it -> kinds.addAll(it.kinds()));
+    Contender latest = Collections.min(bids, Comparator.comparingLong(WorkerViews::silentMillis));
+    int slots =
+        bids.stream()
+            .mapToInt(
+                it ->
+                    it instanceof WorkerAccount peer ? peer.allSlots() : ((ProgramBid) it).slots())
+            .max()
+            .orElseThrow();
+    return new WorkerView(
+        record.name,
+        bids.stream().flatMap(it -> it.capabilities().stream()).distinct().sorted().toList(),
+        slots,
+        running.values().stream().mapToInt(it -> it).sum(),
+        latest.cpuPercent(),
+        latest.reputation(),
+        silentMillis(latest),
+        bids.stream().anyMatch(Contender::isPresent),
+        record.name.isOutside() ? state.drains().covers(record.name) : slots == 0,
+        kinds.stream()
+            .map(
+                it ->
+                    record
+                        .find(it)
+                        .orElseGet(KindRecord::new)
+                        .view(it, running.getOrDefault(it, 0)))
+            .toList());
+  }
+
+  private static long silentMillis(Contender worker) {
+    return worker instanceof ProgramBid it ? it.silentMillis() : 0;
+  }
+
+  // ---- demands
+
+  private List<Demand> demands() {
+    Map<String, Demand> all = new TreeMap<>();
+    Consumer<Demand> add = it -> all.merge(it.key(), it, Demand::plus);
+    state.heldTasks().stream()
+        .collect(
+            Collectors.groupingBy(
+                it -> it.content().readSpec().requirement(), Collectors.counting()))
+        .forEach((requirement, count) -> add.accept(demand(requirement, count, List.of(), false)));
+    Predicate<Bytes> mayStart = it -> !pauses.isPaused(Requirement.kindOf(it));
+    int most = Math.max(1, MAX_COUNTED / Math.max(1, lines.due(mayStart).size()));
+    lines.due(mayStart, most).stream()
+        .collect(Collectors.groupingBy(Place::line))
+        .forEach(
+            (line, due) ->
+                add.accept(
+                    demand(line.requirement(), 0, due, due.size() == most || line.hasRounds())));
+    return new ArrayList<>(all.values());
+  }
+
+  private Demand demand(Bytes bytes, long running, List<Place> due, boolean isAtLeast) {
+    Market market = markets.of(bytes);
+    String kind = market.requirement().kind();
+    Map<TrackRecord, Integer> slots =
+        market.candidates().stream()
+            .map(Candidate::bidder)
+            .filter(it -> it.wasActiveWithin(Minute.MILLIS) && it.rest(kind).isEmpty())
+            .collect(Collectors.toMap(it -> it.record, it -> it.slots(kind), Math::max));
+    return new Demand(
+        kind,
+        List.copyOf(market.requirement().capabilities()),
+        running,
+        due.size(),
+        isAtLeast,
+        due.isEmpty() ? 0 : due.get(0).waitMillis(clock.stamp()),
+        slots.size(),
+        slots.values().stream().mapToLong(it -> it).sum(),
+        due.isEmpty() ? "" : reasons.of(due.get(0).position().id(), bytes).text());
+  }
+}
