@@ -1,7 +1,5 @@
 package dev.mesh.testkit.workflow;
 
-
-
 /** An event that a {@link Plan} puts at a point of its play. */
 enum Disturbance {
   CRASH,

@@ -1,6 +1,5 @@
 package dev.mesh.testkit.workflow;
 
-
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.testkit.workflow.Programs.Deploy;
 import java.util.List;

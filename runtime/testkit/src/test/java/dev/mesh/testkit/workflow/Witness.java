@@ -1,6 +1,5 @@
 package dev.mesh.testkit.workflow;
 
-
 import dev.mesh.task.steps.Checkpoint;
 import dev.mesh.testkit.workflow.Story.Run;
 import dev.mesh.testkit.workflow.Story.Work;
