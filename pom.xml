@@ -240,6 +240,7 @@
             <sourceFileExcludes>
               <sourceFileExclude>dev/mesh/client/EventStream.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/KeyFile.java</sourceFileExclude>
+              <sourceFileExclude>dev/mesh/client/MemoryUpdates.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Reply.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/Release.java</sourceFileExclude>
               <sourceFileExclude>dev/mesh/client/RemoteDecisions.java</sourceFileExclude>

@@ -35,7 +35,7 @@ interface ClassFinder {
     Throwable last = null;
     for (ClassLoader loader : loaders) {
       try {
-        return Class.forName(name, false, loader);
+        return Class.forName(StoredNames.presentName(name), false, loader);
       } catch (ClassNotFoundException | LinkageError e) {
         last = e;
       }

@@ -78,7 +78,7 @@ public final class FailureEntries {
 
   /** Leaves out the largest fields until the entry fits. */
   static Copy copy(Throwable failure, String message, boolean isAtLevel1) {
-    String type = failure.getClass().getName();
+    String type = StoredNames.of(failure.getClass());
     ObjectNode head =
         JsonNodeFactory.instance.objectNode().put("message", message).put("type", type);
     if (isAtLevel1) {

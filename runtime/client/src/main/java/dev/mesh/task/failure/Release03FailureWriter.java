@@ -16,6 +16,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -41,6 +42,9 @@ final class Release03FailureWriter extends ObjectOutputStream {
     for (Class<?> substitute : List.of(OptionalCopy.class, RecordCopy.class)) {
       String oldName = ExceptionCopies.OLD_NAME + "$" + substitute.getSimpleName();
       copy = copy.replace(descriptorOf(substitute.getName()), descriptorOf(oldName));
+    }
+    for (Map.Entry<String, String> moved : StoredNames.MOVED.entrySet()) {
+      copy = copy.replace(descriptorOf(moved.getKey()), descriptorOf(moved.getValue()));
     }
     return Optional.of(copy.getBytes(ISO_8859_1))
         .filter(it -> it.length <= ExceptionCopies.MAX_BYTES)

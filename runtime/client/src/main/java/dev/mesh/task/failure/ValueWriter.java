@@ -304,9 +304,10 @@ final class ValueWriter {
   }
 
   private ObjectNode node(String tag, Class<?> type) {
-    count(type.getName().length());
-    classes.put(type.getName(), type);
-    return JSON.objectNode().put(tag, type.getName());
+    String name = StoredNames.of(type);
+    count(name.length());
+    classes.put(name, type);
+    return JSON.objectNode().put(tag, name);
   }
 
   private ObjectNode remember(Object value, ObjectNode node) {

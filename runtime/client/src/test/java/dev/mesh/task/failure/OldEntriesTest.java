@@ -1,14 +1,19 @@
 package dev.mesh.task.failure;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.json.JsonValues;
 import dev.mesh.protocols.Bytes;
+import dev.mesh.task.replay.history.RunEnd;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
 import java.sql.SQLException;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -104,5 +109,24 @@ class OldEntriesTest {
   void goesOnWithTheMessageWhereTheOldReleaseHadNoMore() throws IOException {
     assertEquals("no", ((Plain) read("tooLarge")).getMessage());
     assertEquals("no", ((Plain) read("neverReadable")).getMessage());
+  }
+
+  @Test
+  void theEnginesExceptionsKeepTheirStoredNames() {
+    ClassLoader loader = getClass().getClassLoader();
+    Throwable failure = new IllegalStateException("wrapped", new RunEnd().abort("ended"));
+    Bytes entry = FailureEntries.write(failure, it -> it, true);
+    ObjectNode of03 = JsonValues.read(entry, ObjectNode.class).without("data");
+    String serialized =
+        new String(Base64.getDecoder().decode(of03.get("java").asText()), ISO_8859_1);
+
+    for (String form : List.of(entry.asUtf8(), serialized)) {
+      assertTrue(form.contains("dev.mesh.task.replay.RunEnd$Left"), form);
+    }
+    for (Bytes form : List.of(entry, JsonValues.write(of03))) {
+      assertEquals(
+          failure.getCause().getClass(), FailureEntries.read(form, loader).getCause().getClass());
+    }
+    StoredNames.MOVED.values().forEach(ClassFinder.startingWith(loader)::find);
   }
 }

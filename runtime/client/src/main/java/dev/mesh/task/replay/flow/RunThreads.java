@@ -165,4 +165,8 @@ public final class RunThreads {
       Thread.currentThread().interrupt();
     }
   }
+
+  public boolean isOnHandlerThread() {
+    return own().equals(Optional.of(Thread.currentThread()));
+  }
 }

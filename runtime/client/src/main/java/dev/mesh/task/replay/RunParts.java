@@ -1,0 +1,193 @@
+package dev.mesh.task.replay;
+
+import dev.mesh.release05.Namesakes;
+import dev.mesh.release05.Origins;
+import dev.mesh.release05.Repeats;
+import dev.mesh.task.replay.calls.CallChecks;
+import dev.mesh.task.replay.calls.Calls;
+import dev.mesh.task.replay.calls.Checkpoints;
+import dev.mesh.task.replay.calls.ChildCalls;
+import dev.mesh.task.replay.calls.Handles;
+import dev.mesh.task.replay.calls.InterceptedRun;
+import dev.mesh.task.replay.calls.KeyState;
+import dev.mesh.task.replay.calls.OutputCalls;
+import dev.mesh.task.replay.calls.PayloadCalls;
+import dev.mesh.task.replay.calls.ReturnedWork;
+import dev.mesh.task.replay.calls.RunValues;
+import dev.mesh.task.replay.calls.StepCalls;
+import dev.mesh.task.replay.calls.StoredDefaults;
+import dev.mesh.task.replay.calls.WaitCalls;
+import dev.mesh.task.replay.flow.CallGate;
+import dev.mesh.task.replay.flow.CallNames;
+import dev.mesh.task.replay.flow.CallNaming;
+import dev.mesh.task.replay.flow.CallObserver;
+import dev.mesh.task.replay.flow.Cancellation;
+import dev.mesh.task.replay.flow.Flow;
+import dev.mesh.task.replay.flow.ReadTypes;
+import dev.mesh.task.replay.flow.RunThreads;
+import dev.mesh.task.replay.flow.StepRunner;
+import dev.mesh.task.replay.flow.Waits;
+import dev.mesh.task.replay.history.ChildChecks;
+import dev.mesh.task.replay.history.FailureLog;
+import dev.mesh.task.replay.history.HandlerRules;
+import dev.mesh.task.replay.history.RunEnd;
+import dev.mesh.task.replay.history.RunHistory;
+import dev.mesh.task.replay.history.RunWarnings;
+import dev.mesh.task.replay.history.StoredFailures;
+import dev.mesh.task.replay.history.UnsentRequests;
+import dev.mesh.task.replay.host.Parking;
+import dev.mesh.task.replay.host.RunHost;
+import dev.mesh.task.replay.host.RunInput;
+import dev.mesh.task.transfer.RunRoom;
+import dev.mesh.task.transfer.ValueTransfers;
+import dev.mesh.task.usercode.ThreadContext;
+import java.util.function.Supplier;
+
+/**
+ * The parts of one run, put together. No other class of the engine knows {@code release05}.
+ *
+ * <p>Where to find each rule:
+ *
+ * <ul>
+ *   <li>which entries each call has: {@link StepCalls}, {@link WaitCalls}, {@link ChildCalls},
+ *       {@link OutputCalls}; the state of a key: {@link KeyState}, {@link KeyBatch};
+ *   <li>which use of a repeated name a call is: {@link CallNames}, with {@link Namesakes};
+ *   <li>typed values: {@link RunValues}, with {@link PayloadCalls}, {@link StoredDefaults} and
+ *       {@link RunWarnings};
+ *   <li>large values: {@link ValueTransfers}, with {@link RunRoom};
+ *   <li>what typed kinds do differently: {@link HandlerRules};
+ *   <li>changed code and outcomes: {@link Flow}, with {@link ChildChecks} and {@link ReadTypes};
+ *   <li>waits and notes: {@link Waits}, with {@link ParkedWait}; cancels: {@link Cancellation};
+ *   <li>when a request leaves: {@link UnsentRequests};
+ *   <li>parallel steps and their retries: {@link StepRunner}, with {@code UnseenFailures};
+ *   <li>the handler's threads: {@link RunThreads}; its futures: {@link ReturnedWork};
+ *   <li>retries of the application's own: {@link Repeats};
+ *   <li>failures that the handler catches: {@link StoredFailures};
+ *   <li>interceptors: {@link InterceptedRun};
+ *   <li>how the run ends: {@link RunReport}, with {@link FailureLog}.
+ * </ul>
+ */
+final class RunParts {
+  final RunHost host;
+  final RunEnd end = new RunEnd();
+  final UnsentRequests unsent;
+  final RunHistory history;
+  final ValueTransfers values;
+  final StoredFailures failures;
+  final StepRunner steps;
+  final Cancellation cancels;
+  final RunWarnings warnings;
+  final StoredDefaults defaults;
+  final PayloadCalls payloads;
+  final CallNaming naming;
+  final Flow flow;
+  final CallGate gate;
+  final CallChecks checks;
+  final KeyState keyState;
+  final StepCalls stepCalls;
+  final WaitCalls waitCalls;
+  final ChildCalls childCalls;
+  final OutputCalls outputCalls;
+  final RunReport report;
+  final ThreadContext context;
+  final RunThreads threads;
+  final CallObserver observer;
+  final ReturnedWork returned;
+  final InterceptedRun intercepted;
+
+  /** The latest award of the task. */
+  volatile RunInput task;
+
+  volatile HandlerRules rules = HandlerRules.UNTYPED;
+
+  RunParts(RunInput task, RunHost host, Parking parking, Supplier<String> id) {
+    this.task = task;
+    this.host = host;
+    Supplier<HandlerRules> present = () -> rules;
+
+    unsent = new UnsentRequests(host);
+    history = new RunHistory(task.history(), host, unsent);
+    values = new ValueTransfers(host, host::room, end::workerFailed);
+    warnings = new RunWarnings(task.kind(), host, unsent);
+    failures = new StoredFailures(end, host, present, warnings);
+    FailureLog log = new FailureLog(host, history, unsent);
+    context = new ThreadContext(task.id(), task.kind(), warnings::add);
+    threads = new RunThreads(end, warnings, context);
+    steps = new StepRunner(history, unsent, host, failures, end, values, log, threads);
+    intercepted =
+        new InterceptedRun(() -> this.task, id, context, host.interceptors(), steps.sources);
+    cancels = new Cancellation(history, steps, end, present);
+    ReadTypes types = new ReadTypes(history);
+    Namesakes namesakes = new Namesakes(history, host, end, present, warnings);
+    naming = namesakes;
+    Waits waits =
+        new Waits(
+            task,
+            host,
+            history,
+            unsent,
+            steps,
+            end,
+            cancels,
+            types,
+            naming,
+            new ParkedWait(this, parking)::park);
+    flow = new Flow(history, steps, end, failures, cancels, waits, host);
+
+    gate = new CallGate(end, history, steps, failures, host);
+    checks = new CallChecks(task, host, values, end);
+    defaults =
+        new StoredDefaults(history, host, gate, values, warnings, threads::isOnHandlerThread);
+    RunValues typed = new RunValues(host, warnings, defaults, present);
+    keyState = new KeyState(history, gate, typed, end, cancels, Origins::match);
+    Handles handles = new Handles(host, gate, flow, types, values, typed, end, present);
+    CallNames names = new CallNames(end, present, naming);
+    Calls calls = new Calls(gate, names, checks, handles, typed, flow, end);
+    payloads = new PayloadCalls(task, host, calls, types, values, present);
+    observer =
+        new Repeats(history, steps, failures, names, namesakes, host, present, end, warnings);
+    returned =
+        new ReturnedWork(
+            end, gate, threads, observer, warnings, () -> rules.followsRelease04(host));
+    stepCalls =
+        new StepCalls(
+            calls,
+            steps,
+            new Checkpoints(history, unsent, host, calls),
+            cancels,
+            present,
+            intercepted::wrapStep,
+            returned,
+            observer);
+    waitCalls = new WaitCalls(calls, history);
+    childCalls =
+        new ChildCalls(
+            calls, history, cancels, values, new ChildChecks(history, host, end), intercepted);
+    outputCalls =
+        new OutputCalls(calls, history, unsent, steps.sources, threads::isOnHandlerThread);
+    report =
+        new RunReport(
+            () -> this.task,
+            host,
+            calls,
+            history,
+            unsent,
+            steps,
+            failures,
+            waits,
+            keyState,
+            log,
+            warnings,
+            present);
+  }
+
+  void awaitRoom() {
+    try {
+      if (host.room().isPresent()) {
+        host.room().get().begin();
+      }
+    } catch (InterruptedException e) {
+      throw end.workerFailed("wait for room in the heap", e);
+    }
+  }
+}
