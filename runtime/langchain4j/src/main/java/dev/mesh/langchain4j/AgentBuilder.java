@@ -21,6 +21,7 @@ final class AgentBuilder<T> extends AiServices<T> {
   private final Class<T> service;
   private final GuardedContext guarded;
   private final Steps steps;
+  private final CallObserver observer;
   private final Set<ToolProvider> providers = new LinkedHashSet<>();
   private Optional<ChatMemory> memory = Optional.empty();
   private boolean isParallel;
@@ -35,6 +36,7 @@ final class AgentBuilder<T> extends AiServices<T> {
     this.service = service;
     this.guarded = guarded;
     this.steps = steps;
+    this.observer = new StateObserver(steps, ControlFlow::forHandler);
   }
 
   /** Turns on parallel steps. The framework itself stays on the handler's thread. */
@@ -88,7 +90,7 @@ final class AgentBuilder<T> extends AiServices<T> {
   public AiServices<T> chatMemoryProvider(ChatMemoryProvider provider) {
     memory = Optional.empty();
     return super.chatMemoryProvider(
-        provider == null ? null : id -> Memories.checked(provider.get(id), steps));
+        provider == null ? null : id -> Memories.checked(provider.get(id), steps, observer));
   }
 
   @Override
@@ -101,10 +103,10 @@ final class AgentBuilder<T> extends AiServices<T> {
       throw unsupported("a moderation model", "moderate in a step");
     }
     isWrapped = true;
-    memory.ifPresent(it -> Memories.checked(it, steps));
-    ToolSteps tools = new ToolSteps(steps, context, isParallel);
+    memory.ifPresent(it -> Memories.checked(it, steps, observer));
+    ToolSteps tools = new ToolSteps(steps, observer, context, isParallel);
     tools.install(providers);
-    ModelSteps calls = new ModelSteps(steps, tools, guarded::withholdsText);
+    ModelSteps calls = new ModelSteps(steps, observer, tools, guarded::withholdsText);
     StreamingChatModel streaming = context.streamingChatModel;
     if (context.chatModel != null) {
       context.chatModel = BlockingModel.of(context.chatModel, calls);
@@ -116,7 +118,8 @@ final class AgentBuilder<T> extends AiServices<T> {
       tools.shieldErrorsWhile(model::isDelivering);
       context.streamingChatModel = model;
     }
-    return ServiceProxy.around(service, AiServices.<T>builder(context).build(), context, steps);
+    return ServiceProxy.around(
+        service, AiServices.<T>builder(context).build(), context, steps, Question::of);
   }
 
   static PermanentFailure unsupported(String what, String remedy) {

@@ -133,7 +133,7 @@ final class Holders {
     } else if (value instanceof ThreadLocal<?> variable) {
       variables.put(found.path(), variable);
       return;
-    } else if (Memories.isChecked(value)) {
+    } else if (MemoryEdits.isWatched(value)) {
       memories.put(found.path(), (ChatMemory) value);
       return;
     }

@@ -1,7 +1,5 @@
 package dev.mesh.langchain4j;
 
-import dev.langchain4j.data.message.ChatMessage;
-import dev.langchain4j.data.message.ToolExecutionResultMessage;
 import dev.langchain4j.exception.UnsupportedFeatureException;
 import dev.langchain4j.model.chat.ChatModel;
 import dev.langchain4j.model.chat.ChatRequestOptions;
@@ -18,10 +16,8 @@ import dev.mesh.workflow.Steps;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -44,11 +40,13 @@ final class ModelSteps {
   }
 
   private final Steps steps;
+  private final CallObserver observer;
   private final ToolSteps tools;
   private final BooleanSupplier withholdsText;
 
-  ModelSteps(Steps steps, ToolSteps tools, BooleanSupplier withholdsText) {
+  ModelSteps(Steps steps, CallObserver observer, ToolSteps tools, BooleanSupplier withholdsText) {
     this.steps = steps;
+    this.observer = observer;
     this.tools = tools;
     this.withholdsText = withholdsText;
   }
@@ -81,15 +79,13 @@ final class ModelSteps {
 
   private ChatResponse step(ChatRequest request, List<ChatModelListener> listeners, Call call) {
     boolean isWithheld = withholdsText.getAsBoolean();
-    Optional<Setting> setting = settingOf(request);
-    Swaps swaps = Swaps.of(steps, Invocation.current().map(Invocation::question).orElse(""));
-    setting.ifPresent(swaps::checkUnclaimed);
-    ToolState state = ToolState.ofListeners(listeners, steps);
+    Optional<SettingHashes> setting = observer.beforeRequest(request, tools::objects);
+    StepState state = observer.stateOfListeners(listeners);
     AtomicBoolean hasRun = new AtomicBoolean();
     Callable<byte[]> work =
         () -> {
           hasRun.set(true);
-          Supplier<Optional<ToolState.Changes>> changes = state.watch(true);
+          Supplier<Optional<Changes>> changes = state.watch(true);
           ChatResponse response = tryOnce(call, isWithheld);
           return StoredForms.writeResponse(
               new StoredForms.Answer(response, setting.orElse(null), changes.get().orElse(null)),
@@ -107,24 +103,13 @@ final class ModelSteps {
       throw ProviderFailure.forCaller(e);
     }
     if (setting.isPresent() && answer.setting() != null) {
-      swaps.claim(setting.get(), answer.setting(), steps);
+      observer.afterResponse(setting.get(), answer.setting());
     }
     if (answer.changes() != null && !hasRun.get()) {
       state.replay(answer.changes());
     }
     tools.expect(request, answer.response());
     return answer.response();
-  }
-
-  /** Returns the setting of a call in its first turn. */
-  private Optional<Setting> settingOf(ChatRequest request) {
-    List<ChatMessage> messages = request.messages();
-    if (messages.get(messages.size() - 1) instanceof ToolExecutionResultMessage) {
-      return Optional.empty();
-    }
-    Map<String, Object> roots = new TreeMap<>(tools.objects());
-    Invocation.current().ifPresent(it -> roots.putAll(it.roots()));
-    return Optional.of(Setting.of(request, roots));
   }
 
   private ChatResponse tryOnce(Call call, boolean isWithheld) throws InterruptedException {

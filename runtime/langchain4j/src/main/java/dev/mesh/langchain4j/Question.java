@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * of that call's steps. The mesh's own fingerprints would not do: their note is small, and calls
  * with a wait between them are matched by their order.
  */
-final class Question {
+public final class Question {
   private static final int MAX_DEPTH = 8;
   private static final Pattern IDENTITY = Pattern.compile("(?<=[\\w;])@\\p{XDigit}{5,8}(?![\\w.])");
 
@@ -36,7 +36,7 @@ final class Question {
   private Question() {}
 
   /** Hashes a call, and the call in whose tool or guardrail it is made. */
-  static String of(Class<?> service, Method method, Object[] args) {
+  public static String of(Class<?> service, Method method, Object[] args) {
     List<Object> asked =
         Stream.of(args == null ? new Object[0] : args)
             .filter(it -> !(it instanceof InvocationParameters))

@@ -22,14 +22,18 @@ final class ServiceProxy implements InvocationHandler {
   private final InvocationHandler service;
   private final AiServiceContext context;
   private final Steps steps;
+  private final CallNaming naming;
 
-  private ServiceProxy(InvocationHandler service, AiServiceContext context, Steps steps) {
+  private ServiceProxy(
+      InvocationHandler service, AiServiceContext context, Steps steps, CallNaming naming) {
     this.service = service;
     this.context = context;
     this.steps = steps;
+    this.naming = naming;
   }
 
-  static <T> T around(Class<T> type, T service, AiServiceContext context, Steps steps) {
+  static <T> T around(
+      Class<T> type, T service, AiServiceContext context, Steps steps, CallNaming naming) {
     AiServiceListenerRegistrar listeners = context.eventListenerRegistrar;
     context.eventListenerRegistrar =
         of(
@@ -40,7 +44,7 @@ final class ServiceProxy implements InvocationHandler {
                         && ControlFlow.isEndOfRun(event.error(), steps)
                     ? null
                     : forward(listeners, method, args));
-    return of(type, new ServiceProxy(Proxy.getInvocationHandler(service), context, steps));
+    return of(type, new ServiceProxy(Proxy.getInvocationHandler(service), context, steps, naming));
   }
 
   static <T> T of(Class<T> type, InvocationHandler handler) {
@@ -61,7 +65,8 @@ final class ServiceProxy implements InvocationHandler {
       return service.invoke(proxy, method, args);
     }
     boolean isGuarded = context.guardrailService().hasOutputGuardrails(method);
-    Invocation call = Invocation.of(context.aiServiceClass, method, args, isGuarded);
+    String question = naming.questionOf(context.aiServiceClass, method, args);
+    Invocation call = Invocation.of(question, args, isGuarded);
     Object result = run(call, () -> service.invoke(proxy, method, args));
     return method.getReturnType() == TokenStream.class
         ? of(TokenStream.class, new Stream((TokenStream) result, call))

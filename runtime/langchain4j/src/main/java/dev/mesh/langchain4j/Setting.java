@@ -13,18 +13,16 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The hashes of all that may tell calls with one {@link Question} apart: prompts, earlier messages,
- * and the values in arguments, parameters and tools. Each of the nearest values has its own hash,
- * so that a value that differs in each run hides no other one.
- *
- * @param values the application's texts, numbers and the like
- * @param flags its booleans and enums, which many calls have in common
- * @param rest counters and the insides of libraries, which prove nothing
+ * Hashes all that may tell calls with one {@link Question} apart: prompts, earlier messages, and
+ * the values in arguments, parameters and tools. Each of the nearest values has its own hash, so
+ * that a value that differs in each run hides no other one.
  */
-record Setting(Set<String> values, Set<String> flags, String rest) {
+final class Setting {
   private static final int MAX_SINGLE_VALUES = 24;
 
-  static Setting of(ChatRequest request, Map<String, Object> roots) {
+  private Setting() {}
+
+  static SettingHashes of(ChatRequest request, Map<String, Object> roots) {
     List<?> prompts =
         request.messages().stream()
             .filter(it -> it instanceof SystemMessage || it instanceof UserMessage)
@@ -53,19 +51,19 @@ record Setting(Set<String> values, Set<String> flags, String rest) {
       values.add(hashOf(further));
     }
     // Values beyond the budget may differ, so no other setting equals this one.
-    return new Setting(values, flags, hashOf(holders.isWhole() ? rest : UUID.randomUUID()));
+    return new SettingHashes(values, flags, hashOf(holders.isWhole() ? rest : UUID.randomUUID()));
   }
 
   private static String hashOf(Object value) {
     return Question.hashOf(value).substring(0, 8);
   }
 
-  /** Returns whether one call has all of this setting that another call has, and more. */
-  boolean fitsBetter(Setting one, Setting other) {
-    Set<String> ofOne = common(values, one.values);
-    Set<String> ofOther = common(values, other.values);
+  /** Returns whether one call has all of a stored setting that another call has, and more. */
+  static boolean fitsBetter(SettingHashes stored, SettingHashes one, SettingHashes other) {
+    Set<String> ofOne = common(stored.values(), one.values());
+    Set<String> ofOther = common(stored.values(), other.values());
     return ofOne.equals(ofOther)
-        ? hasMore(common(flags, one.flags), common(flags, other.flags))
+        ? hasMore(common(stored.flags(), one.flags()), common(stored.flags(), other.flags()))
         : hasMore(ofOne, ofOther);
   }
 

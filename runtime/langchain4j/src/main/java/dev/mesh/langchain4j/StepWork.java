@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 /**
  * The work of one of the adapter's steps. The mesh tells steps of one name apart by the values that
  * a lambda captures. This class hides them, so that a deploy may change prompts and models. The
- * name of the step ends with its {@link Question} instead.
+ * name of the step ends with its {@linkplain CallNaming question} instead.
  */
 final class StepWork implements Callable<byte[]> {
   /** The tool whose step runs on this thread. */

@@ -94,8 +94,8 @@ final class StoredForms {
       String model,
       FinishReason finish,
       Usage usage,
-      @JsonInclude(JsonInclude.Include.NON_NULL) Setting setting,
-      @JsonInclude(JsonInclude.Include.NON_NULL) ToolState.Changes changes) {}
+      @JsonInclude(JsonInclude.Include.NON_NULL) SettingHashes setting,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Changes changes) {}
 
   /**
    * A response with the adapter's notes.
@@ -103,7 +103,7 @@ final class StoredForms {
    * @param setting null in the later turns of a call
    * @param changes null if the model's listeners have changed no state in memory
    */
-  record Answer(ChatResponse response, Setting setting, ToolState.Changes changes) {}
+  record Answer(ChatResponse response, SettingHashes setting, Changes changes) {}
 
   /**
    * The adapter's part of a tool's result.
@@ -112,7 +112,7 @@ final class StoredForms {
    * @param changes null if the step has changed no state in memory
    * @param type the class of the result's object; null if the declared type says enough
    */
-  record Origin(String call, ToolState.Changes changes, String type) {}
+  record Origin(String call, Changes changes, String type) {}
 
   record Result(ToolExecutionResult result, Origin origin) {}
 
@@ -243,11 +243,12 @@ final class StoredForms {
   }
 
   /** Returns whether the object of a result differs from the one that its stored form gives. */
-  static boolean changesObject(ToolExecutionResult result, byte[] stored, Type type) {
+  static boolean changesObject(
+      ToolExecutionResult result, byte[] stored, Type type, CallObserver observer) {
     try {
       return type != String.class
-          && !Question.hashOf(result.result())
-              .equals(Question.hashOf(readResult(stored, Optional.of(type)).result().result()));
+          && !observer.isSame(
+              result.result(), readResult(stored, Optional.of(type)).result().result());
     } catch (WrongVersion unreadable) {
       return true;
     }
@@ -282,15 +283,15 @@ final class StoredForms {
   }
 
   /** Lets the failure of a step carry its changes, because the history keeps suppressed ones. */
-  static void attach(ToolState.Changes changes, RuntimeException failure) {
+  static void attach(Changes changes, RuntimeException failure) {
     failure.addSuppressed(new ChangesOfStep(JSON.valueToTree(changes).toString()));
   }
 
-  static Optional<ToolState.Changes> changesIn(RuntimeException failure) {
+  static Optional<Changes> changesIn(RuntimeException failure) {
     try {
       for (Throwable it : failure.getSuppressed()) {
         if (it instanceof ChangesOfStep) {
-          return Optional.of(JSON.readValue(it.getMessage(), ToolState.Changes.class));
+          return Optional.of(JSON.readValue(it.getMessage(), Changes.class));
         }
       }
       return Optional.empty();

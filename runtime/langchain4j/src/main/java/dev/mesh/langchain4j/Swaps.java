@@ -18,7 +18,7 @@ final class Swaps {
       Collections.synchronizedMap(new WeakHashMap<>());
 
   /** A call that has got the response to another setting than its own. */
-  private record Mismatch(Setting own, Setting stored) {}
+  private record Mismatch(SettingHashes own, SettingHashes stored) {}
 
   private final Set<Mismatch> mismatches = new HashSet<>();
   private int calls;
@@ -32,16 +32,16 @@ final class Swaps {
   }
 
   /** Stops a call whose response has gone to an earlier call. */
-  void checkUnclaimed(Setting own) {
-    if (mismatches.stream().anyMatch(it -> it.stored().fitsBetter(own, it.own()))) {
+  void checkUnclaimed(SettingHashes own) {
+    if (mismatches.stream().anyMatch(it -> Setting.fitsBetter(it.stored(), own, it.own()))) {
       throw swapped();
     }
   }
 
   /** Stops a call that has got the response of an earlier call, and warns of other differences. */
-  void claim(Setting own, Setting stored, Steps run) {
+  void claim(SettingHashes own, SettingHashes stored, Steps run) {
     if (!own.equals(stored)) {
-      if (mismatches.stream().anyMatch(it -> stored.fitsBetter(it.own(), own))) {
+      if (mismatches.stream().anyMatch(it -> Setting.fitsBetter(stored, it.own(), own))) {
         throw swapped();
       }
       mismatches.add(new Mismatch(own, stored));

@@ -1,11 +1,8 @@
 package dev.mesh.langchain4j;
 
 import dev.langchain4j.data.message.ChatMessage;
-import dev.langchain4j.invocation.InvocationContext;
 import dev.langchain4j.memory.ChatMemory;
-import dev.langchain4j.model.chat.listener.ChatModelListener;
-import dev.langchain4j.service.tool.DefaultToolExecutor;
-import dev.langchain4j.service.tool.ToolExecutor;
+import dev.mesh.langchain4j.Changes.Parameter;
 import dev.mesh.langchain4j.Holders.Holder;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.workflow.Steps;
@@ -22,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -30,10 +28,10 @@ import java.util.stream.Stream;
  * memories. It fails the task if it lacks other state of the run, and warns if the object may also
  * be a shared one or a cache.
  */
-final class ToolState {
+final class ToolState implements StepState {
   private static final String PROCESS = UUID.randomUUID().toString();
   private static final int MAX_PATHS = 20;
-  private static final String ERROR_HANDLER = "the error handler";
+  static final String ERROR_HANDLER = "the error handler";
   private static final Map<String, Function<String, Object>> PARSERS =
       Map.of(
           "java.lang.String", it -> it,
@@ -43,27 +41,6 @@ final class ToolState {
           "java.lang.Double", Double::valueOf,
           "java.util.UUID", UUID::fromString);
 
-  /** A parameter that a step has set. Its text is empty unless its type has a parser. */
-  record Parameter(String name, String type, String text) {}
-
-  /**
-   * The changes of one step, as its result stores them.
-   *
-   * @param paths the {@link Holders} that have changed
-   * @param variables the {@code ThreadLocal}s that have got another value
-   * @param isWhole false if the budget of the snapshot has ended
-   * @param isAlone false if handler code ran beside the step, and may have changed the holders
-   */
-  record Changes(
-      String process,
-      List<Parameter> set,
-      List<String> removed,
-      List<String> paths,
-      Map<String, Memories.Edit> memories,
-      List<String> variables,
-      boolean isWhole,
-      boolean isAlone) {}
-
   /** The code whose state this is, as messages name it. */
   private final String subject;
 
@@ -72,17 +49,19 @@ final class ToolState {
   private final Map<String, Object> parameters;
   private final boolean sharesParameters;
   private final Steps steps;
+  private final UnaryOperator<RuntimeException> forHandler;
   private final boolean isParallel;
 
   /** The values that the step has left in {@code ThreadLocal}s, if it has run in this run. */
   private final Map<String, Object> leftInThread = new ConcurrentHashMap<>();
 
-  private ToolState(
+  ToolState(
       String subject,
       String remedy,
       Map<String, Object> roots,
       Map<String, Object> parameters,
       Steps steps,
+      UnaryOperator<RuntimeException> forHandler,
       boolean isParallel) {
     this.subject = subject;
     this.remedy = remedy;
@@ -90,56 +69,8 @@ final class ToolState {
     this.parameters = parameters;
     this.sharesParameters = Holders.isShared(parameters, steps);
     this.steps = steps;
+    this.forHandler = forHandler;
     this.isParallel = isParallel;
-  }
-
-  /** Takes all that a tool's code starts from, apart from static fields. */
-  static ToolState ofTool(
-      String tool,
-      ToolExecutor executor,
-      List<Object> errorHandlers,
-      Optional<ChatMemory> memory,
-      InvocationContext context,
-      Steps steps,
-      boolean isParallel) {
-    Map<String, Object> roots = new HashMap<>();
-    // The name of a lambda's class differs between processes.
-    objectOf(executor)
-        .ifPresent(it -> roots.put(it.getClass().getSimpleName().replaceAll("\\$.*", ""), it));
-    roots.put(ERROR_HANDLER, errorHandlers);
-    memory.ifPresent(it -> roots.put("the chat memory", it));
-    Optional.ofNullable(context.chatMemoryId()).ifPresent(it -> roots.put("the memory id", it));
-    Invocation.current().ifPresent(it -> roots.put("the arguments", it.ownArguments()));
-    return new ToolState(
-        "the tool '%s'".formatted(tool),
-        "give the tool @HandlerCode and put its effects into steps",
-        roots,
-        context.invocationParameters() == null
-            ? new HashMap<>()
-            : context.invocationParameters().asMap(),
-        steps,
-        isParallel);
-  }
-
-  /** Takes the listeners of a model. They count as parallel, because any thread may call them. */
-  static ToolState ofListeners(List<ChatModelListener> listeners, Steps steps) {
-    return new ToolState(
-        "a ChatModelListener",
-        "sum the usage from Result.tokenUsage() or in an AiServiceResponseReceivedListener, which each replay calls",
-        Map.of("the listeners", new ArrayList<>(listeners)),
-        new HashMap<>(),
-        steps,
-        true);
-  }
-
-  static Optional<Object> objectOf(ToolExecutor executor) {
-    try {
-      return executor instanceof DefaultToolExecutor
-          ? Contents.read(DefaultToolExecutor.class.getDeclaredField("object"), executor)
-          : Optional.of(executor);
-    } catch (NoSuchFieldException e) {
-      throw AgentBuilder.unsupported("this release of LangChain4j", "use the one of the manual");
-    }
   }
 
   private Holders holders() {
@@ -148,11 +79,11 @@ final class ToolState {
     return new Holders(all, steps);
   }
 
-  /** Notes the state before a step, and returns a way to learn the changes after it. */
-  Supplier<Optional<Changes>> watch(boolean isAlone) {
+  @Override
+  public Supplier<Optional<Changes>> watch(boolean isAlone) {
     Map<String, Object> given = new HashMap<>(parameters);
     Holders before = holders();
-    Supplier<Map<String, Memories.Edit>> edits = watchMemories(before);
+    Supplier<Map<String, Changes.Edit>> edits = watchMemories(before);
     Supplier<List<String>> inThread = watchVariables(before);
     return () -> {
       List<Parameter> set = new ArrayList<>();
@@ -166,7 +97,7 @@ final class ToolState {
       List<String> removed =
           given.keySet().stream().filter(it -> !parameters.containsKey(it)).toList();
       List<String> paths = changedPaths(before, holders());
-      Map<String, Memories.Edit> memories = edits.get();
+      Map<String, Changes.Edit> memories = edits.get();
       List<String> variables = inThread.get();
       boolean isSame =
           Stream.of(set, removed, paths, memories.keySet(), variables)
@@ -197,14 +128,14 @@ final class ToolState {
         .toList();
   }
 
-  private static Supplier<Map<String, Memories.Edit>> watchMemories(Holders holders) {
+  private static Supplier<Map<String, Changes.Edit>> watchMemories(Holders holders) {
     Map<String, List<ChatMessage>> before = new HashMap<>();
     holders.memories.forEach((path, it) -> before.put(path, new ArrayList<>(it.messages())));
     return () -> {
-      Map<String, Memories.Edit> edits = new TreeMap<>();
+      Map<String, Changes.Edit> edits = new TreeMap<>();
       holders.memories.forEach(
           (path, it) ->
-              Memories.editOf(before.get(path), new ArrayList<>(it.messages()))
+              MemoryEdits.editOf(before.get(path), new ArrayList<>(it.messages()))
                   .ifPresent(edit -> edits.put(path, edit)));
       return edits;
     };
@@ -232,8 +163,8 @@ final class ToolState {
     };
   }
 
-  /** Fails the task if the handler lacks a value that the step has set, as with {@code carry}. */
-  void checkVariables() {
+  @Override
+  public void checkVariables() {
     if (!leftInThread.isEmpty()) {
       Map<String, ThreadLocal<?>> variables = holders().variables;
       leftInThread.forEach(
@@ -246,7 +177,7 @@ final class ToolState {
   }
 
   private RuntimeException lostVariable(String path) {
-    return ControlFlow.forHandler(
+    return forHandler.apply(
         new PermanentFailure(
             "%s has set the ThreadLocal %s in its step, and the handler lacks that value; %s, or let it remove the value before it returns"
                 .formatted(subject, path, remedy)));
@@ -263,8 +194,8 @@ final class ToolState {
     }
   }
 
-  /** Deals with the changes of a step that this run has skipped. */
-  void replay(Changes changes) {
+  @Override
+  public void replay(Changes changes) {
     if (!sharesParameters) { // other tasks may have set newer values
       restoreParameters(changes);
     }
@@ -284,7 +215,7 @@ final class ToolState {
         .forEach(
             (path, edit) -> {
               ChatMemory memory = holders.memories.get(path);
-              if (memory == null || !Memories.repeat(edit, memory, isParallel)) {
+              if (memory == null || !MemoryEdits.repeat(edit, memory, isParallel)) {
                 lose(path, memory != null);
               }
             });
@@ -302,12 +233,12 @@ final class ToolState {
 
   private void lose(String path, boolean isCertain) {
     if (isCertain && path.startsWith(ERROR_HANDLER)) {
-      throw ControlFlow.forHandler(
+      throw forHandler.apply(
           new PermanentFailure(
               "the error handler has changed its state in the step of %s, and this replay lacks that change; keep such state in afterToolExecution, which each replay calls"
                   .formatted(subject)));
     } else if (isCertain) {
-      throw ControlFlow.forHandler(
+      throw forHandler.apply(
           new PermanentFailure(
               "%s has changed %s in its step, and this replay lacks that change; %s, or mark a field that may be lost as transient"
                   .formatted(subject, path, remedy)));

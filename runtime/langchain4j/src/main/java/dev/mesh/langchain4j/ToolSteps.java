@@ -54,9 +54,10 @@ final class ToolSteps {
 
   /** The step of a call, and whether its work has run in this run. */
   private record Started(
-      Pending<byte[]> step, String call, AtomicBoolean hasRun, ToolState state) {}
+      Pending<byte[]> step, String call, AtomicBoolean hasRun, StepState state) {}
 
   private final Steps steps;
+  private final CallObserver observer;
   private final AiServiceContext owner;
   private final ToolService service;
   private final boolean isParallel;
@@ -77,13 +78,14 @@ final class ToolSteps {
   /** The number of each open request's response, and its index there. */
   private final IdentityHashMap<ToolExecutionRequest, String> places = new IdentityHashMap<>();
 
-  /** The number of responses to each {@link Question}. */
+  /** The number of responses to each question. */
   private final Map<String, Integer> responses = new HashMap<>();
 
   private BooleanSupplier mustShield = () -> false;
 
-  ToolSteps(Steps steps, AiServiceContext owner, boolean isParallel) {
+  ToolSteps(Steps steps, CallObserver observer, AiServiceContext owner, boolean isParallel) {
     this.steps = steps;
+    this.observer = observer;
     this.owner = owner;
     this.service = owner.toolService;
     this.isParallel = isParallel;
@@ -199,7 +201,7 @@ final class ToolSteps {
     }
 
     void addObjectTo(Map<String, Object> objects) {
-      ToolState.objectOf(executor).ifPresent(it -> objects.putIfAbsent(stepName, it));
+      observer.objectOf(executor).ifPresent(it -> objects.putIfAbsent(stepName, it));
     }
 
     @Override
@@ -252,14 +254,13 @@ final class ToolSteps {
       Optional<ChatMemory> memory =
           Optional.ofNullable(owner.chatMemoryService)
               .map(it -> it.getChatMemory(context.chatMemoryId()));
-      ToolState state =
-          ToolState.ofTool(
+      StepState state =
+          observer.stateOfTool(
               request.name(),
               executor,
               List.of(onFailure, onBadArguments),
               memory,
               context,
-              steps,
               isParallel);
       if (isHandlerCode) {
         byte[] outcome = HandlerTool.run(() -> run(request, context, call, Optional::empty));
@@ -269,7 +270,7 @@ final class ToolSteps {
       Callable<byte[]> work =
           () -> {
             hasRun.set(true);
-            Supplier<Optional<ToolState.Changes>> changes = state.watch(isAlone);
+            Supplier<Optional<Changes>> changes = state.watch(isAlone);
             try {
               return StepWork.ofTool(request.name(), () -> run(request, context, call, changes));
             } catch (RuntimeException e) {
@@ -286,7 +287,7 @@ final class ToolSteps {
         ToolExecutionRequest request,
         InvocationContext context,
         String call,
-        Supplier<Optional<ToolState.Changes>> changes) {
+        Supplier<Optional<Changes>> changes) {
       ToolExecutionErrorHandler guarded =
           (cause, details) -> {
             if (!isHandlerCode && HandlerTool.isRefusal(cause)) {
@@ -309,7 +310,9 @@ final class ToolSteps {
       byte[] stored =
           StoredForms.writeResult(
               request, result, new StoredForms.Origin(call, changes.get().orElse(null), type));
-      if (resultType.filter(it -> StoredForms.changesObject(result, stored, it)).isPresent()) {
+      if (resultType
+          .filter(it -> StoredForms.changesObject(result, stored, it, observer))
+          .isPresent()) {
         steps.warn(
             "the result of the tool '%s' has other types or values after it is read from JSON; declare a return type that names them, such as a record"
                 .formatted(request.name()));

@@ -2,7 +2,6 @@ package dev.mesh.langchain4j;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.langchain4j.agent.tool.Tool;
 import dev.mesh.langchain4j.ScriptedProvider.Call;
@@ -11,7 +10,6 @@ import dev.mesh.workflow.TaskHandle;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -114,16 +112,5 @@ class CallOrderTest extends AgentFixture {
             });
 
     assertEquals("prompt 1prompt 2", resultOf(task));
-  }
-
-  @Test
-  void aQuestionIgnoresTheOrderOfSetsOnly() {
-    List<String> one = List.of("a", "b");
-    List<String> other = List.of("b", "a");
-
-    assertEquals(
-        Question.hashOf(new LinkedHashSet<>(one)), Question.hashOf(new LinkedHashSet<>(other)));
-    assertNotEquals(Question.hashOf(one), Question.hashOf(other));
-    assertNotEquals(Question.hashOf(new Call("a", "b")), Question.hashOf(new Call("b", "a")));
   }
 }

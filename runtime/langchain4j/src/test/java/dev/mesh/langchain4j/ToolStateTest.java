@@ -1,7 +1,6 @@
 package dev.mesh.langchain4j;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -234,12 +233,5 @@ class ToolStateTest extends AgentFixture {
     resultOf(task);
 
     assertWarnsOf("carried ThreadLocal", task);
-  }
-
-  @Test
-  void aSnapshotKnowsThatItsBudgetHasEnded() {
-    Map<String, Object> roots = Map.of("large", new long[Holders.MAX_VALUES + 1]);
-
-    assertFalse(Holders.withShared(roots).isWhole());
   }
 }
