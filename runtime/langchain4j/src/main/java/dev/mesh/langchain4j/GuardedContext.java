@@ -4,6 +4,7 @@ import dev.langchain4j.guardrail.OutputGuardrailRequest;
 import dev.langchain4j.guardrail.OutputGuardrailResult;
 import dev.langchain4j.service.AiServiceContext;
 import dev.langchain4j.service.guardrail.GuardrailService;
+import dev.mesh.langchain4j.calls.Invocation;
 import dev.mesh.workflow.Steps;
 import java.lang.reflect.Method;
 import java.util.stream.Stream;

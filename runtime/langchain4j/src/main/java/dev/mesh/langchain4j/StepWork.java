@@ -1,5 +1,6 @@
 package dev.mesh.langchain4j;
 
+import dev.mesh.langchain4j.calls.Invocation;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.steps.Pending;
 import dev.mesh.task.steps.Step;

@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.calls;
 
 import dev.langchain4j.service.tool.BeforeToolExecution;
 import java.util.HashMap;

@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.calls;
 
 import java.util.Optional;
 import java.util.function.Supplier;

@@ -1,4 +1,4 @@
-package dev.mesh.langchain4j;
+package dev.mesh.langchain4j.release05;
 
 import dev.langchain4j.data.message.ChatMessage;
 import dev.langchain4j.data.message.ToolExecutionResultMessage;
@@ -9,6 +9,10 @@ import dev.langchain4j.model.chat.listener.ChatModelListener;
 import dev.langchain4j.model.chat.request.ChatRequest;
 import dev.langchain4j.service.tool.DefaultToolExecutor;
 import dev.langchain4j.service.tool.ToolExecutor;
+import dev.mesh.langchain4j.calls.CallObserver;
+import dev.mesh.langchain4j.calls.Invocation;
+import dev.mesh.langchain4j.calls.SettingHashes;
+import dev.mesh.langchain4j.calls.StepState;
 import dev.mesh.task.PermanentFailure;
 import dev.mesh.workflow.Steps;
 import java.util.ArrayList;
