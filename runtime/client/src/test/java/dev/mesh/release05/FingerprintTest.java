@@ -3,8 +3,17 @@ package dev.mesh.release05;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import dev.mesh.protocols.Bytes;
+import dev.mesh.task.TaskMetadata;
+import dev.mesh.task.replay.HandlerRun;
+import dev.mesh.task.replay.host.HistoryPage;
+import dev.mesh.task.replay.host.RunHost;
+import dev.mesh.task.replay.host.RunInput;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -89,5 +98,29 @@ class FingerprintTest {
     Invoice second = new Invoice();
     second.number = 2;
     assertNotEquals(of(new Invoice()), of(second));
+  }
+
+  /** Histories of 0.5 have such fingerprints, so the context must keep its field {@code id}. */
+  @Test
+  void aCapturedContextCountsAsTheIdOfItsTask() {
+    RunInput task =
+        new RunInput(
+            "t",
+            "order",
+            Bytes.EMPTY,
+            1,
+            1,
+            Optional.empty(),
+            TaskMetadata.NONE,
+            HistoryPage.EMPTY,
+            1_000);
+    Object host =
+        Proxy.newProxyInstance(
+            RunHost.class.getClassLoader(),
+            new Class<?>[] {RunHost.class},
+            InvocationHandler::invokeDefault);
+
+    assertEquals(
+        Fingerprint.ofCaptures("t"), Fingerprint.ofCaptures(new HandlerRun(task, (RunHost) host)));
   }
 }

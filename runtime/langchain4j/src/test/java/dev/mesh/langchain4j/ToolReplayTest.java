@@ -13,6 +13,7 @@ import dev.langchain4j.service.UserMessage;
 import dev.langchain4j.service.tool.ToolExecutor;
 import dev.langchain4j.service.tool.ToolService;
 import dev.mesh.langchain4j.ScriptedProvider.Call;
+import dev.mesh.langchain4j.release05.StateObserver;
 import dev.mesh.task.steps.OutcomeUnknown;
 import dev.mesh.task.steps.Step;
 import dev.mesh.task.steps.WrongVersion;
@@ -252,7 +253,9 @@ class ToolReplayTest extends AgentFixture {
         "calls tools outside steps",
         start(
             (it, steps) -> {
-              new ToolSteps(steps, context, false).install(List.of());
+              new ToolSteps(
+                      steps, new StateObserver(steps, ControlFlow::forHandler), context, false)
+                  .install(List.of());
               return it;
             }));
   }

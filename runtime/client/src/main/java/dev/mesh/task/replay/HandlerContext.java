@@ -38,8 +38,8 @@ public abstract sealed class HandlerContext implements KindHandler.Run permits H
   final RunParts parts;
 
   /**
-   * The task that this one cleans up after, or else this task. Keep the name and the class of this
-   * field: it is a part of the stored fingerprint of each step that captures the context.
+   * The task that this one cleans up after, or else this task. Keep this field here, under this
+   * name: it is a part of the stored fingerprint of each step that captures the context.
    */
   volatile String id;
 
