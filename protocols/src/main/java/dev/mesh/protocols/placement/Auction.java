@@ -9,7 +9,7 @@ import java.util.function.Predicate;
  * Chooses the worker with the highest score: a weighted sum of capability match, free capacity,
  * past performance and free resources. Peers and programs outside the mesh get the same score.
  */
-public final class Auction implements PlacementRule {
+public final class Auction implements ScoringRule {
   /** Scores that differ by no more than this are a tie, so that noise starves no worker. */
   private static final double TIE = 0.01;
 
@@ -20,17 +20,7 @@ public final class Auction implements PlacementRule {
   }
 
   @Override
-  public <B extends Bidder> Optional<B> choose(String taskId, List<Candidate<B>> candidates) {
-    return choose(taskId, candidates, Candidate::hasRoom);
-  }
-
-  /** Chooses among workers that will ask for the task once they are told of it. */
-  public <B extends Bidder> Optional<B> chooseRegardlessOfRoom(
-      String taskId, List<Candidate<B>> candidates) {
-    return choose(taskId, candidates, any -> true);
-  }
-
-  private <B extends Bidder> Optional<B> choose(
+  public <B extends Bidder> Optional<B> choose(
       String taskId, List<Candidate<B>> candidates, Predicate<Candidate<B>> takesPart) {
     double fastestMillis = fastestMillis(candidates);
     return Highest.of(taskId, candidates, takesPart, TIE, it -> score(it, fastestMillis).total());

@@ -15,6 +15,9 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
   /** A program without a claim and without tasks still counts as present for so long. */
   private static final long PRESENT_MILLIS = 5_000;
 
+  /** Runs may take this much longer than those of the fastest worker, because tasks differ. */
+  private static final double EQUALLY_FAST = 1.5;
+
   final TrackRecord record;
   final LedgerClock clock;
 
@@ -67,7 +70,8 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
    */
   @Override
   public final double pastPerformance(String kind, double fastestMillis) {
-    double score = performance(kind).score(fastestMillis);
+    Performance own = performance(kind);
+    double score = own.score(Math.min(own.runMillis().orElse(0), EQUALLY_FAST * fastestMillis));
     Optional<KindRecord> seen = record.find(kind);
     return seen.isPresent()
         ? 1 - seen.get().freshness(clock.steady()) * (1 - score)

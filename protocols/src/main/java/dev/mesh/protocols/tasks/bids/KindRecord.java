@@ -19,13 +19,19 @@ final class KindRecord {
   /** The others are taken to fail at least this share of their tries. */
   private static final double LEAST_FAILURE_RATE = 0.05;
 
-  /** The weight of the latest try in the failure rate. */
-  private static final double LATEST = 1.0 / 32;
+  private static final double EVIDENCE_OF_SUCCESS = Math.log(0.5);
+
+  /**
+   * The numbers of tries that the two failure rates cover. The short one shows a new outage soon.
+   */
+  private static final int LONG_SPAN = 32;
+
+  private static final int SHORT_SPAN = 8;
 
   private static final double UNSOUND_RATE = 1.0 / 3;
   private static final int UNSOUND_STREAK = 5;
 
-  /** Past performance fades over this time or ten runs, so that a loser gets another chance. */
+  /** Past performance fades over this time or four runs, so that a loser gets another chance. */
   private static final long FADE_MILLIS = 20_000;
 
   private static final int MAX_ERROR_CHARS = 200;
@@ -36,6 +42,7 @@ final class KindRecord {
   private long failures;
   private String lastError = "";
   private double failureRate;
+  private double latestRate;
   private int streak;
   private double evidence;
   private Optional<Rest> rest = Optional.empty();
@@ -44,13 +51,14 @@ final class KindRecord {
     performance = recent(now).afterSuccess((double) runMillis);
     triedAt = now;
     tries++;
-    failureRate -= LATEST * failureRate;
-    streak = 0;
-    evidence = Math.max(0, evidence - Math.log(2));
-    if (rest.isPresent() && rest.get().endsWith(false)) {
+    count(0);
+    evidence = Math.max(0, evidence + EVIDENCE_OF_SUCCESS);
+    rest.ifPresent(it -> it.tried(EVIDENCE_OF_SUCCESS));
+    if (rest.isPresent() && rest.get().isOver()) {
       endRest();
       performance = Performance.UNTRIED;
       failureRate = 0;
+      latestRate = 0;
     }
   }
 
@@ -58,7 +66,7 @@ final class KindRecord {
    * @param isNews false if the same task has failed here before, which says nothing new of the
    *     worker
    */
-  void failed(String error, boolean isNews, long now) {
+  void failed(String error, boolean isNews) {
     tries++;
     failures++;
     lastError =
@@ -66,12 +74,21 @@ final class KindRecord {
             ? error
             : error.substring(0, error.offsetByCodePoints(0, MAX_ERROR_CHARS)) + "...";
     if (isNews) {
-      performance = recent(now).afterFailure();
-      triedAt = now;
-      failureRate += LATEST * (1 - failureRate);
-      streak++;
-      rest.ifPresent(it -> it.endsWith(true));
+
+      count(1);
     }
+  }
+
+  /** Lowers the score for a failure that is its task's first one. */
+  void blame(long now) {
+    performance = recent(now).afterFailure();
+    triedAt = now;
+  }
+
+  private void count(int failed) {
+    failureRate += (failed - failureRate) / LONG_SPAN;
+    latestRate += (failed - latestRate) / SHORT_SPAN;
+    streak = failed * (streak + 1);
   }
 
   private Performance recent(long now) {
@@ -81,7 +98,9 @@ final class KindRecord {
   /** Weighs a failure against the failure rate of the other workers, and may begin a rest. */
   void suspect(double rateOfOthers, long now) {
     double usual = Math.max(LEAST_FAILURE_RATE, rateOfOthers);
-    evidence += Math.log((1 + usual) / (2 * usual));
+    double more = Math.log((1 + usual) / (2 * usual));
+    evidence += more;
+    rest.ifPresent(it -> it.tried(more));
     if (evidence >= ENOUGH_EVIDENCE && rest.isEmpty()) {
       rest = Optional.of(new Rest(now));
     }
@@ -102,7 +121,7 @@ final class KindRecord {
   }
 
   double failureRate() {
-    return failureRate;
+    return Math.max(failureRate, latestRate);
   }
 
   Performance performance() {
@@ -113,7 +132,7 @@ final class KindRecord {
    * Returns how much the performance still counts: 1 right after a try, and 0 once it has faded.
    */
   double freshness(long now) {
-    double span = Math.max((double) FADE_MILLIS, 10 * performance.runMillis().orElse(0));
+    double span = Math.max((double) FADE_MILLIS, 4 * performance.runMillis().orElse(0));
     return Math.max(0, 1 - (double) (now - triedAt) / span);
   }
 

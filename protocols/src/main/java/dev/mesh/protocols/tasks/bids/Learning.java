@@ -58,12 +58,17 @@ public final class Learning {
 
   private void failed(Contender worker, TaskRow task, long token, String error) {
     String kind = task.kind();
+    // A task that has failed elsewhere may be bad, so it is no evidence against this worker.
+    boolean isFirst = !failed.containsKey(task.id());
     boolean isNews = failed.computeIfAbsent(task.id(), any -> new FailedTries()).add(worker, token);
     if (failed.size() > MAX_TASKS) {
       forget(failed.keySet().iterator().next());
     }
     KindRecord record = worker.record.of(kind);
-    record.failed(error, isNews, clock.steady());
+    record.failed(error, isNews);
+    if (isFirst) {
+      record.blame(clock.steady());
+    }
     Requirement requirement = Requirement.fromBytes(task.requirement());
     if (isOn && isNews && requirement.way() != Requirement.Way.HASH && worker.mayRun(requirement)) {
       List<Contender> others =
@@ -74,7 +79,7 @@ public final class Learning {
                           && it.mayRun(requirement)
                           && it.rest(kind).isEmpty())
               .toList();
-      if (others.stream().anyMatch(it -> it.isSound(kind))) {
+      if (isFirst && others.stream().anyMatch(it -> it.isSound(kind))) {
         record.suspect(
             others.stream()
                 .mapToDouble(it -> it.record.find(kind).map(KindRecord::failureRate).orElse(0.0))

@@ -6,9 +6,9 @@ import dev.mesh.protocols.placement.Candidate;
 import dev.mesh.protocols.placement.CapabilityPlacement;
 import dev.mesh.protocols.placement.HashPlacement;
 import dev.mesh.protocols.placement.Heat;
-import dev.mesh.protocols.placement.PlacementRule;
 import dev.mesh.protocols.placement.Requirement;
 import dev.mesh.protocols.placement.Score;
+import dev.mesh.protocols.placement.ScoringRule;
 import dev.mesh.protocols.tasks.activity.BidView;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -33,7 +33,7 @@ import java.util.function.Predicate;
  */
 public final class Market {
   private static final Auction AUCTION = new Auction(AuctionWeights.DEFAULT);
-  private static final PlacementRule CAPABILITY = new CapabilityPlacement();
+  private static final ScoringRule CAPABILITY = new CapabilityPlacement();
 
   /** A retry waits only for a program that was active so recently. */
   private static final long RETRY_SILENCE_MILLIS = 1_000;
@@ -92,20 +92,25 @@ public final class Market {
     return worker.hasRoom(kind) || worker.isExpected();
   }
 
-  /** Returns the worker that should get a task; empty if the task should wait. */
+  /**
+   * Returns the worker that should get a task; empty if the task should wait. That may be a program
+   * that only watches, unless a program with a claim would win without it.
+   */
   public Optional<Contender> choose(String id) {
-    return switch (requirement.way()) {
-      case AUCTION -> AUCTION.choose(id, field(id));
-      case CAPABILITY -> CAPABILITY.choose(id, field(id));
-      case HASH -> ring.choose(id, peers).or(() -> AUCTION.choose(id, programs));
-    };
+    Optional<Contender> owner = isByHash() ? ring.choose(id, peers) : Optional.empty();
+    if (owner.isPresent()) {
+      return owner;
+    }
+    ScoringRule rule = requirement.way() == Requirement.Way.CAPABILITY ? CAPABILITY : AUCTION;
+    List<Candidate<Contender>> field = field(id);
+    Optional<Contender> best = rule.choose(id, field);
+    return best.orElse(null) instanceof ProgramBid || !any(programs, Market::watches)
+        ? best
+        : rule.choose(id, field, it -> it.bidder().hasRoom(kind) || watches(it.bidder()));
   }
 
-  /** Returns the best of the programs that only watch, for a task that no worker takes now. */
-  public Optional<ProgramBid> chooseWatcher(String id) {
-    List<Candidate<Contender>> watchers =
-        only(field(id), it -> it instanceof ProgramBid bid && bid.watch().isPresent());
-    return AUCTION.chooseRegardlessOfRoom(id, watchers).map(ProgramBid.class::cast);
+  private static boolean watches(Contender worker) {
+    return worker instanceof ProgramBid it && it.watch().isPresent();
   }
 
   /**

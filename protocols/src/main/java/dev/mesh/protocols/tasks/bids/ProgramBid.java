@@ -84,6 +84,11 @@ public final class ProgramBid extends Contender {
     expectedUntil = clock.steady() + RETURN_MILLIS;
   }
 
+  /** Returns whether the next claim is due in a moment. */
+  public boolean isOnItsWay() {
+    return clock.steady() < expectedUntil;
+  }
+
   /** Notes that the program has closed the connection of a claim. */
   public void leave() {
     hasLeft = true;
@@ -177,7 +182,7 @@ public final class ProgramBid extends Contender {
 
   @Override
   boolean isExpected() {
-    return clock.steady() < expectedUntil || watch().isPresent();
+    return isOnItsWay() || watch().isPresent();
   }
 
   @Override

@@ -13,8 +13,11 @@ final class Rest {
   /** The rest ends after so many good probes in a row. */
   private static final int GOOD_PROBES = 5;
 
-  /** After so many failed probes, a few bad tasks no longer explain the rest. */
-  private static final int FAILED_PROBES = 3;
+  /**
+   * With this evidence from the probes alone, chance no longer explains the rest. That takes three
+   * probes beside sound workers.
+   */
+  private static final double EVIDENCE_FOR_ALERT = 6.5;
 
   private long pauseMillis = FIRST_PAUSE_MILLIS;
   private long probeAt;
@@ -24,7 +27,8 @@ final class Rest {
   private int open;
 
   private int good;
-  private int failed;
+  private double evidence;
+  private boolean isConfirmed;
 
   Rest(long now) {
     probeAt = now + pauseMillis;
@@ -44,20 +48,22 @@ final class Rest {
     probeAt = now + pauseMillis;
   }
 
-  /** Takes the outcome of a try, and returns whether the rest is over. */
-  boolean endsWith(boolean hasFailed) {
+  /** Takes the evidence of a try, which is negative for a success. */
+  void tried(double more) {
     if (open > 0) {
       open--;
-      good = hasFailed ? 0 : good + 1;
-      earned = hasFailed ? 0 : earned + 2;
-      failed += hasFailed ? 1 : 0;
+      good = more < 0 ? good + 1 : 0;
+      earned = more < 0 ? earned + 2 : 0;
+      evidence += more;
+      isConfirmed |= evidence >= EVIDENCE_FOR_ALERT;
     }
+  }
+
+  boolean isOver() {
     return good >= GOOD_PROBES;
   }
 
   WorkerView.Health health() {
-    return failed >= FAILED_PROBES && good == 0
-        ? WorkerView.Health.FAILING
-        : WorkerView.Health.RESTING;
+    return isConfirmed ? WorkerView.Health.FAILING : WorkerView.Health.RESTING;
   }
 }

@@ -33,7 +33,9 @@ import dev.mesh.protocols.tasks.state.LedgerState;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -72,6 +74,9 @@ public final class TaskQueue {
 
   /** The tasks that {@link #assignTo} has placed. Idle peers must not take them over. */
   private final Set<String> pinned = new HashSet<>();
+
+  /** The tasks that watching programs have won, and that wait a moment for their claims. */
+  private final Map<String, ProgramBid> promised = new LinkedHashMap<>();
 
   /** The size of the tasks whose awards are not committed yet. */
   private long awardingBytes;
@@ -143,7 +148,12 @@ public final class TaskQueue {
     }
     return market
         .choose(id)
-        .filter(it -> it instanceof WorkerAccount || (isForPrograms && !hasTaskFor(it)))
+        .filter(
+            it ->
+                it instanceof WorkerAccount
+                    || (isForPrograms
+                        && it.hasRoom(market.requirement().kind())
+                        && !hasTaskFor(it)))
         .map(it -> sell(market, id, it, bytes, BidView.Fate.WON));
   }
 
@@ -176,6 +186,7 @@ public final class TaskQueue {
   /** Awards tasks to workers that have room, and answers the claims whose wait is over. */
   public void assign() {
     claims.byId().forEach(this::assignById);
+    List.copyOf(promised.keySet()).forEach(this::assignPromised);
     reservations.workers().forEach(this::assignReserved);
     List<String> passedOver = new ArrayList<>(0);
     lines.serve(it -> markets.of(it).isOpen(), task -> hasRoom() && offer(task, passedOver));
@@ -188,10 +199,14 @@ public final class TaskQueue {
   private boolean offer(Place task, List<String> passedOver) {
     String id = task.position().id();
     Market market = markets.of(task.line().requirement());
-    Optional<Contender> winner = market.choose(id).or(() -> market.chooseWatcher(id));
+    Optional<Contender> winner = market.choose(id);
     if (winner.isPresent()) {
-      return reservations.keepFrom(winner.get(), market, id, clock.steady())
-          || awardOrWake(task, winner.get(), BidView.Fate.WON);
+      if (!reservations.keepFrom(winner.get(), market, id, clock.steady())
+          && !awardOrWake(task, winner.get(), BidView.Fate.WON)) {
+        lines.withhold(id);
+        promised.put(id, (ProgramBid) winner.get());
+      }
+      return true;
     } else if (market.isOpen()
         && markets.learning().holdsOut(id)
         && passedOver.size() < MAX_PASSED_OVER) {
@@ -218,11 +233,7 @@ public final class TaskQueue {
   /** Awards the tasks that wait for one worker, and gives up those that it should not have. */
   private void assignReserved(WorkerId worker) {
     for (String id : reservations.of(worker, MAX_RESERVED_AT_ONCE)) {
-      Optional<Place> place =
-          waitingTask(id)
-              .filter(it -> state.hasPermitFor(it, clock.steady()))
-              .flatMap(TaskRow::turn)
-              .filter(it -> it.isDue(clock.stamp()));
+      Optional<Place> place = duePlace(id);
       List<Contender> bids =
           place.map(it -> markets.of(it.line().requirement()).bidsOf(worker, id)).orElse(List.of());
       if (bids.isEmpty()) {
@@ -231,6 +242,25 @@ public final class TaskQueue {
         return; // only a peer may still have room for another kind
       }
     }
+  }
+
+  private void assignPromised(String id) {
+    ProgramBid program = promised.get(id);
+    Optional<Place> place =
+        duePlace(id).filter(it -> hasRoom() && markets.of(it.line().requirement()).has(program));
+    if (place.isPresent() && program.claimWithRoom().isPresent()) {
+      awardOrWake(place.get(), program, BidView.Fate.WON);
+    } else if (place.isEmpty() || !program.isOnItsWay()) {
+      promised.remove(id);
+      lines.release(id);
+    }
+  }
+
+  private Optional<Place> duePlace(String id) {
+    return waitingTask(id)
+        .filter(it -> state.hasPermitFor(it, clock.steady()))
+        .flatMap(TaskRow::turn)
+        .filter(it -> it.isDue(clock.stamp()));
   }
 
   private boolean awardToAny(Place task, List<Contender> bids) {
@@ -301,7 +331,7 @@ public final class TaskQueue {
     return state
         .findBrief(id)
         .filter(it -> it.record().isOpen() && !it.record().isHeld())
-        .filter(any -> !lines.isWithheld(id) || reservations.has(id));
+        .filter(any -> !lines.isWithheld(id) || reservations.has(id) || promised.containsKey(id));
   }
 
   /**
@@ -358,6 +388,7 @@ public final class TaskQueue {
    * @param isInTurn false for a tenant's task that was chosen by its id
    */
   private void award(Position task, Winner winner, boolean isInTurn) {
+    promised.remove(task.id());
     reservations.take(task.id(), clock.steady());
     lines.withhold(task.id());
     awardingBytes += task.bytes();

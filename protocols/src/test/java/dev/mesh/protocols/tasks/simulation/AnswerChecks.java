@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.activity.Demand;
+import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.history.EntryKind;
 import dev.mesh.protocols.tasks.history.HistoryEntry;
 import dev.mesh.protocols.tasks.ledger.TaskGroup;
@@ -79,6 +81,17 @@ final class AnswerChecks {
       lists.checkBacklogs(it);
     } else if (answer instanceof Answer.CompatKinds it) {
       assertEquals(List.copyOf(ledger.checks.kindsOf04), it.kinds());
+    } else if (answer instanceof Answer.Workers it) {
+      assertEquals(List.copyOf(ledger.checks.drains), it.drains());
+      assertEquals(
+          ledger.openTasks().filter(task -> task.isHeld).count(),
+          it.demands().stream().mapToLong(Demand::running).sum());
+      assertEquals(
+          ledger.openTasks().filter(task -> task.isHeld && task.award.worker.isOutside()).count(),
+          it.workers().stream()
+              .filter(worker -> worker.id().isOutside())
+              .mapToLong(WorkerView::running)
+              .sum());
     } else if (answer instanceof Answer.Retentions it) {
       assertEquals(List.copyOf(ledger.checks.retentions.byKind().values()), it.kinds());
     } else if (answer instanceof Answer.Paused it) {

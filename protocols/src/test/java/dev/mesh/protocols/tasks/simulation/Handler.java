@@ -151,6 +151,8 @@ final class Handler {
     if (plan.flaw == Plan.Flaw.UNFIT_CODE
         || (plan.flaw == Plan.Flaw.UNFIT_WORKER && (worker.equals("a") || worker.endsWith("0")))) {
       end(Outcome.WRONG_VERSION, text("other code", 0));
+    } else if (world.hasTroubledWorkers() && (worker.equals("a") || worker.endsWith("0"))) {
+      end(Outcome.FAILURE, text("the worker is broken", 0));
     } else if (plan.flaw == Plan.Flaw.HANGS && draws.chance(40)) {
       hang();
     } else {

@@ -39,6 +39,7 @@ final class LogChecks implements LedgerEntry.Applier {
   private final Model model;
   private final SimulatedLedger ledger;
   final SortedSet<String> kindsOf04 = new TreeSet<>();
+  final Set<String> drains = new TreeSet<>();
   final RetentionChecks retentions;
   private final TaskChecks tasks;
   final SignalChecks signals;
@@ -151,6 +152,7 @@ final class LogChecks implements LedgerEntry.Applier {
       other.paused.forEach(paused::putIfAbsent);
       idleGroups.addAll(other.idleGroups);
       kindsOf04.addAll(other.kindsOf04);
+      drains.addAll(other.drains);
       retentions.takeOver(other.retentions);
       signals.takeOver(other.signals);
     }
@@ -270,6 +272,7 @@ final class LogChecks implements LedgerEntry.Applier {
         Change.DropArchived.class,
         it -> ifDone(() -> retentions.dropped(model.find(it.id()).orElseThrow())));
     on(Change.SetCompat.class, this::setCompat);
+    on(Change.SetDrained.class, this::setDrained);
     on(Change.SetRetention.class, this::setRetention);
     on(Change.Forget.class, it -> dropped());
     on(Change.Sweep.class, it -> done());
@@ -335,6 +338,16 @@ final class LogChecks implements LedgerEntry.Applier {
   private void dropFailed(String id) {
     change(id, model.find(id).filter(ModelTask::isFailed), retentions::dropped);
     dropped();
+  }
+
+  private void setDrained(Change.SetDrained it) {
+    assertTrue(ledger.isAtLevel4(), "release 0.5 cannot read this change");
+    if (it.isDrained()) {
+      drains.add(it.worker());
+    } else {
+      drains.remove(it.worker());
+    }
+    done();
   }
 
   private void setCompat(Change.SetCompat it) {

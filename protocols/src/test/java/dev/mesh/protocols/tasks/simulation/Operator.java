@@ -208,6 +208,21 @@ final class Operator {
     callers.call(draws.pick(world.ledgers), OperatorCall.GetCompatKinds::new, answer -> {});
   }
 
+  /** Looks at the workers, and drains the program that no task depends on, or ends that. */
+  void lookAfterWorkers() {
+    if (world.hasTroubledWorkers()) {
+      String id = world.anyId(it -> true);
+      boolean isDrained = draws.chance(50);
+      SimulatedLedger ledger = world.ledgerOf(id);
+      callers.call(
+          ledger,
+          number -> new WorkerCall.SetDrained(number, "program0", isDrained),
+          answer -> assertInstanceOf(Answer.Taken.class, answer));
+      callers.call(ledger, WorkerCall.GetWorkers::new, answer -> {});
+      callers.call(ledger, number -> new WorkerCall.GetBids(number, id), answer -> {});
+    }
+  }
+
   void setRetention() {
     KindRetention retention =
         new KindRetention(

@@ -119,9 +119,17 @@ final class Programs {
         session.peer,
         ledger,
         number ->
-            new WorkerCall.Claim(
-                number, worker.apply(number), wanted, draws.below(2_000), true, false),
+            withLoad(
+                new WorkerCall.Claim(
+                    number, worker.apply(number), wanted, draws.below(2_000), true, false)),
         answer -> claimed(session, worker.apply(answer.call()), ((Answer.Claimed) answer).tasks()));
+  }
+
+  private Call withLoad(WorkerCall.Claim claim) {
+    return world.hasTroubledWorkers()
+        ? new WorkerCall.Bid(
+            claim, new WorkerCall.Load(world.draws.below(5), world.draws.below(101)))
+        : claim;
   }
 
   private void claimed(Session session, WorkerId worker, List<AwardedTask> tasks) {

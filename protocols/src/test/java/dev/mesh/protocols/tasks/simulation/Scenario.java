@@ -44,7 +44,7 @@ record Scenario(
     Set<Feature> features = EnumSet.noneOf(Feature.class);
     int leastPercent = draws.chance(10) ? 60 : 0; // some seeds cross many features
     Stream.of(Feature.values())
-        .filter(it -> it != Feature.COMPAT)
+        .filter(it -> it.level < Build.LEVEL_4)
         .filter(it -> draws.chance(Math.max(it.percent, it == Feature.LOOPS ? 0 : leastPercent)))
         .forEach(features::add);
     if (features.contains(Feature.LOOPS)) {
@@ -55,6 +55,9 @@ record Scenario(
     if (faultMillis % 100
         < Feature.COMPAT.percent) { // a draw would change the seeds that tests name
       features.add(Feature.COMPAT);
+    }
+    if (faultMillis / 7 % 100 < Feature.TROUBLED_WORKERS.percent) {
+      features.add(Feature.TROUBLED_WORKERS);
     }
     long level2At = draws.chance(80) ? 0 : draws.chance(30) ? NEVER : draws.between(1, faultMillis);
     return new Scenario(
@@ -222,7 +225,9 @@ record Scenario(
     MEASUREMENT(25),
     HEADERS(30, 3),
     /** Kinds take on the rules of release 0.4, and give them up. */
-    COMPAT(25, 4);
+    COMPAT(25, 4),
+    /** A peer and a program fail every try, machines are hot or cold, and programs are drained. */
+    TROUBLED_WORKERS(20, 4);
 
     /** The share of the seeds that have this feature. */
     final int percent;

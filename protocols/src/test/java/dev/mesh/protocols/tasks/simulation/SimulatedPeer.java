@@ -134,6 +134,9 @@ final class SimulatedPeer {
   }
 
   void tick() {
+    if (world.hasTroubledWorkers() && world.draws.chance(20)) {
+      worker.updateCpu(world.draws.pick(List.of(10, 50, 90)));
+    }
     worker.tick(world.now());
     calls.tick(world.now());
     replicas.forEach(SimulatedReplica::tick);

@@ -159,6 +159,7 @@ public final class TaskSimulation {
                   Table.COUNTERS,
                   Table.RETENTIONS,
                   Table.COMPAT_KINDS,
+                  Table.DRAINS,
                   Table.KEY_STATES,
                   Table.KEY_SIZES,
                   Table.KEYS_BY_SIZE))) {

@@ -42,6 +42,7 @@ final class Workload {
     add(Feature.PAUSES, operator::pauseAny);
     add(Feature.ASSIGNMENTS, operator::assign);
     add(Feature.COMPAT, operator::setCompat);
+    add(Feature.TROUBLED_WORKERS, operator::lookAfterWorkers);
     add(Feature.RETENTIONS, operator::setRetention);
     add(Feature.REPAIRS, operator::repairAny);
     add(Feature.REPAIRS, operator::repairAny);

@@ -89,6 +89,13 @@ final class World {
     return scenario.has(feature) && (feature.level == 1 || isAtLevel2());
   }
 
+  /** Returns whether workers are broken, hot and drained now. */
+  boolean hasTroubledWorkers() {
+    return scenario.has(Feature.TROUBLED_WORKERS)
+        && hasFaults()
+        && ledgers.stream().allMatch(SimulatedLedger::isAtLevel4);
+  }
+
   boolean isAtLevel3() {
     return scenario.isOfLevel3() || ledgers.stream().allMatch(SimulatedLedger::isAtLevel3);
   }

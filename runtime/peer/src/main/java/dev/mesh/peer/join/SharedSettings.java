@@ -60,6 +60,7 @@ final class SharedSettings {
           "mesh.tasks.retention",
           "mesh.tasks.failed-retention",
           "mesh.tasks.max-ended-bytes",
+          "mesh.tasks.learn-from-failures",
           "mesh.tasks.retry-backoff-min",
           "mesh.tasks.retry-backoff-max");
 

@@ -1,0 +1,118 @@
+package dev.mesh.protocols.tasks.auction;
+
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/** A simulated program. With several ledgers, it tries each in turn, and then watches all. */
+final class ProgramWorker {
+  private static final long WAIT_MILLIS = 3_000;
+
+  private final int number;
+  private final Day day;
+  private final Ledgers ledgers;
+  private final Jobs jobs;
+  private final boolean isBare;
+  private int running;
+  private int searches;
+  private boolean isAsking;
+
+  ProgramWorker(int number, Day day, Ledgers ledgers, Jobs jobs) {
+    this.number = number;
+    this.day = day;
+    this.ledgers = ledgers;
+    this.jobs = jobs;
+    this.isBare = day.sorts().get(number) == Day.Sort.BARE;
+  }
+
+  void ask() {
+    if (!isAsking && running < day.slots()) {
+      isAsking = true;
+      tryFrom(searches++ % ledgers.count(), ledgers.count());
+    }
+  }
+
+  private void tryFrom(int ledger, int untried) {
+    claim(
+        ledger,
+        day.slots() - running,
+        ledgers.count() == 1 ? WAIT_MILLIS : 0,
+        tasks -> {
+          if (!tasks.isEmpty() || ledgers.count() == 1) {
+            tasks.forEach(this::run);
+            isAsking = false;
+            ask();
+          } else if (untried > 1) {
+            tryFrom((ledger + 1) % ledgers.count(), untried - 1);
+          } else {
+            watch();
+          }
+        });
+  }
+
+  private void watch() {
+    Map<Integer, WorkerId> watches = new TreeMap<>();
+    IntStream.range(0, ledgers.count())
+        .forEach(
+            ledger ->
+                watches.put(ledger, claim(ledger, 0, WAIT_MILLIS, none -> woken(ledger, watches))));
+  }
+
+  private void woken(int ledger, Map<Integer, WorkerId> watches) {
+    if (watches.remove(ledger) != null) {
+      watches.forEach(
+          (other, id) ->
+              ledgers.call(
+                  other, call -> new WorkerCall.Withdraw(call, id, List.of()), answer -> {}));
+      watches.clear();
+      tryFrom(ledger, ledgers.count());
+    }
+  }
+
+  private WorkerId claim(int ledger, int max, long waitMillis, Consumer<List<AwardedTask>> then) {
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(Set.of(Jobs.KIND), Set.of("number" + number), Optional.empty(), max);
+    WorkerCall.Load load =
+        new WorkerCall.Load(day.slots(), day.cpuPercent(number, ledgers.events.now()));
+    return idOf(
+        ledgers.call(
+            ledger,
+            call -> {
+              WorkerCall.Claim claim =
+                  new WorkerCall.Claim(call, idOf(call), wanted, waitMillis, isBare, false);
+              return isBare ? claim : new WorkerCall.Bid(claim, load);
+            },
+            answer -> then.accept(((Answer.Claimed) answer).tasks())));
+  }
+
+  private WorkerId idOf(long call) {
+    return new WorkerId(
+        new PeerId(isBare ? "script" + number : "team"),
+        call,
+        Optional.of(isBare ? "once" + call : "kept" + number));
+  }
+
+  private void run(AwardedTask task) {
+    running++;
+    jobs.run(
+        number,
+        task,
+        result -> {
+          ledgers.call(
+              ledgers.ledgerOf(task.id()),
+              call -> new WorkerCall.Finish(call, result),
+              answer -> {});
+          running--;
+          ask();
+        });
+  }
+}
