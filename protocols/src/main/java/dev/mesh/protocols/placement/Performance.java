@@ -35,6 +35,11 @@ public record Performance(double successRate, OptionalDouble runMillis) {
     return new Performance(average(successRate, 0), runMillis);
   }
 
+  /** Takes one failure back, because the task has turned out to fail at other workers, too. */
+  public Performance withoutFailure() {
+    return new Performance(Math.min(1, successRate / (1 - LATEST)), runMillis);
+  }
+
   private static double average(double before, double latest) {
     return before + LATEST * (latest - before);
   }

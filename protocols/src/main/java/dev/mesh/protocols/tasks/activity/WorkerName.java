@@ -12,7 +12,7 @@ import java.util.Optional;
  *
  * @param name the id of a peer, or the name of a program
  * @param instance a digest of the program's session, since the session's id lets anybody end it.
- *     Empty for a peer, and for a program that gets a new session with each claim
+ *     Empty for a peer, and for a program whose session is not known to last
  */
 public record WorkerName(String name, String instance, boolean isOutside)
     implements Comparable<WorkerName> {

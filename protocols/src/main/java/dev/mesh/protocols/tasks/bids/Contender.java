@@ -18,7 +18,9 @@ public abstract sealed class Contender implements Bidder permits WorkerAccount, 
   /** Runs may take this much longer than those of the fastest worker, because tasks differ. */
   private static final double EQUALLY_FAST = 1.5;
 
-  final TrackRecord record;
+  /** Changes once, when the session of a program turns out to last. */
+  TrackRecord record;
+
   final LedgerClock clock;
 
   Contender(TrackRecord record, LedgerClock clock) {

@@ -1,6 +1,7 @@
 package dev.mesh.protocols.tasks.bids;
 
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -27,6 +28,11 @@ final class FailedTries {
       workers.remove(workers.iterator().next());
     }
     return isFirst;
+  }
+
+  /** Returns the first worker if the task has failed at exactly two. */
+  Optional<TrackRecord> firstOfTwo() {
+    return workers.size() == 2 ? workers.stream().findFirst() : Optional.empty();
   }
 
   boolean hasRun(long runToken) {

@@ -85,6 +85,10 @@ final class KindRecord {
     triedAt = now;
   }
 
+  void pardon() {
+    performance = performance.withoutFailure();
+  }
+
   private void count(int failed) {
     failureRate += (failed - failureRate) / LONG_SPAN;
     latestRate += (failed - latestRate) / SHORT_SPAN;

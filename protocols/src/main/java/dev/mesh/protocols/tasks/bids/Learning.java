@@ -68,6 +68,8 @@ public final class Learning {
     record.failed(error, isNews);
     if (isFirst) {
       record.blame(clock.steady());
+    } else if (isNews) {
+      failed.get(task.id()).firstOfTwo().ifPresent(it -> it.of(kind).pardon());
     }
     Requirement requirement = Requirement.fromBytes(task.requirement());
     if (isOn && isNews && requirement.way() != Requirement.Way.HASH && worker.mayRun(requirement)) {

@@ -118,7 +118,8 @@ public final class Markets {
             it ->
                 RecentAuctions.best(
                     call.number(),
-                    of(it.requirement()).bids(call.id(), Optional.empty(), BidView.Fate.WON)))
+                    of(it.requirement()).bids(call.id(), Optional.empty(), BidView.Fate.WON),
+                    0))
         .orElseGet(() -> recent.find(call));
   }
 }

@@ -4,6 +4,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.placement.Heat;
 import dev.mesh.protocols.placement.Performance;
 import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.heads.LedgerClock;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.spec.WorkerId;
@@ -32,6 +33,7 @@ public final class ProgramBid extends Contender {
   private final WorkerId id;
   private final WorkerCall.Wanted wanted;
   private final Drains drains;
+  private final WorkerName name;
 
   /** The claims that can get tasks or be woken, oldest first. */
   private final List<OpenClaim> claims = new ArrayList<>(1);
@@ -52,6 +54,7 @@ public final class ProgramBid extends Contender {
     this.id = id;
     this.wanted = wanted;
     this.drains = drains;
+    this.name = WorkerName.of(id.peer(), id.session(), true);
     this.activeAt = clock.steady();
   }
 
@@ -167,7 +170,11 @@ public final class ProgramBid extends Contender {
 
   @Override
   public boolean isDraining(String kind) {
-    return drains.covers(record.name);
+    return isDrained();
+  }
+
+  boolean isDrained() {
+    return drains.covers(name);
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.mesh.protocols.tasks.state.LedgerState;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,13 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The programs outside the mesh that hold tasks, or have asked this leader in the last minute. */
+/**
+ * The programs outside the mesh that hold tasks, or have asked this leader in the last minute.
+ *
+ * <p>A program is known by its name and its session, because programs with one token share a name.
+ * But some programs take a new session for each claim, or each second. So a session shares the
+ * record of its name until it is known to last.
+ */
 public final class ProgramBids {
   /**
    * Beyond so many bids without a claim or a task, those that were silent longest are forgotten.
@@ -33,7 +40,19 @@ public final class ProgramBids {
   private static final WorkerCall.Wanted NOTHING =
       new WorkerCall.Wanted(Set.of(), Set.of(), Optional.empty(), 0);
 
-  private record Program(TrackRecord record, Map<WorkerCall.Wanted, ProgramBid> bids) {}
+  /** A session lasts if its claims tell the program's slots, or lie further apart than this. */
+  private static final long LASTING_MILLIS = 2_000;
+
+  private static final class Program {
+    final long since;
+    final Map<WorkerCall.Wanted, ProgramBid> bids = new LinkedHashMap<>(2);
+    TrackRecord record;
+
+    Program(TrackRecord record, long since) {
+      this.record = record;
+      this.since = since;
+    }
+  }
 
   private final LedgerState state;
   private final LedgerClock clock;
@@ -42,6 +61,8 @@ public final class ProgramBids {
 
   /** The programs by their names and sessions; the ids have no incarnation. */
   private final Map<WorkerId, Program> programs = new LinkedHashMap<>();
+
+  private final Map<PeerId, TrackRecord> recordsOfNames = new HashMap<>();
 
   /** The holder of each task that a program has. */
   private final Map<String, ProgramBid> holders = new HashMap<>();
@@ -65,16 +86,25 @@ public final class ProgramBids {
   /** Adds a claim to the bid of its program. */
   public OpenClaim open(PeerId caller, WorkerCall.Claim claim, WorkerCall.Load load, long until) {
     WorkerCall.Wanted wanted = claim.wanted();
+    WorkerId id =
+        new WorkerId(
+            claim.worker().peer(),
+            0,
+            claim.ownsSession() ? Optional.empty() : claim.worker().session());
     ProgramBid bid =
         bidOf(
-            new WorkerId(
-                claim.worker().peer(),
-                0,
-                claim.ownsSession() ? Optional.empty() : claim.worker().session()),
+            id,
             wanted.task().isPresent()
                 ? NOTHING
                 : new WorkerCall.Wanted(
                     wanted.kinds(), wanted.capabilities(), Optional.empty(), 0));
+    Program program = programs.get(id);
+    boolean lasts =
+        load.slots() > 0 || (!claim.repeated() && clock.steady() - program.since > LASTING_MILLIS);
+    if (lasts && id.session().isPresent() && program.record.name.instance().isEmpty()) {
+      program.record = new TrackRecord(WorkerName.of(id.peer(), id.session(), true));
+      program.bids.values().forEach(it -> it.record = program.record);
+    }
     OpenClaim open = new OpenClaim(caller, claim, bid, until, turns.getAsLong());
     bid.update(load);
     bid.add(open);
@@ -83,17 +113,17 @@ public final class ProgramBids {
 
   private ProgramBid bidOf(WorkerId id, WorkerCall.Wanted offer) {
     Program program =
-        programs.computeIfAbsent(
-            id,
-            any ->
-                new Program(
-                    new TrackRecord(WorkerName.of(id.peer(), id.session(), true)),
-                    new LinkedHashMap<>(2)));
-    if (!program.bids().containsKey(offer)) {
-      program.bids().put(offer, new ProgramBid(id, offer, program.record(), state.drains(), clock));
+        programs.computeIfAbsent(id, any -> new Program(recordOf(id.peer()), clock.steady()));
+    if (!program.bids.containsKey(offer)) {
+      program.bids.put(offer, new ProgramBid(id, offer, program.record, state.drains(), clock));
       onChange.run();
     }
-    return program.bids().get(offer);
+    return program.bids.get(offer);
+  }
+
+  private TrackRecord recordOf(PeerId name) {
+    return recordsOfNames.computeIfAbsent(
+        name, any -> new TrackRecord(WorkerName.of(name, Optional.empty(), true)));
   }
 
   /** Notes a committed award. */
@@ -118,25 +148,32 @@ public final class ProgramBids {
   /** Returns the bids of the program with this name and session. */
   public Collection<ProgramBid> of(WorkerId worker) {
     Program program = programs.get(new WorkerId(worker.peer(), 0, worker.session()));
-    return program == null ? List.of() : program.bids().values();
+    return program == null ? List.of() : program.bids.values();
   }
 
   public Stream<ProgramBid> all() {
-    return programs.values().stream().flatMap(it -> it.bids().values().stream());
+    return programs.values().stream().flatMap(it -> it.bids.values().stream());
   }
 
+  /** Forgets the silent bids, and those that a later one of the same record has replaced. */
   void forgetSilent() {
-    Set<ProgramBid> kept =
-        all()
-            .filter(it -> it.isIdle() && it.silentMillis() <= Minute.MILLIS)
-            .sorted(Comparator.comparingLong(ProgramBid::silentMillis))
-            .limit(MAX_IDLE)
-            .collect(Collectors.toSet());
+    Set<List<Object>> offers = new HashSet<>();
+    Set<ProgramBid> kept = new HashSet<>();
+    for (ProgramBid it :
+        all().sorted(Comparator.comparingLong(ProgramBid::silentMillis)).toList()) {
+      boolean isLatest = offers.add(List.of(it.record, it.kinds(), it.capabilities()));
+      if (it.isIdle()
+          && kept.size() < MAX_IDLE
+          && it.silentMillis() <= (isLatest ? Minute.MILLIS : LASTING_MILLIS)) {
+        kept.add(it);
+      }
+    }
     for (Program program : programs.values()) {
-      if (program.bids().values().removeIf(it -> it.isIdle() && !kept.contains(it))) {
+      if (program.bids.values().removeIf(it -> it.isIdle() && !kept.contains(it))) {
         onChange.run();
       }
     }
-    programs.values().removeIf(it -> it.bids().isEmpty());
+    programs.values().removeIf(it -> it.bids.isEmpty());
+    recordsOfNames.values().retainAll(all().map(it -> it.record).collect(Collectors.toSet()));
   }
 }

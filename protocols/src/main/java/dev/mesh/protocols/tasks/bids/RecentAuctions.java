@@ -1,12 +1,15 @@
 package dev.mesh.protocols.tasks.bids;
 
 import dev.mesh.protocols.tasks.activity.BidView;
+import dev.mesh.protocols.tasks.activity.WorkerName;
 import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.protocols.tasks.messages.WorkerCall;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The bids of a leader's latest awards, for people who ask why a task went where it did. */
 final class RecentAuctions {
@@ -18,7 +21,7 @@ final class RecentAuctions {
               it -> it.fate() != BidView.Fate.WON && it.fate() != BidView.Fate.CACHED)
           .thenComparingDouble(it -> -it.score().total());
 
-  private record Sale(String id, List<BidView> bids, int bidders) {}
+  private record Sale(String id, List<BidView> bids, int omitted) {}
 
   /** The latest award is first. */
   private final Deque<Sale> sales = new ArrayDeque<>();
@@ -27,22 +30,27 @@ final class RecentAuctions {
     if (sales.size() == MAX_AWARDS) {
       sales.removeLast();
     }
-    sales.addFirst(new Sale(id, bids.size() <= MAX_BIDS ? bids : bestOf(bids), bids.size()));
+    if (bids.size() <= MAX_BIDS) {
+      sales.addFirst(new Sale(id, bids, 0));
+    } else {
+      Answer.Bids best = best(0, bids, 0);
+      sales.addFirst(new Sale(id, best.bids(), best.bidders() - best.bids().size()));
+    }
   }
 
   Answer.Bids find(WorkerCall.GetBids call) {
     return sales.stream()
         .filter(it -> it.id().equals(call.id()))
         .findFirst()
-        .map(it -> new Answer.Bids(call.number(), bestOf(it.bids()), it.bidders()))
-        .orElseGet(() -> best(call.number(), List.of()));
+        .map(it -> best(call.number(), it.bids(), it.omitted()))
+        .orElseGet(() -> best(call.number(), List.of(), 0));
   }
 
-  static Answer.Bids best(long call, List<BidView> bids) {
-    return new Answer.Bids(call, bestOf(bids), bids.size());
-  }
-
-  private static List<BidView> bestOf(List<BidView> bids) {
-    return bids.stream().sorted(BEST_FIRST).limit(MAX_BIDS).toList();
+  /** Returns the best bid of each of the best workers. */
+  static Answer.Bids best(long call, List<BidView> bids, int omitted) {
+    Map<WorkerName, BidView> best = new LinkedHashMap<>();
+    bids.stream().sorted(BEST_FIRST).forEach(it -> best.putIfAbsent(it.worker(), it));
+    return new Answer.Bids(
+        call, best.values().stream().limit(MAX_BIDS).toList(), best.size() + omitted);
   }
 }

@@ -124,7 +124,7 @@ public final class WorkerViews {
         latest.reputation(),
         silentMillis(latest),
         bids.stream().anyMatch(Contender::isPresent),
-        record.name.isOutside() ? state.drains().covers(record.name) : slots == 0,
+        latest instanceof ProgramBid program ? program.isDrained() : slots == 0,
         kinds.stream()
             .map(
                 it ->

@@ -26,7 +26,7 @@ class AuctionSimulationTest {
   @Test
   void routesAroundTrouble() {
     Seeds.run(
-        21,
+        28,
         seed -> {
           SeededRandom draws = new SeededRandom(seed);
           play(Day.draw(seed, draws), draws);

@@ -43,10 +43,12 @@ record Day(
     /** A program with a session, which tells its load. All of them share one name. */
     LIBRARY,
     /** A program that gets a new session with each claim, and tells nothing. */
-    BARE
+    BARE,
+    /** A program that takes a new session each second, and tells nothing. */
+    ROTATING
   }
 
-  /** Goes through all pairs of a trouble and a sort in 21 seeds. */
+  /** Goes through all pairs of a trouble and a sort in 28 seeds. */
   static Day draw(long seed, SeededRandom draws) {
     Trouble trouble = Trouble.values()[(int) (seed % Trouble.values().length)];
     List<Sort> all =

@@ -21,7 +21,7 @@ final class ProgramWorker {
   private final Day day;
   private final Ledgers ledgers;
   private final Jobs jobs;
-  private final boolean isBare;
+  private final Day.Sort sort;
   private int running;
   private int searches;
   private boolean isAsking;
@@ -31,7 +31,7 @@ final class ProgramWorker {
     this.day = day;
     this.ledgers = ledgers;
     this.jobs = jobs;
-    this.isBare = day.sorts().get(number) == Day.Sort.BARE;
+    this.sort = day.sorts().get(number);
   }
 
   void ask() {
@@ -88,17 +88,24 @@ final class ProgramWorker {
             ledger,
             call -> {
               WorkerCall.Claim claim =
-                  new WorkerCall.Claim(call, idOf(call), wanted, waitMillis, isBare, false);
-              return isBare ? claim : new WorkerCall.Bid(claim, load);
+                  new WorkerCall.Claim(
+                      call, idOf(call), wanted, waitMillis, sort == Day.Sort.BARE, false);
+              return sort != Day.Sort.LIBRARY ? claim : new WorkerCall.Bid(claim, load);
             },
             answer -> then.accept(((Answer.Claimed) answer).tasks())));
   }
 
   private WorkerId idOf(long call) {
+    String session =
+        switch (sort) {
+          case BARE -> "call" + call;
+          case ROTATING -> "second" + ledgers.events.now() / 1_000;
+          case LIBRARY, PEER -> "kept";
+        };
     return new WorkerId(
-        new PeerId(isBare ? "script" + number : "team"),
+        new PeerId(sort == Day.Sort.LIBRARY ? "team" : "script" + number),
         call,
-        Optional.of(isBare ? "once" + call : "kept" + number));
+        Optional.of(number + session));
   }
 
   private void run(AwardedTask task) {

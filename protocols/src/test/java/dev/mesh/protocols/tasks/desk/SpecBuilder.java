@@ -13,12 +13,15 @@ import dev.mesh.protocols.tasks.spec.Tenant;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 
 /** Makes the spec of a task for a test. */
 final class SpecBuilder {
   private String kind = "work";
   private List<String> avoided = List.of();
+  private Set<String> capabilities = Set.of();
+  private Requirement.Way way = Requirement.Way.AUCTION;
   private int priority;
   private int retries;
   private long timeout;
@@ -52,6 +55,16 @@ final class SpecBuilder {
 
   SpecBuilder kind(String name) {
     kind = name;
+    return this;
+  }
+
+  SpecBuilder needs(String... names) {
+    capabilities = Set.of(names);
+    return this;
+  }
+
+  SpecBuilder placed(Requirement.Way rule) {
+    way = rule;
     return this;
   }
 
@@ -111,8 +124,7 @@ final class SpecBuilder {
   }
 
   TaskSpec build() {
-    Requirement requirement =
-        new Requirement(kind, new TreeSet<>(), Requirement.Way.AUCTION, avoided);
+    Requirement requirement = new Requirement(kind, new TreeSet<>(capabilities), way, avoided);
     return new TaskSpec(
         requirement.toBytes(),
         priority,

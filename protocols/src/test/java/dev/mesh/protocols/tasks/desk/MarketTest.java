@@ -1,0 +1,232 @@
+package dev.mesh.protocols.tasks.desk;
+
+import static dev.mesh.protocols.tasks.desk.DeskFixture.A;
+import static dev.mesh.protocols.tasks.desk.DeskFixture.B;
+import static dev.mesh.protocols.tasks.desk.DeskFixture.spec;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mesh.protocols.BinaryReader;
+import dev.mesh.protocols.BinaryWriter;
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.PeerId;
+import dev.mesh.protocols.directory.Build;
+import dev.mesh.protocols.placement.Requirement;
+import dev.mesh.protocols.placement.Score;
+import dev.mesh.protocols.placement.WaitCode;
+import dev.mesh.protocols.tasks.activity.Demand;
+import dev.mesh.protocols.tasks.activity.WorkerView;
+import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Orders.AwardedTask;
+import dev.mesh.protocols.tasks.messages.TaskCodec;
+import dev.mesh.protocols.tasks.messages.WorkerCall;
+import dev.mesh.protocols.tasks.messages.WorkerReport;
+import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
+import dev.mesh.protocols.tasks.messages.WorkerReport.StandingBid;
+import dev.mesh.protocols.tasks.spec.WorkerId;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The single rules of the auction. {@code AuctionSimulationTest} has them all together. */
+class MarketTest {
+  private final ProgramFixture programs = new ProgramFixture();
+  private final DeskFixture desk = programs.desk;
+
+  MarketTest() {
+    desk.level = Build.LEVEL_4;
+  }
+
+  /** Sends the claim of a program with one slot, and returns what it gets at once. */
+  private List<AwardedTask> claim(String name, long waitMillis, String... capabilities) {
+    return claim(name, waitMillis, 50, capabilities);
+  }
+
+  private List<AwardedTask> claim(String name, long waitMillis, int cpu, String... capabilities) {
+    long number = desk.nextCall();
+    WorkerId id = new WorkerId(new PeerId(name), number, Optional.of("of " + name));
+    WorkerCall.Wanted wanted =
+        new WorkerCall.Wanted(Set.of("work"), Set.of(capabilities), Optional.empty(), 1);
+    desk.call(
+        new WorkerCall.Bid(
+            new WorkerCall.Claim(number, id, wanted, waitMillis, false, false),
+            new WorkerCall.Load(1, cpu)));
+    return desk.claimed();
+  }
+
+  private AwardedTask start(String name, String id, SpecBuilder spec, String... capabilities) {
+    desk.submit(id, spec.build(), "");
+    return claim(name, 0, capabilities).get(0);
+  }
+
+  private void failFive(String name, Outcome how, String... capabilities) {
+    for (int i = 0; i < 5; i++) {
+      programs.report(
+          start(name, "bad" + desk.nextCall(), spec(), capabilities), how, Bytes.utf8("disk full"));
+    }
+  }
+
+  private String holderOf(String id) {
+    return desk.view(id).record().award().orElseThrow().worker().peer().value();
+  }
+
+  private Answer.Workers workers() {
+    return (Answer.Workers) programs.call(new WorkerCall.GetWorkers(desk.nextCall()));
+  }
+
+  private List<String> fates(String id) {
+    return ((Answer.Bids) programs.call(new WorkerCall.GetBids(desk.nextCall(), id)))
+        .bids().stream().map(it -> it.worker().name() + " " + it.fate()).toList();
+  }
+
+  private Answer drain(String name, boolean isDrained) {
+    return programs.call(new WorkerCall.SetDrained(desk.nextCall(), name, isDrained));
+  }
+
+  @Test
+  void aPreferredCapabilityOutbidsAnIdlePeerAndAnOlderClaim() {
+    desk.offer(A, 4);
+    claim("plain", 9_000);
+    claim("gpu", 9_000, "gpu");
+    desk.submit("t", spec().needs("gpu:preferred").build(), "");
+    assertEquals(List.of("gpu WON", "a FREE", "plain FREE"), fates("t"));
+    Answer.Bids bids = (Answer.Bids) programs.call(new WorkerCall.GetBids(desk.nextCall(), "t"));
+    assertEquals(new Score(0.4, 0.3, 0.2, 0.05), bids.bids().get(0).score());
+  }
+
+  @Test
+  void aRetryWaitsAMomentForAnotherWorkerAndHoldsUpNoOtherTask() {
+    start("busy", "long", spec());
+    programs.report(start("flaky", "t", spec().retries(1)), Outcome.FAILURE);
+    desk.pass(200);
+    assertEquals("next", start("flaky", "next", spec()).id());
+    assertEquals(List.of(), claim("flaky", 9_000));
+    assertTrue(fates("t").contains("flaky FAILED_HERE"));
+    desk.pass(2_000);
+    assertEquals("t", desk.claimed().get(0).id());
+  }
+
+  @Test
+  void aRestSparesClaimsByIdHashPlacementAndTheLastCapableWorker() {
+    start("busy", "long", spec());
+    failFive("broken", Outcome.FAILURE, "gpu");
+    desk.submit("t");
+    assertEquals(List.of(), claim("broken", 0, "gpu"));
+    assertTrue(desk.view("t").why().orElseThrow().startsWith("the mesh rests broken@"));
+    assertEquals("gpu", start("broken", "gpu", spec().needs("gpu"), "gpu").id());
+    assertEquals("hash", start("broken", "hash", spec().placed(Requirement.Way.HASH), "gpu").id());
+    long number = desk.nextCall();
+    desk.call(
+        new WorkerCall.Claim(
+            number,
+            new WorkerId(new PeerId("broken"), number, Optional.of("of broken")),
+            new WorkerCall.Wanted(Set.of(), Set.of(), Optional.of("t"), 1),
+            0,
+            false,
+            false));
+    assertEquals("broken", holderOf("t"));
+  }
+
+  @Test
+  void aRestEndsWhenNobodyStandsIn() {
+    start("busy", "long", spec());
+    failFive("broken", Outcome.FAILURE);
+    assertEquals(
+        new WorkerView.Kind("work", 0, 5, 5, WorkerView.Health.RESTING, "disk full"),
+        workers().workers().get(0).kinds().get(0));
+    drain("busy", true);
+    assertEquals("t", start("broken", "t", spec()).id());
+    assertFalse(workers().toString().contains("RESTING"));
+  }
+
+  @Test
+  void permanentFailuresRestNobody() {
+    start("busy", "long", spec());
+    failFive("strict", Outcome.PERMANENT_FAILURE);
+    assertEquals("t", start("strict", "t", spec()).id());
+  }
+
+  @Test
+  void aTaskThatHasNotStartedLeavesAHotPeerForAColdProgram() {
+    StandingBid hot =
+        new StandingBid(1, Set.of("work"), Set.of(), 8, 0, 0.1, Map.of(), Set.of(), Map.of(), 90);
+    WorkerReport report =
+        new WorkerReport(B, Optional.of(hot), 0, 0, List.of(), List.of(), List.of());
+    BinaryWriter out = new BinaryWriter(64);
+    TaskCodec.write(report, out);
+    desk.receive(BinaryReader.readWhole(out.done(), TaskCodec::readReport));
+    desk.submit("t");
+    AwardedTask task = desk.award(B);
+    claim("cold", 9_000, 10);
+    desk.runs(B, task, false);
+    assertEquals(1, desk.orders.get(B.peer()).recalled().size());
+    desk.giveBack(B, task);
+    desk.pass(100);
+    assertEquals(List.of("cold WON", "b HOT"), fates("t"));
+  }
+
+  @Test
+  void aDrainOutlastsTheLeader() {
+    claim("old", 0);
+    drain(workers().workers().get(0).id().text(), true);
+    desk.restart();
+    desk.submit("t");
+    assertEquals(List.of(), claim("old", 9_000));
+    assertTrue(desk.view("t").why().orElseThrow().contains("is drained: old@"));
+    drain("old", false);
+    assertEquals("old", holderOf("t"));
+  }
+
+  @Test
+  void refusesTooManyDrains() {
+    IntStream.range(0, 1_000)
+        .forEach(it -> assertInstanceOf(Answer.Taken.class, drain("w" + it, true)));
+    assertInstanceOf(Answer.Refused.class, drain("more", true));
+  }
+
+  @Test
+  void showsTheDemandAndTheReasonsByCapability() {
+    start("cpu", "t1", spec());
+    desk.submit("t2");
+    desk.submit("t3", spec().needs("gpu").build(), "");
+    desk.submit("later", spec().notBefore(desk.now + 9_000).build(), "");
+    desk.pass(500);
+    assertEquals(
+        List.of(
+            new Demand(
+                "work",
+                List.of(),
+                1,
+                1,
+                false,
+                500,
+                1,
+                1,
+                "worker cpu, the only one that can run it, is busy"),
+            new Demand(
+                "work",
+                List.of("gpu"),
+                0,
+                1,
+                false,
+                500,
+                0,
+                0,
+                "no worker with a handler offers its capabilities; the best is cpu, which lacks gpu")),
+        workers().demands());
+    assertEquals(WaitCode.BUSY_WORKERS, desk.view("t2").waitCode());
+  }
+
+  @Test
+  void level3GetsNoCodeThatItsPeersCannotRead() {
+    desk.level = Build.LEVEL_3;
+    start("cpu", "t1", spec());
+    desk.submit("t2");
+    assertEquals(WaitCode.NO_HANDLER, desk.view("t2").waitCode());
+  }
+}
