@@ -33,6 +33,11 @@ public record Demand(
     return running + due;
   }
 
+  public Demand withDue(long tasks) {
+    return new Demand(
+        kind, capabilities, running, tasks, isAtLeast, oldestWaitMillis, workers, slots, why);
+  }
+
   /** Adds further tasks with the same {@link #key}. */
   public Demand plus(Demand other) {
     return new Demand(

@@ -39,6 +39,9 @@ public final class WorkerViews {
   /** The due tasks that one answer counts. The lines share this number. */
   private static final int MAX_COUNTED = 10_000;
 
+  /** The lanes of tenants that one answer reads. */
+  private static final int MAX_LANES = 1_000;
+
   private final LedgerState state;
   private final LedgerClock clock;
   private final Pauses pauses;
@@ -157,6 +160,15 @@ public final class WorkerViews {
             (line, due) ->
                 add.accept(
                     demand(line.requirement(), 0, due, due.size() == most || line.hasRounds())));
+    state
+        .lanes()
+        .backlogs(MAX_LANES)
+        .forEach(
+            (line, tasks) -> {
+              if (mayStart.test(line.requirement())) {
+                add.accept(demand(line.requirement(), 0, List.of(), false).withDue(tasks));
+              }
+            });
     return new ArrayList<>(all.values());
   }
 

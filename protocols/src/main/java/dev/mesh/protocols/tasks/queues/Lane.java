@@ -147,6 +147,13 @@ final class Lane {
     return slotOf(id) == 0 ? ++setbacks : 0;
   }
 
+  /** Counts the tasks without a slot for their line, unless a limit may hold them back. */
+  void addBacklog(Map<Line, Long> backlogs) {
+    if (permits == Integer.MAX_VALUE) {
+      backlogs.merge(line, waiting, Long::sum);
+    }
+  }
+
   // ---- slots
 
   /**

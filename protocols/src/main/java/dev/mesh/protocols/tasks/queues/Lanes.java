@@ -206,23 +206,30 @@ public final class Lanes {
     unsettled.store();
   }
 
-  // ---- for the invariants, which read the whole ledger
+  /** Returns for each line how many tasks without limits wait behind it, in the first lanes. */
+  public Map<Line, Long> backlogs(int maxLanes) {
+    Map<Line, Long> backlogs = new LinkedHashMap<>();
+    first(maxLanes).forEach(it -> it.addBacklog(backlogs));
+    return backlogs;
+  }
 
-  private Stream<Lane> all() {
+  private Stream<Lane> first(int count) {
     Key table = Table.LANES.key();
-    return rows.first(table, Integer.MAX_VALUE).stream()
+    return rows.first(table, count).stream()
         .map(it -> new Lane(rows, rounds, it.key().endingAfter(table, 0)));
   }
+
+  // ---- for the invariants, which read the whole ledger
 
   /** Returns the round of each task in a lane; 0 for one without a slot. */
   public Map<String, Long> roundsOfTasks() {
     Map<String, Long> found = new HashMap<>();
-    all().forEach(it -> found.putAll(it.roundsOfTasks()));
+    first(Integer.MAX_VALUE).forEach(it -> found.putAll(it.roundsOfTasks()));
     return found;
   }
 
   /** Visits the line and the tenant once for each slot that counts in {@link Rounds}. */
   public void forEachRound(BiConsumer<Line, Tenant> visitor) {
-    all().forEach(it -> it.forEachRound(visitor));
+    first(Integer.MAX_VALUE).forEach(it -> it.forEachRound(visitor));
   }
 }

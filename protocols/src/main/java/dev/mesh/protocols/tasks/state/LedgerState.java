@@ -397,6 +397,10 @@ public final class LedgerState {
     return drains;
   }
 
+  public Lanes lanes() {
+    return lanes;
+  }
+
   public KeptTasks kept() {
     return kept;
   }

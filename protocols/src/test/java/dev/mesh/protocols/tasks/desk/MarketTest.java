@@ -25,6 +25,7 @@ import dev.mesh.protocols.tasks.messages.WorkerCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.StandingBid;
+import dev.mesh.protocols.tasks.spec.Limit;
 import dev.mesh.protocols.tasks.spec.WorkerId;
 import java.util.List;
 import java.util.Map;
@@ -228,5 +229,18 @@ class MarketTest {
     start("cpu", "t1", spec());
     desk.submit("t2");
     assertEquals(WaitCode.NO_HANDLER, desk.view("t2").waitCode());
+  }
+
+  @Test
+  void theDemandHasAllTasksOfTenantsButNotThoseThatALimitHoldsBack() {
+    for (int i = 0; i < 200; i++) {
+      desk.submit("t" + i, spec().tenant("acme", 1).build(), "");
+      desk.submit("l" + i, "capped", new Limit("api", 3, 0));
+    }
+    assertEquals(
+        List.of(3L, 200L),
+        Answer.Workers.merge(List.of(workers())).demands().stream()
+            .map(Demand::neededSlots)
+            .toList());
   }
 }
