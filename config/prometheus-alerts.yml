@@ -21,7 +21,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Nobody handles the waiting tasks of kind {{ $labels.subject }}."
-          description: "Start a peer or a worker with a handler for the kind, or cancel the tasks on the live page."
+          description: "`mesh status` says why. Start a peer or a worker that can take them, or cancel the tasks on the live page."
       - alert: MeshKeyBlocked
         expr: max by (job, subject) (mesh_alert{type="blocked-key"})
         labels: { severity: warning }
@@ -35,6 +35,13 @@ groups:
         annotations:
           summary: "The states of keys and the tasks that block keys take much of the space for tasks."
           description: "`mesh status` has the sizes, and `mesh serial --largest` lists the keys. Delete states, or add space."
+      - alert: MeshWorkerFailing
+        expr: max by (job, subject) (mesh_alert{type="failing-worker"})
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The worker {{ $labels.subject }} rests, because it fails while others succeed."
+          description: "`mesh status` has the kind and the error. Fix the worker, or stop it."
       - alert: MeshBacklog
         expr: max by (job, subject) (mesh_alert{type="backlog"})
         for: 5m

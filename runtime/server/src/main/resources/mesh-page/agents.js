@@ -1,13 +1,13 @@
 // The AI agents of each swarm, with the tasks that they have claimed and the paths that they have reserved.
 
-import { ago, el, firstLines, table } from './dom.js';
+import { ago, badge, el, firstLines, table } from './dom.js';
 import { pageLinks, withQuery } from './paging.js';
 
 export function agents({ query, live }) {
   const filter = { after: query.get('after') };
   return [
     el('h1', 'Agents'),
-    el('p.quiet', 'AI agents that work through MCP. An agent is listed until its lease ends.'),
+    el('p.quiet', 'AI agents that work through MCP. An agent is listed until its lease ends. It is marked as gone if its “mesh mcp” has ended.'),
     live(withQuery('/v1/agents', filter), page => [
       page.swarms.length === 0 && el('p.card.quiet', 'There are no agents. “mesh mcp --agent NAME” connects one.'),
       page.swarms.map(swarm),
@@ -21,9 +21,10 @@ export function agents({ query, live }) {
 const swarm = ({ swarm: name, agents: members, reservations }) => el('section', { 'data-key': name },
   el('h2', `Swarm ${name}`),
   table(members, 'No agent has a lease.', {
-    Agent: it => it.name,
+    Agent: it => [it.name, it.status === 'gone' && [' ', badge('gone', 'bad')]],
     Claims: it => orNone(it.tasks.map(claim)),
     Reservations: it => orNone(reservations.filter(({ agent }) => agent === it.name).map(reservation)),
+    'Last seen': it => ago(it.lastSeen),
   }));
 
 const orNone = items => items.length > 0 ? firstLines(items) : el('span.quiet', 'none');

@@ -19,6 +19,7 @@ const TYPES = {
   'unhandled': { tone: 'bad', topic: 'kinds that nobody handles', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
   'blocked-key': { tone: 'bad', topic: 'blocked keys', label: 'Show the key', href: key => `#/keys/${encodeURIComponent(key)}` },
   'key-space': { tone: 'warn', topic: 'the space of keys', label: 'Show the keys', href: () => '#/keys?largestFirst=true' },
+  'failing-worker': { tone: 'warn', topic: 'failing workers', label: 'Show the workers', href: () => '#/workers' },
   'backlog': { tone: 'warn', topic: 'backlogs', label: 'Show the waiting tasks', href: kind => tasksOf('queued', kind) },
   'late-schedule': { tone: 'warn', topic: 'late schedules', label: 'Show the schedule', href: name => `#/schedules/${encodeURIComponent(name)}` },
   'failures': { tone: 'bad', topic: 'new failures', label: 'Show the failed tasks', href: kind => tasksOf('failed', kind) },

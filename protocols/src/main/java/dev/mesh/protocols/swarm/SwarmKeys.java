@@ -22,6 +22,11 @@ public final class SwarmKeys {
     return "mailbox/" + agent;
   }
 
+  /** Returns the key that says when the agent with this session was last seen. */
+  public static String sighting(String session) {
+    return "seen/" + session;
+  }
+
   /** Returns the key of an agent's {@link AssignedTasks}. */
   public static String assignedTasks(String agent) {
     return "assigned/" + agent;

@@ -12,9 +12,11 @@ import dev.mesh.cli.client.InputLine;
 import dev.mesh.client.ClientException;
 import dev.mesh.client.MeshClient;
 import dev.mesh.client.Urls;
+import dev.mesh.mcp.AgentHeartbeat;
 import dev.mesh.mcp.MirroredHeaders;
 import dev.mesh.mcp.OpenRequests;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
@@ -22,13 +24,14 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
  * {@code mesh mcp}: forwards MCP messages from standard input to a peer's {@code /mcp}, and prints
- * the answers.
+ * the answers. Its {@link AgentHeartbeat}s let the mesh notice when it ends.
  */
 @Command(
     name = "mcp",
@@ -84,9 +87,38 @@ final class McpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     MeshClient client = mesh.client(RETRY_TIMEOUT, ANSWER_TIMEOUT);
-    Console console = mesh.console();
     String member = member();
-    String query = all ? member + ALL_TOOLS : member;
+    // A client of its own leaves a hanging peer before the mesh misses the heartbeats.
+    MeshClient impatient = mesh.client(AgentHeartbeat.INTERVAL, AgentHeartbeat.INTERVAL);
+    Thread heartbeats = new Thread(() -> sendHeartbeats(impatient, member), "mesh-mcp-heartbeats");
+    heartbeats.setDaemon(true);
+    heartbeats.start();
+    try {
+      serve(client, all ? member + ALL_TOOLS : member);
+    } finally {
+      heartbeats.interrupt();
+    }
+    if (hasRandomName()) { // a random name is never used again, so leave the swarm
+      forward(client, member + ALL_TOOLS, LEAVE);
+    }
+    return ExitCode.DONE;
+  }
+
+  private static void sendHeartbeats(MeshClient client, String member) {
+    try {
+      while (!Thread.currentThread().isInterrupted()) {
+        long nextNanos = System.nanoTime() + AgentHeartbeat.INTERVAL.toNanos();
+        forward(client, member, AgentHeartbeat.MESSAGE);
+        TimeUnit.NANOSECONDS.sleep(nextNanos - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Forwards messages until standard input ends. */
+  private void serve(MeshClient client, String query) throws InterruptedException {
+    Console console = mesh.console();
     Semaphore places = new Semaphore(MAX_REQUESTS);
     Map<JsonNode, Thread> open = new ConcurrentHashMap<>();
     for (Iterator<InputLine> lines = InputLine.allOf(System.in).iterator(); lines.hasNext(); ) {
@@ -120,10 +152,6 @@ final class McpCommand implements Callable<Integer> {
       sender.start();
     }
     places.acquire(MAX_REQUESTS); // waits until all requests are answered
-    if (hasRandomName()) { // a random name is never used again, so leave the swarm
-      forward(client, member + ALL_TOOLS, LEAVE);
-    }
-    return ExitCode.DONE;
   }
 
   private boolean hasRandomName() {
@@ -150,7 +178,9 @@ final class McpCommand implements Callable<Integer> {
     }
     JsonNode request = parse(message);
     try {
-      return Optional.of(client.callMcp(query, MirroredHeaders.of(request), message))
+      Map<String, String> headers = new HashMap<>(MirroredHeaders.of(request));
+      headers.put(AgentHeartbeat.HEADER, "true");
+      return Optional.of(client.callMcp(query, headers, message))
           .filter(answer -> !answer.isEmpty());
     } catch (ClientException | IllegalArgumentException e) {
       return Optional.ofNullable(request.get("id"))

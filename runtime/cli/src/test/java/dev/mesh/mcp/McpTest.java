@@ -57,6 +57,9 @@ class McpTest extends McpFixture {
   @Nested
   class DataTools extends DataToolCases {}
 
+  @Nested
+  class Agents extends AgentCases {}
+
   @Test
   void theSdksClientForOlderRevisionsGetsAResult() {
     try (McpSyncClient sdk =

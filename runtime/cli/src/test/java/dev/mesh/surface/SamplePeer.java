@@ -17,6 +17,7 @@ import dev.mesh.http.HttpServer;
 import dev.mesh.http.HttpSettings;
 import dev.mesh.lock.Locks;
 import dev.mesh.metrics.History;
+import dev.mesh.metrics.Measurement;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.operator.Operator;
@@ -26,6 +27,7 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.pbft.message.ReplicaSet;
+import dev.mesh.protocols.tasks.activity.Demand;
 import dev.mesh.served.ServedPeer;
 import dev.mesh.task.RunningHandler;
 import dev.mesh.task.TaskClaims;
@@ -100,10 +102,15 @@ final class SamplePeer implements AutoCloseable {
     return events.latestId() - kindsOfEvents.length - 1;
   }
 
+  private Measurement measurement() {
+    Demand demand = new Demand("k", List.of("gpu"), 1, 1, false, 1, 1, 1, "");
+    return new Measurement(metrics, Optional.of(List.of(demand)));
+  }
+
   private Report report(Path folder) {
     try (Store store = Store.open(folder, StoreFixtures.settings())) {
       History history = new History(store);
-      history.add(TIME, metrics);
+      history.add(TIME, measurement());
       return history.report("a", TIME, Duration.ofHours(1));
     }
   }
@@ -188,8 +195,8 @@ final class SamplePeer implements AutoCloseable {
     }
 
     @Override
-    public Map<Metric, Double> metrics() {
-      return metrics;
+    public CompletionStage<Measurement> measure() {
+      return CompletableFuture.completedStage(measurement());
     }
 
     @Override

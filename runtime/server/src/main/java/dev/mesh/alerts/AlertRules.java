@@ -7,6 +7,8 @@ import dev.mesh.protocols.Plural;
 import dev.mesh.protocols.ShellWords;
 import dev.mesh.protocols.directory.Diagnosis.Finding;
 import dev.mesh.protocols.directory.MeshSeal;
+import dev.mesh.protocols.tasks.activity.Demand;
+import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.protocols.tasks.workflows.ChildProxies;
 import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
@@ -69,16 +71,67 @@ public final class AlertRules {
         .toList();
   }
 
-  /** Finds the {@link #suspects} that nobody handles, that stand still, or whose backlog grows. */
-  public static Alerts ofKinds(List<WaitingKind> kinds) {
-    return Alerts.first(
-            kinds.stream().map(AlertRules::unhandled).flatMap(Optional::stream).toList())
-        .plus(
-            Alerts.first(
-                kinds.stream()
-                    .filter(it -> unhandled(it).isEmpty())
-                    .flatMap(it -> standstill(it).or(() -> growth(it)).stream())
-                    .toList()));
+  /**
+   * Finds the {@link #suspects} that nobody handles, that stand still, or whose backlog grows.
+   *
+   * @param demands the demands of all kinds; empty below level 4
+   */
+  public static Alerts ofKinds(List<WaitingKind> kinds, List<Demand> demands) {
+    Map<String, List<Demand>> byKind =
+        demands.stream()
+            .filter(it -> it.oldestWaitMillis() >= GRACE.toMillis())
+            .sorted(Comparator.comparingLong(it -> -it.oldestWaitMillis()))
+            .collect(Collectors.groupingBy(Demand::kind));
+    List<Alert> unhandled = new ArrayList<>();
+    List<Alert> backlogs = new ArrayList<>();
+    for (WaitingKind kind : kinds) {
+      List<Demand> own =
+          kind.isPaused() ? List.of() : byKind.getOrDefault(kind.counts().name(), List.of());
+      Optional<Alert> nobody = unhandled(kind).or(() -> unserved(own));
+      nobody.ifPresent(unhandled::add);
+      // Beside tasks without a worker, a backlog is a second cause only if other tasks wait, too.
+      Optional<Demand> served = own.stream().filter(it -> !isUnserved(it)).findFirst();
+      if (nobody.isEmpty() || (kind.hasWorkers() && served.isPresent())) {
+        standstill(kind)
+            .or(() -> growth(kind))
+            .map(it -> withReason(it, served))
+            .ifPresent(backlogs::add);
+      }
+    }
+    return Alerts.first(unhandled).plus(Alerts.first(backlogs));
+  }
+
+  private static boolean isUnserved(Demand demand) {
+    return demand.workers() == 0 && demand.running() == 0;
+  }
+
+  private static Alert withReason(Alert alert, Optional<Demand> demand) {
+    String what =
+        alert.what() + demand.map(it -> "; the next task waits because " + it.why()).orElse("");
+    return new Alert(alert.type(), alert.subject(), what, alert.remedy());
+  }
+
+  /** Finds the tasks that none of their kind's workers can take. The oldest demand comes first. */
+  private static Optional<Alert> unserved(List<Demand> ofKind) {
+    List<Demand> all = ofKind.stream().filter(AlertRules::isUnserved).toList();
+    if (all.isEmpty()) {
+      return Optional.empty();
+    }
+    Demand oldest = all.get(0);
+    String what =
+        "no worker can take %s%s of kind '%s'; the oldest %swaits because %s"
+            .formatted(
+                all.stream().anyMatch(Demand::isAtLeast) ? "at least " : "",
+                Plural.of(all.stream().mapToLong(Demand::due).sum(), "task"),
+                oldest.kind(),
+                oldest.capabilities().isEmpty()
+                    ? ""
+                    : "asks for %s, and ".formatted(oldest.capabilities()),
+                oldest.why());
+    String remedy =
+        "start a worker that can take the tasks, end a drain, or cancel the tasks; 'mesh workers' lists the workers, and %s the tasks"
+            .formatted(list(oldest.kind(), "queued"));
+    return Optional.of(new Alert(Alert.UNHANDLED, oldest.kind(), what, remedy));
   }
 
   private static Optional<Alert> unhandled(WaitingKind kind) {
@@ -99,7 +152,7 @@ public final class AlertRules {
                 .formatted(start, list(name, "queued"))));
   }
 
-  /** Finds a kind whose workers take nothing, for example because they lack a capability. */
+  /** Finds a kind whose workers take nothing. */
   private static Optional<Alert> standstill(WaitingKind kind) {
     if (kind.isPaused()
         || kind.counts().oldestWait().toMinutes() < STANDSTILL_MINUTES
@@ -142,6 +195,34 @@ public final class AlertRules {
 
   private static String list(String kind, String status) {
     return "'mesh tasks %s --status %s'".formatted(ShellWords.option("--kind", kind), status);
+  }
+
+  /** Names each worker that rests and fails its probes, unless an operator has drained it. */
+  public static Alerts ofWorkers(List<WorkerView> workers) {
+    return Alerts.first(
+        workers.stream()
+            .filter(it -> !it.isDrained())
+            .flatMap(it -> failing(it).stream())
+            .toList());
+  }
+
+  private static Optional<Alert> failing(WorkerView worker) {
+    List<WorkerView.Kind> kinds =
+        worker.kinds().stream().filter(it -> it.health() == WorkerView.Health.FAILING).toList();
+    if (kinds.isEmpty()) {
+      return Optional.empty();
+    }
+    String what =
+        "%s %s rests, because it fails at kind '%s'%s while others succeed: %s"
+            .formatted(
+                worker.id().isOutside() ? "worker" : "peer",
+                worker.id().text(),
+                kinds.get(0).kind(),
+                kinds.size() == 1 ? "" : " and " + Plural.of(kinds.size() - 1, "other kind"),
+                oneLine(kinds.get(0).lastError()));
+    String remedy =
+        "fix the cause there, and it gets its tasks back by itself; or stop or drain it; 'mesh workers' shows its failures";
+    return Optional.of(new Alert(Alert.FAILING_WORKER, worker.id().text(), what, remedy));
   }
 
   /** Words the blocked keys. */

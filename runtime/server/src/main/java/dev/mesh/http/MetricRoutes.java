@@ -62,7 +62,8 @@ final class MetricRoutes implements AutoCloseable {
   List<Route> routes() {
     return List.of(
         Route.get(
-            "/v1/metrics", Route.atOnce(call -> JsonResponses.ok(Metric.json(mesh.metrics())))),
+            "/v1/metrics",
+            call -> mesh.measure().thenApply(it -> JsonResponses.ok(Metric.json(it.values())))),
         reportAs("/v1/history", Report::history),
         reportAs("/v1/report", report -> report.json(true)),
         Route.get("/metrics", call -> scrape()));
@@ -89,15 +90,18 @@ final class MetricRoutes implements AutoCloseable {
   private CompletionStage<Response> scrape() {
     CompletionStage<Optional<TaskCounts>> counts = mesh.countsIfQuick();
     CompletionStage<Alerts> alerts = mesh.alerts();
-    return mesh.keySpaceIfQuick()
+    CompletionStage<Optional<KeySpace>> space = mesh.keySpaceIfQuick();
+    return CompletableFuture.completedStage(mesh)
+        .thenComposeAsync(ServedPeer::measure, threads)
         .thenCompose(
-            keys ->
-                counts.thenCombineAsync(alerts, (it, raised) -> scrape(it, keys, raised), threads));
-  }
-
-  private Response scrape(Optional<TaskCounts> counts, Optional<KeySpace> keys, Alerts alerts) {
-    return Response.of(
-        200, TEXT, Bytes.utf8(prometheus().scrape(mesh.metrics(), counts, keys, alerts)));
+            measured ->
+                space.thenCompose(
+                    keys ->
+                        counts.thenCombineAsync(
+                            alerts,
+                            (it, raised) -> prometheus().scrape(measured, it, keys, raised),
+                            threads)))
+        .thenApply(text -> Response.of(200, TEXT, Bytes.utf8(text)));
   }
 
   private synchronized Prometheus prometheus() {

@@ -27,11 +27,13 @@ import reactor.core.publisher.Mono;
  * message's MCP revision.
  */
 final class Endpoint {
+  private final Tools tools;
   private final ModernServer modern;
   private final LegacyServer legacy;
   private final OpenRequests open = new OpenRequests();
 
   Endpoint(ServedPeer mesh, Tools tools, boolean allTools) {
+    this.tools = tools;
     this.modern = new ModernServer(tools, allTools, new TasksExtension(mesh, tools));
     this.legacy = new LegacyServer(tools, allTools);
   }
@@ -41,6 +43,9 @@ final class Endpoint {
       JsonNode message = Sdk.JSON.readValue(body, JsonNode.class);
       if (Sdk.messageOf(message, body) instanceof JSONRPCRequest request) {
         return Sdk.toStage(answer(open.add(agent, message, http.ended()), http, request, message));
+      }
+      if (message.path("method").asText().equals(AgentHeartbeat.METHOD)) {
+        return tools.noteHeartbeat(agent).thenApply(noted -> Response.empty(202));
       }
       open.receive(agent, message);
       return CompletableFuture.completedStage(Response.empty(202));

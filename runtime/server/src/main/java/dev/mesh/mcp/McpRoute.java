@@ -58,7 +58,12 @@ public final class McpRoute {
 
   private CompletionStage<Response> answer(Call call) {
     Agent agent =
-        Agent.of(call.caller(), call.audit(), call.parameters(), call.exchange().abandoned());
+        Agent.of(
+            call.caller(),
+            call.audit(),
+            call.parameters(),
+            !call.exchange().headers(AgentHeartbeat.HEADER).isEmpty(),
+            call.exchange().abandoned());
     byte[] body = call.jsonBody();
     call.reserveTrees(body, TREES);
     String message =

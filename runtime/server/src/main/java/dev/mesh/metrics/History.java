@@ -49,13 +49,19 @@ public final class History {
     this.store = store;
   }
 
-  public void add(Instant now, Map<Metric, Double> values) {
+  public void add(Instant now, Measurement measured) {
     Map<Metric, Sample.Readings> readings = new EnumMap<>(Metric.class);
-    values.forEach(
-        (metric, value) ->
-            readings.put(
-                metric, Sample.Readings.of(metric.isCounter() ? growth(metric, value) : value)));
-    Sample sample = new Sample(now.toEpochMilli(), now.toEpochMilli(), readings);
+    measured
+        .values()
+        .forEach(
+            (metric, value) ->
+                readings.put(
+                    metric,
+                    Sample.Readings.of(metric.isCounter() ? growth(metric, value) : value)));
+    List<KindPeak> peaks =
+        KindPeak.highest(
+            measured.demands().orElse(List.of()).stream().map(it -> KindPeak.of(it, now)));
+    Sample sample = new Sample(now.toEpochMilli(), now.toEpochMilli(), readings, peaks);
     if (pending.filter(it -> MINUTES.stepOf(it) != MINUTES.stepOf(sample)).isPresent()) {
       flush();
     }

@@ -71,6 +71,21 @@ public enum Metric {
       "load.utilisationPercent",
       "mesh_slots_used_ratio",
       "Share of the slots for tasks that are in use, over all peers."),
+  OUTSIDE_WORKERS(
+      "load.outsideWorkers",
+      "mesh_outside_workers",
+      "Outside workers and agents that hold tasks or wait for some."),
+  OUTSIDE_SLOTS(
+      "load.outsideSlots",
+      "mesh_outside_slots",
+      "Tasks that all outside workers together can run at once."),
+  OUTSIDE_RUNNING(
+      "load.outsideRunning", "mesh_outside_tasks_running", "Tasks that outside workers hold."),
+  OUTSIDE_UTILISATION(
+      "load.outsideUtilisationPercent",
+      "mesh_outside_slots_used_ratio",
+      "Share of the outside workers' slots that are in use."),
+  DUE("load.due", "mesh_tasks_due", "Tasks that lack only a worker."),
   LOAD_VARIANCE(
       "load.variance",
       "mesh_load_variance",

@@ -71,15 +71,12 @@ public final class Prometheus implements AutoCloseable {
    * latest}.
    */
   public synchronized String scrape(
-      Map<Metric, Double> latest,
-      Optional<TaskCounts> counts,
-      Optional<KeySpace> keys,
-      Alerts raised) {
-    tasks.update(counts, keys);
+      Measurement latest, Optional<TaskCounts> counts, Optional<KeySpace> keys, Alerts raised) {
+    tasks.update(counts, keys, latest.demands());
     alerts.update(raised);
-    values = latest;
+    values = latest.values();
     for (Metric metric : Metric.values()) {
-      if (latest.containsKey(metric)) {
+      if (values.containsKey(metric)) {
         meters.computeIfAbsent(metric, this::register);
       } else if (meters.containsKey(metric)) {
         registry.remove(meters.remove(metric));

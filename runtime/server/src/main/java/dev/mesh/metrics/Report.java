@@ -3,8 +3,10 @@ package dev.mesh.metrics;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mesh.protocols.Plural;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A peer's measurements over a period, with the peak load and the number of peers that this load
- * needs.
+ * needs, and with the slots that the busiest kinds needed.
  */
 public final class Report {
   /** The share of the task slots that should stay free at peak load. */
@@ -53,12 +55,7 @@ public final class Report {
    */
   public ObjectNode json(boolean isDetailed) {
     ObjectNode json =
-        JsonNodeFactory.instance
-            .objectNode()
-            .put("peer", peer)
-            .put(
-                "summary",
-                peak.map(Report::summary).orElse("this peer has measured no load in that time"));
+        JsonNodeFactory.instance.objectNode().put("peer", peer).put("summary", summary());
     whole.ifPresent(it -> putTimes(json, it));
     peak.ifPresent(
         it ->
@@ -67,6 +64,7 @@ public final class Report {
                 .put("slots", (int) max(it, Metric.SLOTS))
                 .put("peersNeeded", peersNeeded(it))
                 .put("saturated", isSaturated(it)));
+    kinds().forEach(it -> it.put(json.withArrayProperty("kinds").addObject()));
     if (isDetailed) {
       ObjectNode metrics = json.putObject("metrics");
       whole.ifPresent(
@@ -135,6 +133,31 @@ public final class Report {
 
   private static boolean isSaturated(Sample peak) {
     return max(peak, Metric.RESOURCE_UTILISATION) >= PERCENT;
+  }
+
+  private List<KindPeak> kinds() {
+    return whole.map(Sample::peaks).orElse(List.of());
+  }
+
+  /** Begins with the highest demand that lacked slots, because idle peers say nothing of that. */
+  private String summary() {
+    List<String> parts = new ArrayList<>();
+    kinds().stream()
+        .filter(KindPeak::isSaturated)
+        .findFirst()
+        .ifPresent(it -> parts.add(it.summary()));
+    whole
+        .flatMap(it -> it.find(Metric.OUTSIDE_RUNNING))
+        .filter(it -> it.max() > 0)
+        .ifPresent(
+            it ->
+                parts.add(
+                    "outside workers ran up to %s at once"
+                        .formatted(Plural.of((long) it.max(), "task"))));
+    peak.ifPresent(it -> parts.add((parts.isEmpty() ? "" : "among the peers, ") + summary(it)));
+    return parts.isEmpty()
+        ? "this peer has measured no load in that time"
+        : String.join("; ", parts);
   }
 
   private static String summary(Sample peak) {

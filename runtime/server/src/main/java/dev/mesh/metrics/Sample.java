@@ -3,11 +3,14 @@ package dev.mesh.metrics;
 import dev.mesh.protocols.BinaryReader;
 import dev.mesh.protocols.BinaryWriter;
 import dev.mesh.protocols.Bytes;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A summary of the metric readings taken during one period. The reading of a counter is its growth
@@ -16,7 +19,8 @@ import java.util.TreeMap;
  * @param firstMillis the time of the first reading, on the wall clock
  * @param lastMillis the time of the last reading
  */
-record Sample(long firstMillis, long lastMillis, Map<Metric, Readings> metrics) {
+record Sample(
+    long firstMillis, long lastMillis, Map<Metric, Readings> metrics, List<KindPeak> peaks) {
   /** The readings of one metric. */
   record Readings(long count, double sum, double min, double max) {
     static Readings of(double value) {
@@ -41,7 +45,10 @@ record Sample(long firstMillis, long lastMillis, Map<Metric, Readings> metrics) 
     Map<Metric, Readings> both = new TreeMap<>(metrics);
     other.metrics.forEach((metric, readings) -> both.merge(metric, readings, Readings::plus));
     return new Sample(
-        Math.min(firstMillis, other.firstMillis), Math.max(lastMillis, other.lastMillis), both);
+        Math.min(firstMillis, other.firstMillis),
+        Math.max(lastMillis, other.lastMillis),
+        both,
+        KindPeak.highest(Stream.concat(peaks.stream(), other.peaks.stream())));
   }
 
   byte[] toBytes() {
@@ -53,6 +60,7 @@ record Sample(long firstMillis, long lastMillis, Map<Metric, Readings> metrics) 
                 .i64(Double.doubleToLongBits(it.sum()))
                 .i64(Double.doubleToLongBits(it.min()))
                 .i64(Double.doubleToLongBits(it.max())));
+    peaks.forEach(it -> it.write(out)); // last, where releases up to 0.5 do not look
     return out.done().toArray();
   }
 
@@ -69,7 +77,11 @@ record Sample(long firstMillis, long lastMillis, Map<Metric, Readings> metrics) 
     for (Metric metric : Metric.values()) {
       known.computeIfAbsent(metric, it -> byPath.get(it.path()));
     }
-    return new Sample(firstMillis, lastMillis, known);
+    List<KindPeak> peaks = new ArrayList<>();
+    while (in.hasMore()) {
+      peaks.add(KindPeak.read(in));
+    }
+    return new Sample(firstMillis, lastMillis, known, peaks);
   }
 
   private static double number(BinaryReader in) {

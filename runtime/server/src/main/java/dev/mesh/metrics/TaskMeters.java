@@ -1,5 +1,6 @@
 package dev.mesh.metrics;
 
+import dev.mesh.protocols.tasks.activity.Demand;
 import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.TaskCounts.Kind;
@@ -9,14 +10,17 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Exports the {@link TaskCounts} and the {@link KeySpace} of the mesh. The {@value #MAX_KINDS}
- * busiest kinds have series of their own, and the others are added up. Not thread-safe.
+ * Exports the {@link TaskCounts}, the {@link Demand}s and the {@link KeySpace} of the mesh. The
+ * {@value #MAX_KINDS} busiest kinds have series of their own, and the others are added up. Not
+ * thread-safe.
  */
 final class TaskMeters {
   static final int MAX_KINDS = 100;
@@ -38,6 +42,15 @@ final class TaskMeters {
     FAILURES(
         "mesh_kind_attempts_failed_total",
         "Attempts that have failed at peers, or at workers outside the mesh."),
+    SLOTS_NEEDED(
+        "mesh_kind_slots_needed",
+        "Slots with which no task of the kind would wait for a worker. Scale workers by this."),
+    DEMAND_TASKS(
+        "mesh_demand_tasks",
+        "Tasks of a kind and a set of capabilities that run, or lack only a worker."),
+    DEMAND_SLOTS(
+        "mesh_demand_slots",
+        "Slots of the workers that can run such tasks, and neither rest nor drain."),
     KEY_STATES("mesh_key_states", "Keys that have a state."),
     KEY_BYTES(
         "mesh_key_bytes", "Size of the states of keys, and of the failed tasks that block keys."),
@@ -68,9 +81,10 @@ final class TaskMeters {
   }
 
   /** Sets the values for the next scrape. Without counts, the scrape has none of these series. */
-  void update(Optional<TaskCounts> counts, Optional<KeySpace> keys) {
+  void update(
+      Optional<TaskCounts> counts, Optional<KeySpace> keys, Optional<List<Demand>> demands) {
     values.clear();
-    counts.ifPresent(this::add);
+    counts.ifPresent(it -> add(it, demands));
     keys.ifPresent(this::addKeys);
     meters.forEach(
         (series, meter) -> {
@@ -82,10 +96,11 @@ final class TaskMeters {
     values.keySet().forEach(series -> meters.computeIfAbsent(series, this::register));
   }
 
-  private void add(TaskCounts counts) {
+  private void add(TaskCounts counts, Optional<List<Demand>> demands) {
     Backlog backlog = Backlog.of(counts, MAX_KINDS);
     backlog.busiest().forEach(this::addGauges);
     backlog.busiest().forEach(this::addCounters);
+    demands.ifPresent(it -> addDemands(backlog, it));
     if (!backlog.others().isEmpty()) {
       // No counters: they would jump whenever a kind enters or leaves the sum.
       addGauges(Backlog.sum(backlog.others()));
@@ -93,6 +108,29 @@ final class TaskMeters {
     put(Family.RETENTION, Tags.of("of", "ended"), seconds(counts.retention().ended().actual()));
     put(Family.RETENTION, Tags.of("of", "failed"), seconds(counts.retention().failed().actual()));
     put(Family.RETENTION, Tags.of("of", "ids"), seconds(counts.retention().ids().actual()));
+  }
+
+  /** An idle kind needs 0 slots, so that an autoscaler can tell it from a missing answer. */
+  private void addDemands(Backlog backlog, List<Demand> demands) {
+    Map<String, Long> needed = new HashMap<>();
+    backlog.busiest().forEach(it -> needed.put(it.name(), 0L));
+    for (Demand it : demands) {
+      needed.merge(
+          needed.containsKey(it.kind()) ? it.kind() : Backlog.OTHER, it.neededSlots(), Long::sum);
+    }
+    needed.forEach((kind, slots) -> put(Family.SLOTS_NEEDED, Tags.of("kind", kind), slots));
+    demands.stream()
+        .sorted(Comparator.comparingLong(it -> -it.neededSlots()))
+        .limit(MAX_KINDS)
+        .forEach(this::addDemand);
+  }
+
+  private void addDemand(Demand demand) {
+    Tags tags =
+        Tags.of("kind", demand.kind(), "capabilities", String.join(",", demand.capabilities()));
+    put(Family.DEMAND_TASKS, tags.and("state", "running"), demand.running());
+    put(Family.DEMAND_TASKS, tags.and("state", "due"), demand.due());
+    put(Family.DEMAND_SLOTS, tags, demand.slots());
   }
 
   private void addKeys(KeySpace keys) {

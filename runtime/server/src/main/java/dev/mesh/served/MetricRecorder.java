@@ -5,6 +5,7 @@ import dev.mesh.failures.Failures;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.body.JsonResponses;
 import dev.mesh.metrics.History;
+import dev.mesh.metrics.Measurement;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.persistence.store.Store;
@@ -60,7 +61,7 @@ final class MetricRecorder {
 
   private void read() {
     try {
-      history.add(Instant.now(), mesh.metrics());
+      history.add(Instant.now(), mesh.measure().toCompletableFuture().join());
     } catch (RuntimeException e) {
       LOG.warn("A reading of the metrics is lost: {}", Failures.describe(e));
     }
@@ -105,7 +106,7 @@ final class MetricRecorder {
 
   private ObjectNode writeReport(Map<Metric, Double> last) {
     Instant now = Instant.now();
-    history.add(now, last);
+    history.add(now, Measurement.of(last));
     history.flush();
     ObjectNode report =
         history

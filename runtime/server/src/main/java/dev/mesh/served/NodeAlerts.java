@@ -10,6 +10,8 @@ import dev.mesh.client.operator.PeerInfo;
 import dev.mesh.peer.Peer;
 import dev.mesh.persistence.Stages;
 import dev.mesh.protocols.tasks.activity.KindActivity;
+import dev.mesh.protocols.tasks.activity.WorkerView;
+import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
 import dev.mesh.task.calls.ActivityReads;
@@ -19,6 +21,7 @@ import dev.mesh.task.schedule.service.ScheduleClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -46,14 +49,19 @@ final class NodeAlerts {
           Alert.UNHANDLED,
           Alert.BLOCKED_KEY,
           Alert.KEY_SPACE,
+          Alert.FAILING_WORKER,
           Alert.BACKLOG,
           Alert.LATE_SCHEDULE,
           Alert.FAILURES);
+
+  private static final Answer.Workers NO_WORKERS = Answer.Workers.merge(List.of());
 
   private record KindFacts(Map<String, KindActivity> activity, List<String> paused) {}
 
   private final ServedPeer mesh;
   private final CachedRead<KindFacts> kinds = new CachedRead<>(MAX_AGE, System::nanoTime);
+  private final CachedRead<Optional<Answer.Workers>> workers =
+      new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<Reply.Late> schedules = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<FailureSample> failures = new CachedRead<>(MAX_AGE, System::nanoTime);
 
@@ -96,7 +104,15 @@ final class NodeAlerts {
         mesh.keySpace(tasks).thenApply(it -> it.map(AlertRules::ofKeySpace).orElse(Alerts.NONE));
     CompletionStage<Alerts> failed =
         sample(tasks, counts).thenApply(it -> AlertRules.ofFailures(it, mesh.now()));
-    return ifQuick(ofKinds(tasks, counts), Alert.UNHANDLED, Alert.BACKLOG)
+    List<TaskCounts.Kind> suspects = AlertRules.suspects(counts).stream().limit(MAX_KINDS).toList();
+    CompletionStage<Answer.Workers> known =
+        workers
+            .get(namesOf(suspects), () -> ServedPeer.readWorkers(tasks))
+            .thenApply(it -> it.orElse(NO_WORKERS));
+
+    CompletionStage<Alerts> failing = known.thenApply(this::ofWorkers);
+    return ifQuick(ofKinds(tasks, suspects, known), Alert.UNHANDLED, Alert.BACKLOG)
+        .thenCombine(ifQuick(failing, Alert.FAILING_WORKER), Alerts::plus)
         .thenCombine(ifQuick(ofKeys(counts), Alert.BLOCKED_KEY), Alerts::plus)
         .thenCombine(ifQuick(space, Alert.KEY_SPACE), Alerts::plus)
         .thenCombine(ifQuick(late, Alert.LATE_SCHEDULE), Alerts::plus)
@@ -118,17 +134,33 @@ final class NodeAlerts {
         .completeOnTimeout(Alerts.unknown(types), TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private CompletionStage<Alerts> ofKinds(Tasks tasks, TaskCounts counts) {
-    List<TaskCounts.Kind> suspects = AlertRules.suspects(counts).stream().limit(MAX_KINDS).toList();
+  private Alerts ofWorkers(Answer.Workers known) {
+    Set<String> peers = PeerInfo.presentAmong(mesh.peers());
+    return AlertRules.ofWorkers(
+        known.workers().stream()
+            .filter(it -> it.id().isOutside() || peers.contains(it.id().name()))
+            .toList());
+  }
+
+  private static List<String> namesOf(List<TaskCounts.Kind> kinds) {
+    return kinds.stream().map(TaskCounts.Kind::name).sorted().toList();
+  }
+
+  private CompletionStage<Alerts> ofKinds(
+      Tasks tasks, List<TaskCounts.Kind> suspects, CompletionStage<Answer.Workers> known) {
     if (suspects.isEmpty()) {
       return CompletableFuture.completedStage(Alerts.NONE);
     }
-    List<String> names = suspects.stream().map(TaskCounts.Kind::name).sorted().toList();
+    List<String> names = namesOf(suspects);
     Set<String> peers = PeerInfo.presentAmong(mesh.peers());
     return kinds
         .get(names, () -> readKinds(tasks, names))
-        .thenApply(facts -> suspects.stream().map(it -> waiting(it, facts, peers)).toList())
-        .thenApply(AlertRules::ofKinds);
+        .thenCombine(
+            known,
+            (facts, all) ->
+                AlertRules.ofKinds(
+                    suspects.stream().map(it -> waiting(it, facts, peers, all)).toList(),
+                    all.demands()));
   }
 
   private static CompletionStage<KindFacts> readKinds(Tasks tasks, List<String> names) {
@@ -143,12 +175,20 @@ final class NodeAlerts {
   }
 
   /** An idle ledger keeps the bids of peers that have gone, so only {@code peers} count. */
-  private static WaitingKind waiting(TaskCounts.Kind kind, KindFacts facts, Set<String> peers) {
+  private static WaitingKind waiting(
+      TaskCounts.Kind kind, KindFacts facts, Set<String> peers, Answer.Workers known) {
+    boolean hasDrained =
+        known.workers().stream()
+            .filter(WorkerView::isDrained)
+            .flatMap(it -> it.kinds().stream())
+            .anyMatch(it -> it.kind().equals(kind.name()));
     KindActivity activity = facts.activity().get(kind.name());
     return new WaitingKind(
         kind,
         facts.paused().contains(kind.name()),
-        activity.workers().stream().anyMatch(it -> it.isOutside() || peers.contains(it.name())),
+        hasDrained
+            || activity.workers().stream()
+                .anyMatch(it -> it.isOutside() || peers.contains(it.name())),
         activity.openByMinute(),
         activity.hour().stream().map(it -> it.completed() + it.failed()).toList());
   }

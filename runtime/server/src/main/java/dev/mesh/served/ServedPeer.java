@@ -18,6 +18,7 @@ import dev.mesh.http.api.Problem;
 import dev.mesh.lock.Locks;
 import dev.mesh.memory.Consistency;
 import dev.mesh.memory.Memory;
+import dev.mesh.metrics.Measurement;
 import dev.mesh.metrics.Metric;
 import dev.mesh.metrics.Report;
 import dev.mesh.operator.Operator;
@@ -33,6 +34,7 @@ import dev.mesh.protocols.PeerId;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.directory.Diagnosis;
 import dev.mesh.protocols.directory.GroupStatus;
+import dev.mesh.protocols.tasks.messages.Answer;
 import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.Tasks;
@@ -63,6 +65,9 @@ public class ServedPeer {
   /** How long a diagnosis is cached. Each diagnosis queries every peer and replica. */
   private static final Duration MAX_AGE = Duration.ofMillis(250);
 
+  /** How long the workers are cached. For each read, the leaders count thousands of tasks. */
+  private static final Duration WORKERS_MAX_AGE = Duration.ofSeconds(2);
+
   private final Store store;
   private final MeshEvents events;
   private final Hooks hooks;
@@ -73,6 +78,8 @@ public class ServedPeer {
   private final CachedRead<Diagnosis> diagnoses = new CachedRead<>(MAX_AGE, System::nanoTime);
   private final CachedRead<Optional<KeySpace>> keySpaces =
       new CachedRead<>(MAX_AGE, System::nanoTime);
+  private final CachedRead<Optional<Answer.Workers>> recentWorkers =
+      new CachedRead<>(WORKERS_MAX_AGE, System::nanoTime);
   private final CachedRead<Optional<TaskCounts>> counts =
       new CachedRead<>(MAX_AGE, System::nanoTime);
 
@@ -199,6 +206,27 @@ public class ServedPeer {
   /** Returns the metrics that this peer has measured. Unknown values are absent. */
   public Map<Metric, Double> metrics() {
     return NodeMetrics.of(mesh(), readOnlyPeriods, store);
+  }
+
+  /** Returns the {@link #metrics}, with the load that the ledgers know if they answer quickly. */
+  public CompletionStage<Measurement> measure() {
+    Measurement own = Measurement.of(metrics());
+    return workersIfQuick().thenApply(known -> known.map(own::with).orElse(own));
+  }
+
+  /** Returns the recent workers and demands; empty below level 4, or without a quick answer. */
+  public CompletionStage<Optional<Answer.Workers>> workersIfQuick() {
+    return Operator.ifQuick(
+            tasksIfStarted()
+                .filter(any -> isReady())
+                .map(tasks -> recentWorkers.get(tasks, () -> readWorkers(tasks))))
+        .thenApply(it -> it.flatMap(known -> known));
+  }
+
+  static CompletionStage<Optional<Answer.Workers>> readWorkers(Tasks tasks) {
+    return tasks instanceof MeshTasks it && it.workers().isAvailable()
+        ? it.workers().list().thenApply(Optional::of)
+        : CompletableFuture.completedStage(Optional.empty());
   }
 
   /** Reports on this peer's metrics over the last {@code timeframe}. */

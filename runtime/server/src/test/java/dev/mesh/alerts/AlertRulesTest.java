@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mesh.client.operator.Alert;
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.FakeTasks;
+import dev.mesh.protocols.tasks.activity.Demand;
+import dev.mesh.protocols.tasks.activity.WorkerName;
+import dev.mesh.protocols.tasks.activity.WorkerView;
 import dev.mesh.task.KeySpace;
 import dev.mesh.task.TaskCounts;
 import dev.mesh.task.json.Answers;
@@ -19,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AlertRulesTest {
@@ -41,8 +45,8 @@ class AlertRulesTest {
     return IntStream.range(0, 60).mapToLong(open).boxed().toList();
   }
 
-  private static List<Alert> alerts(WaitingKind kind) {
-    return AlertRules.ofKinds(List.of(kind)).listed();
+  private static List<Alert> alerts(WaitingKind kind, Demand... demands) {
+    return AlertRules.ofKinds(List.of(kind), List.of(demands)).listed();
   }
 
   private static List<String> busy(int waitSeconds, IntToLongFunction open) {
@@ -86,6 +90,73 @@ class AlertRulesTest {
     assertEquals(List.of(), alerts(new WaitingKind(mail, false, true, LEVEL, MANY_ENDED)));
   }
 
+  private static Demand demand(String capability, int running, int workers, int waitSeconds) {
+    return new Demand(
+        "mail",
+        List.of(capability),
+        running,
+        3,
+        false,
+        waitSeconds * 1000L,
+        workers,
+        workers,
+        "of " + capability);
+  }
+
+  @Test
+  void findsTasksThatNoWorkerCanTakeWhileTheirKindRuns() {
+    var kind = new WaitingKind(kind("mail", 4, 60), false, true, LEVEL, MANY_ENDED);
+    assertEquals(
+        List.of(
+            "no worker can take 6 tasks of kind 'mail'; the oldest asks for [gpu], and waits because of gpu"),
+        alerts(kind, demand("arm", 0, 0, 10), demand("gpu", 0, 0, 60)).stream()
+            .map(Alert::what)
+            .toList());
+    assertEquals(
+        List.of(),
+        alerts(kind, demand("new", 0, 0, 9), demand("runs", 1, 0, 60), demand("busy", 0, 1, 60)));
+  }
+
+  @Test
+  void raisesOneAlertForEachCause() {
+    var grows = new WaitingKind(kind("mail", 4, 60), false, true, hour(it -> it), MANY_ENDED);
+    Demand unserved = demand("gpu", 0, 0, 60);
+    assertEquals(
+        List.of(Alert.UNHANDLED), alerts(grows, unserved).stream().map(Alert::type).toList());
+    List<Alert> both = alerts(grows, unserved, demand("load", 4, 1, 60));
+    assertEquals(List.of(Alert.UNHANDLED, Alert.BACKLOG), both.stream().map(Alert::type).toList());
+    assertTrue(both.get(1).what().endsWith("waits because of load"));
+  }
+
+  private static WorkerView worker(String instance, WorkerView.Health health, boolean isDrained) {
+    return new WorkerView(
+        new WorkerName("w", instance, true),
+        List.of(),
+        1,
+        0,
+        0,
+        0,
+        0,
+        true,
+        isDrained,
+        Stream.of("mail", "pay")
+            .map(it -> new WorkerView.Kind(it, 0, 9, 9, health, "no disk\nat line 3"))
+            .toList());
+  }
+
+  @Test
+  void namesAFailingWorkerOnceUntilItIsDrained() {
+    List<WorkerView> workers =
+        List.of(
+            worker("a", WorkerView.Health.RESTING, false),
+            worker("b", WorkerView.Health.FAILING, false),
+            worker("c", WorkerView.Health.FAILING, true));
+    assertEquals(
+        List.of(
+            "worker w@b rests, because it fails at kind 'mail' and 1 other kind while others succeed: no disk"),
+        AlertRules.ofWorkers(workers).listed().stream().map(Alert::what).toList());
+  }
+
   @Test
   void findsSteadyGrowthAndBurstsThatPileUp() {
     assertEquals(
@@ -107,7 +178,7 @@ class AlertRulesTest {
   @Test
   void countsTheAlertsBeyondTheBound() {
     var kind = new WaitingKind(kind("a", 0, 10), false, false, LEVEL, NONE_ENDED);
-    Alerts alerts = AlertRules.ofKinds(Collections.nCopies(30, kind));
+    Alerts alerts = AlertRules.ofKinds(Collections.nCopies(30, kind), List.of());
     assertEquals(List.of(25, 5), List.of(alerts.listed().size(), alerts.more()));
   }
 

@@ -7,10 +7,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import dev.mesh.persistence.store.Store;
 import dev.mesh.persistence.store.StoreSettings;
+import dev.mesh.protocols.tasks.activity.Demand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,15 +43,16 @@ class HistoryTest {
   private void addLoad(Instant time, double running) {
     history.add(
         time,
-        Map.of(
-            Metric.PEERS,
-            3.0,
-            Metric.SLOTS,
-            12.0,
-            Metric.RUNNING,
-            running,
-            Metric.RESOURCE_UTILISATION,
-            100 * running / 12));
+        Measurement.of(
+            Map.of(
+                Metric.PEERS,
+                3.0,
+                Metric.SLOTS,
+                12.0,
+                Metric.RUNNING,
+                running,
+                Metric.RESOURCE_UTILISATION,
+                100 * running / 12)));
   }
 
   private JsonNode report(Instant now, Duration timeframe) {
@@ -81,11 +85,29 @@ class HistoryTest {
   }
 
   @Test
+  void keepsThePeakOfEachDemandOnDisk() {
+    for (int due : List.of(3, 40, 0)) {
+      Demand demand = new Demand("crunch", List.of("gpu"), 8, due, false, 0, 1, 8, "");
+      history.add(
+          START,
+          new Measurement(Map.of(Metric.OUTSIDE_RUNNING, 8.0), Optional.of(List.of(demand))));
+      history.flush();
+    }
+
+    JsonNode report = report(START, DAY);
+    assertEquals(1, report.path("kinds").size());
+    assertEquals(
+        "kind 'crunch' with [gpu] needed 48 slots, and its workers had 8; outside workers ran up to 8 tasks at once",
+        report.path("summary").asText());
+  }
+
+  @Test
   void addsUpACounterAcrossRestarts() {
-    Stream.of(5.0, 7.0, 1.0).forEach(count -> history.add(START, Map.of(Metric.SUCCEEDED, count)));
+    Stream.of(5.0, 7.0, 1.0)
+        .forEach(count -> history.add(START, Measurement.of(Map.of(Metric.SUCCEEDED, count))));
     history.flush();
     history = new History(store);
-    history.add(START, Map.of(Metric.SUCCEEDED, 3.0));
+    history.add(START, Measurement.of(Map.of(Metric.SUCCEEDED, 3.0)));
     history.flush();
 
     assertEquals(7 + 1 + 3, report(START, DAY).at("/metrics/attempts/succeeded/total").asInt());

@@ -40,7 +40,7 @@ class PrometheusRulesTest {
     Map<Metric, Double> metrics =
         Stream.of(Metric.values()).collect(Collectors.toMap(it -> it, it -> 1.0));
     return prometheus.scrape(
-        metrics,
+        Measurement.of(metrics),
         Optional.of(new TaskCounts(List.of(kind), FakeTasks.RETENTION)),
         Optional.empty(),
         alerts);

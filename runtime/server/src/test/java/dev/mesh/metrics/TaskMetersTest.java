@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mesh.client.operator.Alerts;
 import dev.mesh.http.FakeTasks;
+import dev.mesh.protocols.tasks.activity.Demand;
 import dev.mesh.task.TaskCounts;
 import java.time.Duration;
 import java.util.List;
@@ -25,6 +26,10 @@ class TaskMetersTest {
         0);
   }
 
+  private static Demand demand(String kind, String... capabilities) {
+    return new Demand(kind, List.of(capabilities), 1, 2, false, 0, 1, 1, "");
+  }
+
   @Test
   void addsUpTheLeastBusyKindsAndDropsOldSeries() {
     List<TaskCounts.Kind> kinds =
@@ -33,7 +38,9 @@ class TaskMetersTest {
       List<String> lines =
           prometheus
               .scrape(
-                  Map.of(),
+                  new Measurement(
+                      Map.of(),
+                      Optional.of(List.of(demand("k1"), demand("k9"), demand("k9", "gpu")))),
                   Optional.of(new TaskCounts(kinds, FakeTasks.RETENTION)),
                   Optional.empty(),
                   Alerts.NONE)
@@ -43,10 +50,13 @@ class TaskMetersTest {
       assertTrue(lines.contains("mesh_kind_tasks{kind=\"(other)\",state=\"queued\"} 6.0"));
       assertTrue(
           lines.contains("mesh_kind_attempts_failed_total{kind=\"k4\",worker=\"outside\"} 7.0"));
+      assertTrue(lines.contains("mesh_kind_slots_needed{kind=\"k9\"} 6.0"));
+      assertTrue(lines.contains("mesh_kind_slots_needed{kind=\"k8\"} 0.0"));
+      assertTrue(lines.contains("mesh_kind_slots_needed{kind=\"(other)\"} 3.0"));
 
       assertFalse(
           prometheus
-              .scrape(Map.of(), Optional.empty(), Optional.empty(), Alerts.NONE)
+              .scrape(Measurement.of(Map.of()), Optional.empty(), Optional.empty(), Alerts.NONE)
               .contains("mesh_kind_"));
     }
   }

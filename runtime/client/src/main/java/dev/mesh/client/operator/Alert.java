@@ -7,8 +7,8 @@ import java.util.List;
  * mesh, and change its verdict.
  *
  * @param type one of the {@link #TYPES}, unless a newer peer has sent the alert
- * @param subject the name of the kind, the key or the schedule, or the number of the ledger; {@code
- *     keys} for the space of all keys, and {@code mesh} for the seal
+ * @param subject the name of the kind, the key, the worker or the schedule, or the number of the
+ *     ledger; {@code keys} for the space of all keys, and {@code mesh} for the seal
  */
 public record Alert(String type, String subject, String what, String remedy) {
   public static final String SEALED = "sealed";
@@ -16,6 +16,7 @@ public record Alert(String type, String subject, String what, String remedy) {
   public static final String UNHANDLED = "unhandled";
   public static final String BLOCKED_KEY = "blocked-key";
   public static final String KEY_SPACE = "key-space";
+  public static final String FAILING_WORKER = "failing-worker";
   public static final String BACKLOG = "backlog";
   public static final String LATE_SCHEDULE = "late-schedule";
   public static final String FAILURES = "failures";
@@ -28,6 +29,7 @@ public record Alert(String type, String subject, String what, String remedy) {
           UNHANDLED,
           BLOCKED_KEY,
           KEY_SPACE,
+          FAILING_WORKER,
           BACKLOG,
           LATE_SCHEDULE,
           FAILURES);

@@ -1,6 +1,7 @@
 package dev.mesh.mcp.tools;
 
 import dev.mesh.http.access.Caller;
+import dev.mesh.http.access.Role;
 import dev.mesh.http.access.Scope;
 import dev.mesh.http.api.Problem;
 import dev.mesh.http.audit.Audit;
@@ -22,6 +23,7 @@ import java.util.concurrent.CompletionStage;
  * @param seesAllTools whether {@code tools/list} has all tools; an agent can call all of them
  *     anyway
  * @param lease how long the agent keeps its tasks after its last call; fixed when the agent joins
+ * @param sendsHeartbeats whether the request promises heartbeats, as those of {@code mesh mcp} do
  * @param gone completes if the agent leaves without waiting for the answer
  */
 public record Agent(
@@ -31,6 +33,7 @@ public record Agent(
     String swarm,
     Duration lease,
     boolean seesAllTools,
+    boolean sendsHeartbeats,
     CompletionStage<?> gone) {
   /**
    * Reads the query of a request.
@@ -38,7 +41,11 @@ public record Agent(
    * @throws Problem if the query is wrong, or if its agent name differs from the token's name
    */
   public static Agent of(
-      Caller caller, Audit audit, Map<String, String> query, CompletionStage<?> gone) {
+      Caller caller,
+      Audit audit,
+      Map<String, String> query,
+      boolean sendsHeartbeats,
+      CompletionStage<?> gone) {
     Json.refuseUnknownParameters(query, Set.of("agent", "swarm", "lease", "tools"));
     if (!query.getOrDefault("tools", "all").equals("all")) {
       throw Problem.invalid(
@@ -60,6 +67,7 @@ public record Agent(
         checkSwarm(caller, query.getOrDefault("swarm", prefixOf(caller) + SwarmKeys.DEFAULT_SWARM)),
         lease,
         query.containsKey("tools"),
+        sendsHeartbeats,
         gone);
   }
 
@@ -73,9 +81,21 @@ public record Agent(
     return Roster.checkName("a swarm", swarm);
   }
 
+  /** Returns whether the agent can hold tasks. */
+  boolean mayHoldLease() {
+    return name.isPresent() && caller.has(Role.WORK);
+  }
+
   /** Returns this agent for a request that it can also cancel. */
   public Agent orCancelling(CompletionStage<?> cancel) {
     return new Agent(
-        caller, audit, name, swarm, lease, seesAllTools, gone.runAfterEither(cancel, () -> {}));
+        caller,
+        audit,
+        name,
+        swarm,
+        lease,
+        seesAllTools,
+        sendsHeartbeats,
+        gone.runAfterEither(cancel, () -> {}));
   }
 }

@@ -29,12 +29,13 @@ import java.util.stream.Collectors;
  * read} also gets from {@code swarm_status} and the list of tasks: no session and no message.
  */
 public final class AgentsRoute {
-  /** Each swarm costs three reads. */
+  /** Each swarm costs five reads. */
   private static final int SWARMS_PER_PAGE = 10;
 
   private static final String PREFIX = SwarmKeys.namespace("");
 
-  private record State(String swarm, Roster roster, Reservations reservations) {}
+  private record State(
+      String swarm, Roster roster, Reservations reservations, Presence.Sightings seen) {}
 
   private final ServedPeer mesh;
 
@@ -71,7 +72,12 @@ public final class AgentsRoute {
     return swarm
         .agents()
         .thenCompose(
-            roster -> swarm.reservationsOf(roster).thenApply(it -> new State(id, roster, it)));
+            roster ->
+                swarm
+                    .reservationsOf(roster)
+                    .thenCombine(
+                        swarm.presence().read(),
+                        (paths, seen) -> new State(id, roster, paths, seen)));
   }
 
   private CompletionStage<WorkLists.Held> heldIn(List<State> states) {
@@ -95,7 +101,8 @@ public final class AgentsRoute {
           .sessions()
           .forEach(
               (name, session) -> {
-                ArrayNode tasks = agents.addObject().put("name", name).putArray("tasks");
+                ObjectNode agent = agents.addObject().put("name", name);
+                ArrayNode tasks = state.seen().put(session, agent).putArray("tasks");
                 held.bySession().getOrDefault(session, List.of()).forEach(it -> write(it, tasks));
               });
       swarm.set("reservations", PathTool.write(state.reservations().all()));

@@ -21,6 +21,9 @@ final class FaultTool {
   private static final String RECOVERED =
       "the agent's lease has ended: its tasks are awarded again, and its paths are free";
 
+  private static final String GONE =
+      "the agent's 'mesh mcp' has ended, or reaches no peer; the agent keeps its tasks and paths until its lease ends, unless failover_recovery frees them";
+
   private FaultTool() {}
 
   /**
@@ -96,7 +99,13 @@ final class FaultTool {
               }
               return isFailover
                   ? call.swarm().expel(name, session).thenApply(done -> json.put("done", RECOVERED))
-                  : CompletableFuture.completedStage(json);
+                  : call.swarm()
+                      .presence()
+                      .read()
+                      .thenApply(
+                          seen ->
+                              seen.put(
+                                  session, seen.isGone(session) ? json.put("note", GONE) : json));
             });
   }
 

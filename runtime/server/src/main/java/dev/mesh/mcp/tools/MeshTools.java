@@ -6,6 +6,7 @@ import dev.mesh.http.body.JsonResponses;
 import dev.mesh.http.json.EventJson;
 import dev.mesh.metrics.Metric;
 import dev.mesh.operator.Operator;
+import dev.mesh.served.ServedPeer;
 import dev.mesh.wire.JsonFields;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -27,20 +28,25 @@ final class MeshTools {
         call.limited(call.duration("interval", TimeUnit.MILLISECONDS).orElse(Duration.ZERO));
     Set<Metric> wanted = wanted(call.texts("metrics"));
     long since = call.mesh.events().latestId();
-    return CompletableFuture.supplyAsync(
-        () -> {
-          Map<Metric, Double> values = new TreeMap<>(call.mesh.metrics());
-          values.keySet().retainAll(wanted);
-          ObjectNode json =
-              JsonResponses.object()
-                  .put("peer", call.mesh.health().peer())
-                  .put("interval", interval.toString());
-          json.putArray("events")
-              .addAll(
-                  call.mesh.events().after(since).events().stream().map(EventJson::write).toList());
-          return json.set("metrics", Metric.json(values));
-        },
-        CompletableFuture.delayedExecutor(interval.toMillis(), TimeUnit.MILLISECONDS));
+    return CompletableFuture.completedStage(call.mesh)
+        .thenComposeAsync(
+            ServedPeer::measure,
+            CompletableFuture.delayedExecutor(interval.toMillis(), TimeUnit.MILLISECONDS))
+        .thenApplyAsync(
+            measured -> {
+              Map<Metric, Double> values = new TreeMap<>(measured.values());
+              values.keySet().retainAll(wanted);
+              ObjectNode json =
+                  JsonResponses.object()
+                      .put("peer", call.mesh.health().peer())
+                      .put("interval", interval.toString());
+              json.putArray("events")
+                  .addAll(
+                      call.mesh.events().after(since).events().stream()
+                          .map(EventJson::write)
+                          .toList());
+              return json.set("metrics", Metric.json(values));
+            });
   }
 
   /**

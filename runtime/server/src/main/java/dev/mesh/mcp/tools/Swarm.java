@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -36,6 +37,7 @@ final class Swarm {
   private final InstantSource clock;
   private final Memory memory;
   private final Locks sessions;
+  private final Presence presence;
   private final TypedMemory<Roster> roster;
   private final TypedMemory<Reservations> reservations;
 
@@ -44,12 +46,28 @@ final class Swarm {
     this.clock = mesh::now;
     this.memory = mesh.memory(SwarmKeys.namespace(id));
     this.sessions = mesh.locks();
+    this.presence = new Presence(mesh, memory);
     this.roster = TypedMemory.internal(memory, Roster.class);
     this.reservations = TypedMemory.internal(memory, Reservations.class);
   }
 
   String id() {
     return id;
+  }
+
+  Presence presence() {
+    return presence;
+  }
+
+  /** Notes a heartbeat, if the agent has joined. */
+  CompletionStage<?> noteHeartbeat(Agent agent) {
+    return storedRoster()
+        .thenApply(stored -> agent.name().flatMap(stored::sessionOf))
+        .thenCompose(
+            lease ->
+                lease.isEmpty()
+                    ? CompletableFuture.completedStage(null)
+                    : presence.noteHeartbeat(agent, lease.get()));
   }
 
   /** Returns the agents whose sessions are alive. */
@@ -87,11 +105,13 @@ final class Swarm {
             stored ->
                 stored
                     .sessionOf(agent)
-                    .map(session -> renew(session, agent, lease))
+                    .map(session -> renewOr(sessions, session, () -> join(agent, lease)))
                     .orElseGet(() -> join(agent, lease)));
   }
 
-  private CompletionStage<String> renew(String session, String agent, Duration lease) {
+  /** Renews a session and returns its id, or that of a replacement if the session has ended. */
+  static CompletionStage<String> renewOr(
+      Locks sessions, String session, Supplier<CompletionStage<String>> replacement) {
     return sessions
         .renew(session)
         .thenApply(renewed -> session)
@@ -99,7 +119,7 @@ final class Swarm {
             failure ->
                 Failures.unwrap(failure) instanceof LockException it
                         && it.code() == LockException.Code.NO_SESSION
-                    ? join(agent, lease)
+                    ? replacement.get()
                     : CompletableFuture.failedStage(failure));
   }
 

@@ -1,5 +1,6 @@
 package dev.mesh.mcp.tools;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mesh.client.operator.Status;
 import dev.mesh.http.api.Problem;
@@ -63,7 +64,12 @@ final class SwarmTools {
     CompletionStage<ObjectNode> members =
         swarm
             .agents()
-            .thenCombine(swarm.updateReservations(UnaryOperator.identity()), SwarmTools::write)
+            .thenCompose(
+                roster ->
+                    swarm
+                        .updateReservations(UnaryOperator.identity())
+                        .thenCombine(
+                            swarm.presence().read(), (paths, seen) -> write(roster, paths, seen)))
             .exceptionally(
                 failure ->
                     JsonResponses.object()
@@ -77,9 +83,14 @@ final class SwarmTools {
                     .set("health", Wire.write(Status.Findings.of(diagnosis))));
   }
 
-  private static ObjectNode write(Roster roster, Reservations reservations) {
-    return agents(roster)
-        .put("maxAgents", roster.maxAgents())
+  private static ObjectNode write(
+      Roster roster, Reservations reservations, Presence.Sightings seen) {
+    ObjectNode json = agents(roster);
+    ArrayNode presence = json.putArray("presence");
+    roster
+        .sessions()
+        .forEach((name, session) -> seen.put(session, presence.addObject().put("name", name)));
+    return json.put("maxAgents", roster.maxAgents())
         .set("reservations", PathTool.write(reservations.all()));
   }
 

@@ -81,15 +81,14 @@ final class ToolCall {
         .orElse(Agent.prefixOf(caller()) + "agent");
   }
 
-  /** Returns whether the agent can hold tasks. */
-  boolean mayHoldLease() {
-    return agent.name().isPresent() && agent.caller().has(Role.WORK);
-  }
-
-  /** Renews the agent's lease. If that fails, the tools that need no lease still work. */
+  /**
+   * Renews the agent's lease, and notes the call. If that fails, the tools that need no lease still
+   * work.
+   */
   CompletionStage<?> renewLease() {
-    return mayHoldLease()
+    return agent.mayHoldLease()
         ? session()
+            .thenCompose(id -> new Swarm(agent.swarm(), mesh).presence().noteCall(agent, id))
             .toCompletableFuture()
             .handle((id, failure) -> null)
             .completeOnTimeout(null, RENEWAL_MILLIS, TimeUnit.MILLISECONDS)

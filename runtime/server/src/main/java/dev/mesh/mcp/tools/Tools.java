@@ -176,6 +176,13 @@ public final class Tools {
     return content;
   }
 
+  /** Notes that an agent's {@code mesh mcp} still runs. That neither begins nor renews a lease. */
+  public CompletionStage<?> noteHeartbeat(Agent agent) {
+    return agent.mayHoldLease()
+        ? new Swarm(agent.swarm(), mesh).noteHeartbeat(agent)
+        : CompletableFuture.completedStage(null);
+  }
+
   /** Renews an agent's lease without calling a tool. */
   public CompletionStage<?> renewLease(Agent agent) {
     return new ToolCall(mesh, admission, agent, agent.audit(), JsonResponses.object()).renewLease();

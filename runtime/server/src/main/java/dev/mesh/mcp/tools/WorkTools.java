@@ -48,7 +48,7 @@ final class WorkTools {
 
   static CompletionStage<ObjectNode> ready(ToolCall call) {
     CompletionStage<Optional<String>> session =
-        call.mayHoldLease()
+        call.agent.mayHoldLease()
             ? call.session().thenApply(Optional::of)
             : CompletableFuture.completedStage(Optional.empty());
     return session
@@ -117,7 +117,8 @@ final class WorkTools {
                       json.<ObjectNode>set(
                           "task",
                           tasks.get(0).without(List.of("steps", "moreSteps", "notes", "level"))));
-            });
+            })
+        .thenCompose(json -> ClaimHints.withHeld(call, json));
   }
 
   /**
@@ -174,9 +175,12 @@ final class WorkTools {
 
   private static CompletionStage<String> whyNone(ToolCall call, Set<String> kinds) {
     if (call.text("id").isEmpty()) {
-      return CompletableFuture.completedStage(
-          "no task of the kinds %s is ready for you; call again with 'wait', or see task_ready"
-              .formatted(kinds));
+      return ClaimHints.whyWithheld(call, kinds)
+          .thenApply(
+              why ->
+                  why.orElse(
+                      "no task of the kinds %s is ready for you; call again with 'wait', or see task_ready"
+                          .formatted(kinds)));
     }
     return call.reach()
         .readable(call.caller(), TaskTools.id(call))

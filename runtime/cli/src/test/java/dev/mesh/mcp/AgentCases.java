@@ -1,0 +1,108 @@
+package dev.mesh.mcp;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mesh.peer.Peer;
+import dev.mesh.task.calls.MeshTasks;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PipedInputStream;
+import java.io.PipedOutputStream;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** What the mesh tells about agents that die, restart or are drained. */
+abstract class AgentCases extends McpFixture {
+  private static final String CALL =
+      """
+      {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"task_ready"}}
+      """;
+
+  private final String kind = "k" + swarm;
+
+  private void sendAsCommand(String agent, String message) {
+    client.callMcp(
+        "swarm=" + swarm + "&agent=" + agent, Map.of(AgentHeartbeat.HEADER, "true"), message);
+  }
+
+  private JsonNode check(String agent) {
+    return bob.call("daa_fault_tolerance", "agentId: " + agent);
+  }
+
+  private String statusOf(String agent) {
+    return check(agent).path("status").asText();
+  }
+
+  private List<String> members() {
+    return bob.call("swarm_status", "").path("presence").findValuesAsText("name");
+  }
+
+  private String submit() {
+    return bob.call("task_submit", "payload: p, retries: 0, kind: " + kind).path("id").asText();
+  }
+
+  private JsonNode claim(TestAgent agent) {
+    return agent.call("task_claim", "kinds: [%s]".formatted(kind));
+  }
+
+  @Test
+  void onlyAnAgentWhoseHeartbeatsStopIsGoneAndHeartbeatsRenewNoLease()
+      throws IOException, InterruptedException {
+    InputStream before = System.in;
+    Thread command = new Thread(() -> node.run(0, "mcp --agent=thinker --swarm=" + swarm));
+    try (PipedOutputStream input = new PipedOutputStream()) {
+      System.setIn(new PipedInputStream(input));
+      input.write(CALL.getBytes(UTF_8));
+      command.start();
+      await().atMost(TIMEOUT).until(() -> members().contains("thinker"));
+      sendAsCommand("plain", CALL);
+      join(agent("plain"));
+      sendAsCommand("brief&lease=2s", CALL);
+      String task = submit();
+      awaitClaim(ann, task);
+      sendAsCommand("ann", CALL);
+
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () -> {
+                sendAsCommand("brief", AgentHeartbeat.MESSAGE);
+                return statusOf("ann").equals("gone") && !members().contains("brief");
+              });
+      assertEquals(task, check("ann").at("/tasks/0").asText());
+      assertTrue(check("plain").has("lastSeen"));
+      assertEquals("up", statusOf("plain"));
+      assertEquals("up", statusOf("thinker"));
+
+      sendAsCommand("ann", AgentHeartbeat.MESSAGE);
+      assertEquals("up", statusOf("ann"));
+    } finally {
+      command.join();
+      System.setIn(before);
+    }
+  }
+
+  @Test
+  void aClaimNamesTheOtherTasksThatTheAgentHolds() {
+    String first = submit();
+    assertFalse(claim(ann).has("yours"));
+    await().atMost(TIMEOUT).until(() -> claim(ann).at("/yours/0/id").asText().equals(first));
+    assertFalse(claim(bob).has("yours"));
+  }
+
+  @Test
+  void aDrainedAgentLearnsWhyItGetsNothing() {
+    MeshTasks tasks = (MeshTasks) Peer.get(node.mesh().system()).lifecycle().tasks().orElseThrow();
+    tasks.workers().setDrained("dora", true).toCompletableFuture().join();
+    submit();
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> claim(agent("dora")).path("why").asText().contains("drained you"));
+  }
+}
