@@ -113,7 +113,8 @@ final class RemoteRun implements RunHost, RunRoom.Host {
     this.slots = slots;
     this.pool = pool;
     this.instruments = instruments;
-    this.room = Optional.of(new RunRoom(slots.windowOf(task.kind()), this));
+    this.room =
+        Optional.of(new RunRoom(slots.windowsOf(task.kind()).forPayload(task.payload()), this));
     this.turn = new Turn(task, this, cache);
   }
 

@@ -2,7 +2,7 @@ package dev.mesh.client.worker;
 
 import dev.mesh.client.lock.RemoteSession;
 import dev.mesh.task.replay.host.RunOutput;
-import dev.mesh.task.transfer.StartWindow;
+import dev.mesh.task.transfer.KindWindows;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,7 +35,7 @@ final class Slots {
   record Room(int tasks, List<Result> results) {}
 
   private final int size;
-  private final Map<String, StartWindow> windows = new ConcurrentHashMap<>();
+  private final Map<String, KindWindows> windows = new ConcurrentHashMap<>();
   private final Set<RemoteRun> seated = new HashSet<>();
   private final Set<RemoteRun> unreported = new HashSet<>();
   private final Set<RemoteRun> alive = new HashSet<>();
@@ -54,8 +54,12 @@ final class Slots {
     this.size = size;
   }
 
-  StartWindow windowOf(String kind) {
-    return windows.computeIfAbsent(kind, any -> new StartWindow(SLOW_START_SECONDS));
+  KindWindows windowsOf(String kind) {
+    return windows.computeIfAbsent(kind, any -> new KindWindows(SLOW_START_SECONDS));
+  }
+
+  int size() {
+    return size;
   }
 
   private int free() {

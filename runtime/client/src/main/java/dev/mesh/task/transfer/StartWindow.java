@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * Paces the handlers and steps of one kind, like the congestion window of TCP. The {@link
  * HeapAccount} sees a value only when code has made it, which is too late if all handlers have
- * begun together. Thread-safe.
+ * begun together. A kind has two windows, see {@link KindWindows}. Thread-safe.
  *
  * <ul>
  *   <li>The window of a new kind is narrow. It opens with the first run that makes no large value.
@@ -67,10 +67,6 @@ public final class StartWindow {
   /**
    * @param slowSeconds the time after which a new kind's window opens, even if no run has ended
    */
-  public StartWindow(int slowSeconds) {
-    this(HeapAccount.OF_JVM, slowSeconds, Runtime.getRuntime().availableProcessors());
-  }
-
   StartWindow(HeapAccount account, int slowSeconds, int processors) {
     this.account = account;
     this.slowSecondsLeft = slowSeconds;

@@ -3,10 +3,13 @@ package dev.mesh.task.transfer;
 import static dev.mesh.task.transfer.Rooms.LARGEST;
 import static dev.mesh.task.transfer.Rooms.await;
 import static dev.mesh.task.transfer.Rooms.start;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mesh.protocols.Bytes;
+import dev.mesh.protocols.tasks.data.LargeValue;
 import dev.mesh.task.transfer.Rooms.Run;
 import dev.mesh.task.transfer.Rooms.Started;
 import java.net.InetAddress;
@@ -62,6 +65,25 @@ class StartWindowTest {
     Started third = start(room::awaitTurn);
     assertTrue(third.waits());
     first.end();
+    third.join();
+  }
+
+  @Test
+  void smallPayloadsPassLargeOnesWithoutWideningTheirWindow() throws Exception {
+    KindWindows kind = new KindWindows(rooms.account, 2, 1_000);
+    StartWindow large = kind.forPayload(new LargeValue("0".repeat(64), LARGEST).reference());
+    RunRoom first = rooms.new Run(large).room;
+    first.begin();
+    first.whileStoring(LARGEST, () -> 0);
+    rooms.new Run(large).room.begin();
+
+    RunRoom small = rooms.new Run(kind.forPayload(Bytes.utf8("0"))).room;
+    assertFalse(start(small::begin).waits());
+    small.close();
+
+    Started third = start(rooms.new Run(large).room::begin);
+    assertTrue(third.waits());
+    first.close();
     third.join();
   }
 

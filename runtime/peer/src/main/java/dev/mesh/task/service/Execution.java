@@ -102,13 +102,12 @@ final class Execution implements RunHost, Runnable {
     this.executions = executions;
     this.listener = listener;
     this.values = new RunValues(this, run.kind(), executions);
-    this.room = Optional.of(new RunRoom(executions.windowOf(run.kind()), values));
+    RunInput task = TaskContents.inputOf(run.award(), run.kind(), run.deadline(), maxResult);
+    this.room =
+        Optional.of(
+            new RunRoom(executions.windowsOf(run.kind()).forPayload(task.payload()), values));
     this.level = executions.commands().level().getAsInt();
-    this.turn =
-        new Turn(
-            TaskContents.inputOf(run.award(), run.kind(), run.deadline(), maxResult),
-            this,
-            executions.cache);
+    this.turn = new Turn(task, this, executions.cache);
   }
 
   String id() {

@@ -20,7 +20,7 @@ import dev.mesh.task.cache.ParkedRun;
 import dev.mesh.task.cache.RunCache;
 import dev.mesh.task.ledger.StepCommands;
 import dev.mesh.task.steps.Vote;
-import dev.mesh.task.transfer.StartWindow;
+import dev.mesh.task.transfer.KindWindows;
 import io.opentelemetry.api.OpenTelemetry;
 import java.time.Instant;
 import java.util.HashMap;
@@ -57,7 +57,7 @@ public final class Executions implements AutoCloseable {
 
   private static final long KEPT_CHECK_MILLIS = 500;
 
-  private final Map<String, StartWindow> windows = new ConcurrentHashMap<>();
+  private final Map<String, KindWindows> windows = new ConcurrentHashMap<>();
   final RunCache cache = new RunCache();
   final DeclaredKinds declarations;
   final Handlers handlers;
@@ -148,10 +148,10 @@ public final class Executions implements AutoCloseable {
     return calls.get();
   }
 
-  StartWindow windowOf(String kind) {
+  KindWindows windowsOf(String kind) {
     return windows.computeIfAbsent(
         kind,
-        any -> new StartWindow(handlers.ownSlots().containsKey(kind) ? TYPED_SLOW_SECONDS : 1));
+        any -> new KindWindows(handlers.ownSlots().containsKey(kind) ? TYPED_SLOW_SECONDS : 1));
   }
 
   /**
